@@ -10,19 +10,19 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::size_t kSearchesMax = 16;
-/// What was answered a moment ago is to be found.
+/// How long a search waits for recent events to be written, so that it finds them.
 constexpr auto kCatchUpTime = std::chrono::seconds(1);
 
-/// Who asks must not take a part for the whole.
-Error without_peer(PeerId peer, const Error& why) {
-    const bool late = why.code == ErrorCode::kTimeout;
-    return {late ? ErrorCode::kTimeout : ErrorCode::kInternal,
-            fmt::format("the audit log of peer {} is missing: {}", peer.value, why.message)};
+/// The search fails, so that the caller cannot mistake a partial result for a complete one.
+Error missing_audit_log_error(PeerId peer, const Error& cause) {
+    const bool timed_out = cause.code == ErrorCode::kTimeout;
+    return {timed_out ? ErrorCode::kTimeout : ErrorCode::kInternal,
+            fmt::format("the audit log of peer {} is missing: {}", peer.value, cause.message)};
 }
 
 }  // namespace
 
-AuditSearch::AuditSearch(Dependencies parts) : deps_(std::move(parts)) {
+AuditSearch::AuditSearch(Dependencies deps) : deps_(std::move(deps)) {
     if (!deps_.log || !deps_.log->options().to_files) return;
     pool_ = std::make_unique<ThreadPool>(ThreadPool::Options{
         .name = "audit-search", .threads = 1, .queue_capacity = kSearchesMax, .nice = 5});
@@ -34,10 +34,10 @@ void AuditSearch::register_handlers(CallTable& table) {
         auto query = audit::decode_query(body);
         if (!query.ok()) return reply(std::move(query).error());
         search_locally(*std::move(query), deadline,
-                    [reply = std::move(reply)](Result<Lines> found) mutable {
-                        if (!found.ok()) return reply(std::move(found).error());
-                        reply(audit::encode(*found));
-                    });
+                       [reply = std::move(reply)](Result<Lines> lines) mutable {
+                           if (!lines.ok()) return reply(std::move(lines).error());
+                           reply(audit::encode(*lines));
+                       });
     });
 }
 
@@ -47,14 +47,16 @@ void AuditSearch::stop() {
 
 void AuditSearch::search_locally(audit::Query query, Deadline deadline, Reply<Lines> reply) {
     if (!pool_) return reply(Lines());
-    auto answer = std::make_shared<Reply<Lines>>(std::move(reply));
-    const auto posted = pool_->post([this, query = std::move(query), deadline, answer] {
-        const auto soon = Deadline::after(kCatchUpTime);
-        deps_.log->wait_until_written(soon.when() < deadline.when() ? soon : deadline);
-        (*answer)(audit::search(deps_.log->options().directory, query, deadline));
+    auto shared_reply = std::make_shared<Reply<Lines>>(std::move(reply));
+    const auto posted = pool_->post([this, query = std::move(query), deadline, shared_reply] {
+        const auto flush_deadline = Deadline::after(kCatchUpTime);
+        deps_.log->wait_until_written(flush_deadline.when() < deadline.when() ? flush_deadline
+                                                                              : deadline);
+        (*shared_reply)(audit::search(deps_.log->options().directory, query, deadline));
     });
     if (!posted.ok())
-        (*answer)(Error{ErrorCode::kUnavailable, "too many searches of the audit log wait", 1});
+        (*shared_reply)(Error{ErrorCode::kUnavailable,
+                              "too many audit log searches are queued; retry later", 1});
 }
 
 void AuditSearch::search(audit::Query query, Deadline deadline, Reply<Lines> reply) {
@@ -62,19 +64,19 @@ void AuditSearch::search(audit::Query query, Deadline deadline, Reply<Lines> rep
     const auto limit = query.limit;
     const auto gather = Gather<Lines>::make(
         others.size() + 1,
-        [limit, reply = std::move(reply)](Result<std::vector<Lines>> found) mutable {
-            if (!found.ok()) return reply(std::move(found).error());
-            reply(audit::merge(*std::move(found), limit));
+        [limit, reply = std::move(reply)](Result<std::vector<Lines>> lines) mutable {
+            if (!lines.ok()) return reply(std::move(lines).error());
+            reply(audit::merge(*std::move(lines), limit));
         });
-    const auto asked = audit::encode(query);
+    const auto request_body = audit::encode(query);
     for (std::size_t i = 0; i < others.size(); ++i) {
         deps_.calls->call(
-            others[i], CallKind::kAuditLog, asked, deadline,
-            [peer = others[i], part = gather->part(i + 1)](Result<std::string> answer) mutable {
-                if (answer.ok()) return part(audit::decode_lines(*answer));
+            others[i], CallKind::kAuditLog, request_body, deadline,
+            [peer = others[i], part = gather->part(i + 1)](Result<std::string> response) mutable {
+                if (response.ok()) return part(audit::decode_lines(*response));
                 // Older versions have no audit log.
-                if (answer.error().code == ErrorCode::kUnsupported) return part(Lines());
-                part(without_peer(peer, answer.error()));
+                if (response.error().code == ErrorCode::kUnsupported) return part(Lines());
+                part(missing_audit_log_error(peer, response.error()));
             });
     }
     search_locally(std::move(query), deadline, gather->part(0));

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// AuditService of a peer, or of a process alone: searches its own files on a thread of its own, and
-// asks all other members for theirs. How to use: register_handlers() the table of calls, stop() before what
-// Parts borrows goes. Thread safety: all methods. Ownership: answers on their way hold nothing of
-// it. Limits: few searches wait for their turn; further ones are refused.
+// Implements AuditService. It searches the local audit files on a dedicated thread and queries all
+// other members for theirs. Only a few searches may be queued; further ones are rejected.
+// How to use: call register_handlers(), and stop() before the dependencies are destroyed.
+// Thread safety: all methods.
+// Ownership: pending replies hold no reference to this object.
 #pragma once
 
 #include <functional>
@@ -11,20 +12,20 @@
 #include <vector>
 
 #include <qdrantd/audit/audit_log.hpp>
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/services/audit_service.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd::cluster {
 
 class AuditSearch final : public AuditService {
   public:
     struct Dependencies {
-        std::shared_ptr<audit::AuditLog> log;  // null: this peer keeps none
-        PeerCalls* calls = nullptr;            // null: the process stands alone
+        std::shared_ptr<audit::AuditLog> log;  // null if auditing is disabled on this peer
+        PeerCalls* calls = nullptr;            // null in standalone mode
         std::function<std::vector<PeerId>()> others;
     };
-    explicit AuditSearch(Dependencies parts);
+    explicit AuditSearch(Dependencies deps);
 
     void register_handlers(CallTable& table);
     void stop();
@@ -37,7 +38,7 @@ class AuditSearch final : public AuditService {
     void search_locally(audit::Query query, Deadline deadline, Reply<Lines> reply);
 
     const Dependencies deps_;
-    std::unique_ptr<ThreadPool> pool_;  // null where there are no files
+    std::unique_ptr<ThreadPool> pool_;  // null if there are no audit files
 };
 
 }  // namespace qdrantd::cluster

@@ -18,23 +18,23 @@ std::string line_at(std::int64_t seconds) {
     return audit::format_line(event);
 }
 
-/// Answers as it was told to.
-class ToldPeers final : public PeerCalls {
+/// Replies with scripted responses.
+class ScriptedAuditPeers final : public PeerCalls {
   public:
-    std::map<PeerId, Result<std::string>> answers;
+    std::map<PeerId, Result<std::string>> responses;
 
     void call(PeerId to, CallKind kind, std::string /*body*/, Deadline /*deadline*/,
               Reply<std::string> reply) override {
         EXPECT_EQ(kind, CallKind::kAuditLog);
-        reply(answers.at(to));
+        reply(responses.at(to));
     }
     void send_message(PeerId /*to*/, std::string /*message*/) override {}
     [[nodiscard]] bool connection_refused(PeerId /*peer*/) const override { return false; }
 };
 
-class AuditOfPeers : public ::testing::Test {
+class AuditSearchTest : public ::testing::Test {
   protected:
-    AuditOfPeers() {
+    AuditSearchTest() {
         std::filesystem::remove_all(directory_);
         auto log = audit::AuditLog::open({.directory = directory_});
         EXPECT_TRUE(log.ok());
@@ -43,32 +43,32 @@ class AuditOfPeers : public ::testing::Test {
         event.method = "here";
         log_->record(event);
     }
-    ~AuditOfPeers() override {
+    ~AuditSearchTest() override {
         log_.reset();
         std::filesystem::remove_all(directory_);
     }
 
-    Result<Lines> ask(audit::Query query) {
+    Result<Lines> run_search(audit::Query query) {
         AuditSearch search({log_, &peers_, [] {
                                 return std::vector<PeerId>{PeerId(2), PeerId(3)};
                             }});
-        std::promise<Result<Lines>> answer;
+        std::promise<Result<Lines>> promise;
         search.search(std::move(query), Deadline::after(std::chrono::seconds(30)),
-                      [&](Result<Lines> lines) { answer.set_value(std::move(lines)); });
-        auto lines = answer.get_future().get();
+                      [&](Result<Lines> lines) { promise.set_value(std::move(lines)); });
+        auto lines = promise.get_future().get();
         search.stop();
         return lines;
     }
 
     const std::string directory_ = ::testing::TempDir() + "qdrantd_audit_of_peers";
     std::shared_ptr<audit::AuditLog> log_;
-    ToldPeers peers_;
+    ScriptedAuditPeers peers_;
 };
 
-TEST_F(AuditOfPeers, IsOneListNewestFirst) {
-    peers_.answers.emplace(PeerId(2), audit::encode(Lines{line_at(4), line_at(1)}));
-    peers_.answers.emplace(PeerId(3), audit::encode(Lines{line_at(3)}));
-    const auto lines = ask({.limit = 3});
+TEST_F(AuditSearchTest, MergesLogsOfAllPeersNewestFirst) {
+    peers_.responses.emplace(PeerId(2), audit::encode(Lines{line_at(4), line_at(1)}));
+    peers_.responses.emplace(PeerId(3), audit::encode(Lines{line_at(3)}));
+    const auto lines = run_search({.limit = 3});
     ASSERT_TRUE(lines.ok()) << describe(lines.error());
     ASSERT_EQ(lines->size(), 3U);
     EXPECT_NE((*lines)[0].find("here"), std::string::npos);
@@ -76,16 +76,16 @@ TEST_F(AuditOfPeers, IsOneListNewestFirst) {
     EXPECT_EQ((*lines)[2], line_at(3));
 }
 
-TEST_F(AuditOfPeers, IsNotToldWithoutAPart) {
-    peers_.answers.emplace(PeerId(2), std::string());
-    peers_.answers.emplace(PeerId(3), Error{ErrorCode::kUnavailable, "cannot be reached"});
-    auto lines = ask({});
+TEST_F(AuditSearchTest, FailsIfPeerIsUnreachable) {
+    peers_.responses.emplace(PeerId(2), std::string());
+    peers_.responses.emplace(PeerId(3), Error{ErrorCode::kUnavailable, "cannot be reached"});
+    auto lines = run_search({});
     ASSERT_FALSE(lines.ok());
     EXPECT_EQ(lines.error().code, ErrorCode::kInternal);
     EXPECT_EQ(lines.error().message, "the audit log of peer 3 is missing: cannot be reached");
-    // A peer of an older version has none.
-    peers_.answers.at(PeerId(3)) = Error{ErrorCode::kUnsupported, "not served"};
-    lines = ask({});
+    // A peer of an older version has no audit log, which is not an error.
+    peers_.responses.at(PeerId(3)) = Error{ErrorCode::kUnsupported, "not served"};
+    lines = run_search({});
     ASSERT_TRUE(lines.ok());
     EXPECT_EQ(lines->size(), 1U);
 }

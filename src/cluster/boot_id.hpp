@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The identity of the running kernel, which tells a restart of the process from one of the machine.
+// The boot id of the running kernel, which distinguishes a process restart from a reboot.
 #pragma once
 
 #include <fstream>

@@ -28,8 +28,9 @@ class DirectoryLock {
                          fmt::format("cannot open {}: {}", path, std::strerror(errno))};
         auto lock = std::unique_ptr<DirectoryLock>(new DirectoryLock(file));
         if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
-            return Error{ErrorCode::kIo,
-                         fmt::format("the storage folder {} is in use by another process", directory)};
+            return Error{
+                ErrorCode::kIo,
+                fmt::format("the storage directory {} is in use by another process", directory)};
         }
         return lock;
     }

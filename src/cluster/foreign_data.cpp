@@ -16,11 +16,11 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::size_t kNamedMax = 20;
+constexpr std::size_t kLoggedNamesMax = 20;
 
 struct Writer {
     std::string_view name;
-    std::string_view file;  // in the folder of each collection
+    std::string_view file;  // a file in the directory of each collection
 };
 constexpr std::array kWriters{Writer{"a Qdrant server", "version.info"},
                               Writer{"a client's local mode", "storage.sqlite"}};
@@ -51,13 +51,14 @@ std::vector<ForeignData> find_foreign_data(const std::string& storage_path) {
 void warn_of_foreign_data(const std::string& storage_path) {
     for (const auto& data : find_foreign_data(storage_path)) {
         const auto count = data.collections.size();
-        const auto shown = static_cast<std::ptrdiff_t>(std::min(count, kNamedMax));
+        const auto listed = static_cast<std::ptrdiff_t>(std::min(count, kLoggedNamesMax));
         const auto begin = data.collections.begin();
-        log_warn("cluster", "foreign_data",
-                 "folder={} written_by=\"{}\" collections={} names=\"{}\" remedy=\"they are not "
-                 "read and left alone: start the program that wrote them, and copy their points "
-                 "over the API, for example with migrate() of the Python client\"",
-                 storage_path, data.writer, count, fmt::join(begin, begin + shown, ", "));
+        log_warn(
+            "cluster", "foreign_data",
+            "directory={} written_by=\"{}\" collections={} names=\"{}\" remedy=\"these collections "
+            "are ignored and left untouched: start the program that wrote them and copy their "
+            "points over the API, for example with migrate() of the Python client\"",
+            storage_path, data.writer, count, fmt::join(begin, begin + listed, ", "));
     }
 }
 
@@ -65,8 +66,8 @@ Status reject_legacy_storage(const std::string& directory) {
     std::error_code error;
     if (!std::filesystem::exists(directory + "/catalog", error)) return {};
     return Error{ErrorCode::kFormat,
-                 fmt::format("{} holds a `catalog` folder: it was written by a version that this "
-                             "one cannot read. Start with another storage folder",
+                 fmt::format("{} contains a `catalog` directory, so it was written by a version "
+                             "whose format this one cannot read. Use another storage directory",
                              directory)};
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Collections of other programs in the storage folder: of a Qdrant server, or of the local mode of
-// its Python client. They are neither read nor touched, but who started this server on them must
-// hear of it. Thread safety: free functions. Errors: what cannot be read counts as not there.
+// Detects collections that a Qdrant server, or the local mode of its Python client, left in the
+// storage directory. They are neither read nor changed, but the operator must be told about them.
+// Thread safety: free functions.
+// Errors: an unreadable directory is treated as empty.
 #pragma once
 
 #include <string>
@@ -18,9 +19,10 @@ struct ForeignData {
 };
 
 std::vector<ForeignData> find_foreign_data(const std::string& storage_path);
-/// A warning for each program whose data is there, with what to do.
+/// Logs a warning, with advice, for each program whose data is present.
 void warn_of_foreign_data(const std::string& storage_path);
-/// Fails for the storage of versions that kept their collections in a `catalog` database.
+/// Fails if the directory was written by a version that kept its collections in a `catalog`
+/// database.
 Status reject_legacy_storage(const std::string& directory);
 
 }  // namespace qdrantd::cluster

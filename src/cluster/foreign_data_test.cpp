@@ -9,7 +9,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-TEST(ForeignData, TellsWhoseCollectionsAreInTheFolder) {
+TEST(ForeignData, IdentifiesCollectionsOfOtherPrograms) {
     const TestDirectory directory;
     const auto storage = directory.sub("storage");
     EXPECT_TRUE(find_foreign_data(storage).empty());

@@ -11,24 +11,25 @@ namespace {
 class NodeTest : public ::testing::Test {
   protected:
     NodeOptions options(bool in_cluster) {
-        NodeOptions made;
-        made.storage_path = directory_.sub("storage");
-        made.durability = shard::Durability::kOs;
-        if (!in_cluster) return made;
-        made.cluster.emplace();
-        made.cluster->version = "1.19.0";
-        made.cluster->open_consensus =
+        NodeOptions result;
+        result.storage_path = directory_.sub("storage");
+        result.durability = shard::Durability::kOs;
+        if (!in_cluster) return result;
+        result.cluster.emplace();
+        result.cluster->version = "1.19.0";
+        result.cluster->open_consensus =
             [this](std::unique_ptr<consensus::MetaStore> store,
                    consensus::MetaObserver& observer) -> Result<ClusterOptions::Opened> {
             consensus::Start start = consensus::Restart{};
             if (!store->has_raft_state()) start = consensus::Bootstrap{"http://self:6335"};
-            consensus::ConsensusOptions lane;
-            lane.tick = std::chrono::milliseconds(5);
-            QD_ASSIGN(auto opened, consensus::Consensus::open(std::move(store), start, lane,
-                                                              transport_, observer));
+            consensus::ConsensusOptions consensus_options;
+            consensus_options.tick = std::chrono::milliseconds(5);
+            QD_ASSIGN(auto opened,
+                      consensus::Consensus::open(std::move(store), start, consensus_options,
+                                                 transport_, observer));
             return ClusterOptions::Opened{std::move(opened), &transport_};
         };
-        return made;
+        return result;
     }
     std::unique_ptr<Node> open(bool in_cluster) {
         auto node = Node::open(options(in_cluster));
@@ -44,7 +45,8 @@ class NodeTest : public ::testing::Test {
         request.vectors.single = true;
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         return await_reply<bool>([&](auto reply) {
-            node.collections().create(name, request, TestPeer::patience(), std::move(reply));
+            node.collections().create(name, request, TestPeer::default_deadline(),
+                                      std::move(reply));
         });
     }
     static Result<std::vector<std::string>> names(Node& node) {
@@ -56,10 +58,11 @@ class NodeTest : public ::testing::Test {
             [&](auto reply) { node.points().count(name, {}, {}, std::move(reply)); });
     }
     static bool becomes_ready(Node& node) {
-        const auto deadline = TestPeer::patience();
+        const auto deadline = TestPeer::default_deadline();
         while (!deadline.passed()) {
-            const auto ready = await_reply<bool>(
-                [&](auto reply) { node.cluster().ready(TestPeer::patience(), std::move(reply)); });
+            const auto ready = await_reply<bool>([&](auto reply) {
+                node.cluster().ready(TestPeer::default_deadline(), std::move(reply));
+            });
             if (ready.ok() && *ready) return true;
             std::this_thread::yield();
         }
@@ -70,15 +73,15 @@ class NodeTest : public ::testing::Test {
     FakeTransport transport_;
 };
 
-TEST_F(NodeTest, DataOfAProcessAloneBecomesTheClustersAndStays) {
+TEST_F(NodeTest, KeepsStandaloneDataWhenConvertedToCluster) {
     PeerId peer;
     {
-        const auto alone = open(false);
-        ASSERT_NE(alone, nullptr);
-        peer = alone->peer();
-        EXPECT_EQ(alone->consensus(), nullptr);
-        EXPECT_FALSE(alone->cluster().info().enabled);
-        ASSERT_TRUE(create(*alone, "before").ok());
+        const auto standalone = open(false);
+        ASSERT_NE(standalone, nullptr);
+        peer = standalone->peer();
+        EXPECT_EQ(standalone->consensus(), nullptr);
+        EXPECT_FALSE(standalone->cluster().info().enabled);
+        ASSERT_TRUE(create(*standalone, "before").ok());
     }
     for (int start = 0; start < 2; ++start) {
         const auto member = open(true);
@@ -89,8 +92,8 @@ TEST_F(NodeTest, DataOfAProcessAloneBecomesTheClustersAndStays) {
         EXPECT_TRUE(info.enabled);
         EXPECT_EQ(info.peers, (std::map<PeerId, std::string>{{peer, "http://self:6335/"}}));
         const auto name = "in-cluster-" + std::to_string(start);
-        const auto made = create(*member, name);
-        ASSERT_TRUE(made.ok()) << describe(made.error());
+        const auto created = create(*member, name);
+        ASSERT_TRUE(created.ok()) << describe(created.error());
         EXPECT_EQ(*count(*member, "before"), 0U);
         EXPECT_EQ(*count(*member, name), 0U);
         EXPECT_EQ(names(*member)->size(), 2U + static_cast<std::size_t>(start));
@@ -98,7 +101,7 @@ TEST_F(NodeTest, DataOfAProcessAloneBecomesTheClustersAndStays) {
     }
 }
 
-TEST_F(NodeTest, StorageOfEarlierVersionsIsRefused) {
+TEST_F(NodeTest, RejectsLegacyStorage) {
     std::filesystem::create_directories(directory_.sub("storage") + "/catalog");
     const auto node = Node::open(options(false));
     ASSERT_FALSE(node.ok());

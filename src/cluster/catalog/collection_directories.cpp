@@ -24,33 +24,35 @@ namespace qdrantd::cluster {
 
 namespace {
 
-std::optional<std::uint64_t> number_of(const std::string& name) {
+std::optional<std::uint64_t> parse_number(const std::string& name) {
     std::uint64_t number = 0;
-    const auto [end, failed] = std::from_chars(name.data(), name.data() + name.size(), number);
-    // Only what would be written back in the same way: `007` is not ours.
-    if (failed != std::errc() || std::to_string(number) != name) return std::nullopt;
+    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
+    // Only the canonical form counts: this server never writes `007`.
+    if (error != std::errc() || std::to_string(number) != name) return std::nullopt;
     return number;
 }
 
-struct Life {
+struct DirectoryId {
     std::uint64_t uid = 0;
     std::uint64_t incarnation = 0;
-    auto operator<=>(const Life&) const = default;
+    auto operator<=>(const DirectoryId&) const = default;
 };
 
-std::optional<Life> life_of(const std::string& name) {
+std::optional<DirectoryId> parse_directory_id(const std::string& name) {
     const auto dash = name.find('-');
     if (dash == std::string::npos) return std::nullopt;
-    const auto uid = number_of(name.substr(0, dash));
-    const auto incarnation = number_of(name.substr(dash + 1));
+    const auto uid = parse_number(name.substr(0, dash));
+    const auto incarnation = parse_number(name.substr(dash + 1));
     if (!uid || !incarnation) return std::nullopt;
-    return Life{*uid, *incarnation};
+    return DirectoryId{*uid, *incarnation};
 }
 
-std::string directory_name_of(const Life& life) { return fmt::format("{}-{}", life.uid, life.incarnation); }
+std::string directory_name_of(const DirectoryId& id) {
+    return fmt::format("{}-{}", id.uid, id.incarnation);
+}
 
-/// What `parse` makes of the names of a folder's entries, without the extension of the records
-/// beside folders; nothing when the folder is not there.
+/// Parses the names of a directory's entries, ignoring the extension of shard registry files. A
+/// missing directory yields an empty set.
 template <typename Parse>
 auto names_in(const std::string& directory, Parse parse)
     -> Result<std::set<typename decltype(parse(std::string()))::value_type>> {
@@ -59,25 +61,27 @@ auto names_in(const std::string& directory, Parse parse)
     std::filesystem::directory_iterator entries(directory, error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto& path = entries->path();
-        const bool record = path.extension() == shard::ShardRegistry::kExtension;
-        if (const auto one = parse((record ? path.stem() : path.filename()).string()))
-            found.insert(*one);
+        const bool is_registry = path.extension() == shard::ShardRegistry::kExtension;
+        if (const auto parsed = parse((is_registry ? path.stem() : path.filename()).string()))
+            found.insert(*parsed);
     }
     if (error && error != std::errc::no_such_file_or_directory)
         return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
     return found;
 }
 
-/// A collection's folder and the record beside it. Where there is one already, nothing is moved.
-Status move(const std::string& from, const std::string& to) {
-    const auto record = [](const std::string& directory) {
+/// Moves a collection's directory and its shard registry. Fails rather than overwrite either.
+Status move_collection(const std::string& from, const std::string& to) {
+    const auto registry_path = [](const std::string& directory) {
         return shard::ShardRegistry::path_of(directory);
     };
-    for (const auto& [old, now] : {std::pair(from, to), std::pair(record(from), record(to))}) {
-        if (!storage::file_exists(old)) continue;
-        if (storage::file_exists(now))
-            return Error{ErrorCode::kIo, fmt::format("cannot move {}: {} exists", old, now)};
-        QD_TRY(storage::rename_durably(old, now));
+    for (const auto& [source, destination] :
+         {std::pair(from, to), std::pair(registry_path(from), registry_path(to))}) {
+        if (!storage::file_exists(source)) continue;
+        if (storage::file_exists(destination))
+            return Error{ErrorCode::kIo,
+                         fmt::format("cannot move {}: {} exists", source, destination)};
+        QD_TRY(storage::rename_durably(source, destination));
     }
     return {};
 }
@@ -86,7 +90,8 @@ void remove_tree(const std::string& directory) {
     std::error_code error;
     std::filesystem::remove_all(directory, error);
     if (error)
-        log_warn("cluster", "folder_not_removed", "folder={} error={}", directory, error.message());
+        log_warn("cluster", "directory_not_removed", "directory={} error={}", directory,
+                 error.message());
 }
 
 }  // namespace
@@ -105,10 +110,12 @@ bool CollectionDirectories::has(const meta::CollectionRecord& record) const {
            storage::file_exists(shard::ShardRegistry::path_of(of(record)));
 }
 
-void CollectionDirectories::remove(const meta::CollectionRecord& record) const { remove(of(record)); }
+void CollectionDirectories::remove(const meta::CollectionRecord& record) const {
+    remove(of(record));
+}
 
 void CollectionDirectories::remove(const std::string& directory) {
-    // First what says that there must be shards.
+    // Remove the registry first, because it asserts that shards exist.
     remove_tree(shard::ShardRegistry::path_of(directory));
     remove_tree(directory);
 }
@@ -116,45 +123,46 @@ void CollectionDirectories::remove(const std::string& directory) {
 Status CollectionDirectories::begin(const meta::State& state, bool joining) const {
     warn_of_foreign_data(storage_path_);
     if (!joining && state.next_uid() == meta::State().next_uid()) {
-        QD_ASSIGN(const auto found, names_in(root_, life_of));
+        QD_ASSIGN(const auto found, names_in(root_, parse_directory_id));
         if (!found.empty()) {
-            return Error{ErrorCode::kChecksum,
-                         fmt::format("the metadata of this peer is missing, but {}/{} holds data: "
-                                     "restore {}/meta, or move {} away to start empty",
-                                     root_, directory_name_of(*found.begin()), storage_path_, root_)};
+            return Error{
+                ErrorCode::kChecksum,
+                fmt::format("the metadata of this peer is missing, but {}/{} holds data: "
+                            "restore {}/meta, or move {} away to start empty",
+                            root_, directory_name_of(*found.begin()), storage_path_, root_)};
         }
     }
     QD_TRY(storage::create_directories_durably(root_));
-    QD_ASSIGN(const auto found, names_in(root_, life_of));
-    for (const auto& life : found)
-        QD_TRY(shard::undo_installs(fmt::format("{}/{}", root_, directory_name_of(life))));
+    QD_ASSIGN(const auto found, names_in(root_, parse_directory_id));
+    for (const auto& id : found)
+        QD_TRY(shard::undo_installs(fmt::format("{}/{}", root_, directory_name_of(id))));
     QD_TRY(quarantine_unknown(state));
     return remove_leftovers(state);
 }
 
 Status CollectionDirectories::quarantine_unknown(const meta::State& state) const {
-    QD_ASSIGN(const auto found, names_in(root_, life_of));
-    for (const auto& life : found) {
-        if (life.uid < state.next_uid()) continue;
-        const auto directory = fmt::format("{}/{}", root_, directory_name_of(life));
-        const auto aside = fmt::format("{}/{}", quarantine_dir_, directory_name_of(life));
+    QD_ASSIGN(const auto found, names_in(root_, parse_directory_id));
+    for (const auto& id : found) {
+        if (id.uid < state.next_uid()) continue;
+        const auto directory = fmt::format("{}/{}", root_, directory_name_of(id));
+        const auto quarantined = fmt::format("{}/{}", quarantine_dir_, directory_name_of(id));
         QD_TRY(storage::create_directories_durably(quarantine_dir_));
-        QD_TRY(move(directory, aside));
-        log_warn("cluster", "folder_set_aside", "from={} to={}", directory, aside);
+        QD_TRY(move_collection(directory, quarantined));
+        log_warn("cluster", "directory_quarantined", "from={} to={}", directory, quarantined);
     }
     return {};
 }
 
 Status CollectionDirectories::remove_leftovers(const meta::State& state) const {
-    std::set<Life> known;
+    std::set<DirectoryId> known;
     for (const auto& [name, record] : state.collections())
         known.insert({record->uid, record->incarnation});
-    QD_ASSIGN(const auto found, names_in(root_, life_of));
-    for (const auto& life : found) {
-        // Not what a newer state than this one has allotted meanwhile.
-        if (known.contains(life) || life.uid >= state.next_uid()) continue;
-        const auto directory = fmt::format("{}/{}", root_, directory_name_of(life));
-        log_info("cluster", "folder_removed", "folder={}", directory);
+    QD_ASSIGN(const auto found, names_in(root_, parse_directory_id));
+    for (const auto& id : found) {
+        // A higher uid may have been allocated by newer metadata in the meantime.
+        if (known.contains(id) || id.uid >= state.next_uid()) continue;
+        const auto directory = fmt::format("{}/{}", root_, directory_name_of(id));
+        log_info("cluster", "directory_removed", "directory={}", directory);
         remove(directory);
     }
     return {};
@@ -162,19 +170,21 @@ Status CollectionDirectories::remove_leftovers(const meta::State& state) const {
 
 Status CollectionDirectories::restore_quarantined(const meta::CollectionRecord& record) const {
     if (!storage::file_exists(quarantine_dir_)) return {};
-    const auto aside = fmt::format("{}/{}", quarantine_dir_, directory_name_of({record.uid, record.incarnation}));
-    if (!storage::file_exists(aside) && !storage::file_exists(shard::ShardRegistry::path_of(aside)))
+    const auto quarantined =
+        fmt::format("{}/{}", quarantine_dir_, directory_name_of({record.uid, record.incarnation}));
+    if (!storage::file_exists(quarantined) &&
+        !storage::file_exists(shard::ShardRegistry::path_of(quarantined)))
         return {};
-    QD_TRY(move(aside, of(record)));
-    log_warn("cluster", "folder_brought_back", "from={} to={}", aside, of(record));
+    QD_TRY(move_collection(quarantined, of(record)));
+    log_warn("cluster", "directory_restored", "from={} to={}", quarantined, of(record));
     return {};
 }
 
 void CollectionDirectories::remove_other_shards(const meta::CollectionRecord& record, PeerId self,
-                                  bool keep_lost) const {
-    const auto found = names_in(of(record), number_of);
+                                                bool keep_lost) const {
+    const auto found = names_in(of(record), parse_number);
     if (!found.ok()) {
-        log_warn("cluster", "folder_not_read", "error={}", describe(found.error()));
+        log_warn("cluster", "directory_unreadable", "error={}", describe(found.error()));
         return;
     }
     for (const auto number : *found) {
@@ -182,19 +192,20 @@ void CollectionDirectories::remove_other_shards(const meta::CollectionRecord& re
             record.shards.begin(), record.shards.end(),
             [number](const auto& placement) { return placement.shard.value == number; });
         if (placed != record.shards.end() && placed->has(self)) continue;
-        // Without a copy in sync anywhere this may be one that is being brought back.
+        // With no in-sync replica anywhere, these files may be part of a recovery.
         if (keep_lost && placed != record.shards.end() && placed->is_lost()) continue;
-        // A number that was not given yet is nobody's that we know; others were of removed keys.
+        // A shard number that was never allocated is not ours. Lower ones belonged to removed shard
+        // keys.
         if (placed == record.shards.end() && number >= record.next_shard) continue;
         const auto directory = fmt::format("{}/{}", of(record), number);
         if (shard::has_unmerged_marker(directory)) {
             // If the move fails the files stay here, and the next change of placement tries again.
             if (const auto moved = shard::quarantine_shard(of(record), directory); !moved.ok())
-                log_error("cluster", "replica_not_quarantined", "folder={} error={:?}", directory,
-                          describe(moved.error()));
+                log_error("cluster", "replica_not_quarantined", "directory={} error={:?}",
+                          directory, describe(moved.error()));
             continue;
         }
-        log_info("cluster", "shard_removed", "folder={}", directory);
+        log_info("cluster", "shard_removed", "directory={}", directory);
         remove_tree(directory);
     }
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The folders of the collections on this peer: <storage>/collections/<uid>-<incarnation>/<shard>.
-// What this line of metadata allotted and does not name any more is removed; what it never heard of
-// is somebody's data and is set aside, until metadata comes that names it
-// (docs/formats/collection-folders.md). Thread safety: restore_quarantined() and remove() any thread, the
-// others one. Errors: kIo; kChecksum when the metadata is gone although there is data.
+// Manages the directories of local collections: <storage>/collections/<uid>-<incarnation>/<shard>
+// (docs/formats/collection-folders.md). A directory whose uid this metadata allocated and no longer
+// lists is removed. One whose uid it never allocated may hold someone's data, and is quarantined
+// until metadata arrives that lists it.
+// Thread safety: restore_quarantined() and remove() from any thread; the other methods from one.
+// Errors: kIo; kChecksum if there is data but the metadata is missing.
 #pragma once
 
 #include <cstdint>
@@ -19,21 +20,22 @@ class CollectionDirectories {
   public:
     explicit CollectionDirectories(const std::string& storage_path);
 
-    /// What a start does: makes the root, sets aside, and tidies. Data beside metadata that never
-    /// allotted anything is refused, unless this peer is `joining`: then its metadata is still to
-    /// come, and the data is set aside.
+    /// Runs at startup: creates the root, quarantines unknown directories and removes leftovers.
+    /// Fails if there is data although the metadata never allocated a uid, unless the peer is
+    /// `joining`: then its metadata is still to arrive, and the data is quarantined.
     Status begin(const meta::State& state, bool joining) const;
-    /// Removes what a crash left of creations and deletions.
+    /// Removes what a crash left behind during a creation or deletion.
     Status remove_leftovers(const meta::State& state) const;
-    /// What was set aside of this very collection is here again. Before its shards are opened.
+    /// Moves this incarnation of the collection back from quarantine. Call it before its shards
+    /// open.
     Status restore_quarantined(const meta::CollectionRecord& record) const;
     [[nodiscard]] std::string of(const meta::CollectionRecord& record) const;
-    /// Whether anything of it is here.
+    /// True if any file of the collection exists locally.
     [[nodiscard]] bool has(const meta::CollectionRecord& record) const;
-    /// What cannot be removed now is removed by the next remove_leftovers().
+    /// Files that cannot be removed now are left to the next remove_leftovers().
     void remove(const meta::CollectionRecord& record) const;
-    /// Removes shards of a collection that have no replica on `self` (any more). `keep_lost`: but
-    /// have one elsewhere. A shard with unmerged writes is quarantined instead.
+    /// Removes the local files of shards that have no replica on `self`. With `keep_lost`, the
+    /// files of lost shards are kept. A shard with unmerged writes is quarantined instead.
     void remove_other_shards(const meta::CollectionRecord& record, PeerId self,
                              bool keep_lost) const;
 

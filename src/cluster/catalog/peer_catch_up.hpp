@@ -27,7 +27,8 @@ class PeerCatchUp {
 
     /// Calls `done` once, on any thread. The wait for a lease may overrun `deadline`, because
     /// ending it early would acknowledge a change that another peer can still ignore.
-    void wait(const consensus::MetaSnapshot& now, Deadline deadline, UniqueFunction<void()> done);
+    void wait(const consensus::MetaSnapshot& metadata, Deadline deadline,
+              UniqueFunction<void()> done);
 
   private:
     consensus::Transport* const transport_;

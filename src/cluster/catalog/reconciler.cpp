@@ -13,13 +13,13 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Those of other peers count, which may ask for what never comes.
-constexpr std::size_t kWaitingMax = 4096;
-/// Who waits says itself what it makes of its deadline; later it is forgotten.
-constexpr Duration kGrace = std::chrono::seconds(1);
-/// Shards opened before this peer is ready, where they could as well be opened on first use: what
-/// takes a few seconds.
-constexpr std::size_t kOpenedAhead = 256;
+/// Other peers can add waiters for entries that never arrive, so their number is bounded.
+constexpr std::size_t kReconcileWaitersMax = 4096;
+/// A waiter enforces its own deadline. It is dropped this long afterwards.
+constexpr Duration kWaiterGrace = std::chrono::seconds(1);
+/// The most shards that are opened at startup although they could open on first use. This many take
+/// a few seconds.
+constexpr std::size_t kEagerOpenShardsMax = 256;
 
 Error server_stopping() { return {ErrorCode::kUnavailable, "the server is stopping"}; }
 
@@ -33,13 +33,12 @@ bool is_member(const meta::State& state, PeerId self) {
 }
 
 /// Replica sets are left out: routers get them from the replica directory as soon as they apply.
-bool routes_differ(const meta::CollectionRecord& one, const meta::CollectionRecord& other) {
-    return &one != &other &&
-           (one.keys_version != other.keys_version || one.config_version != other.config_version ||
-            one.schema != other.schema);
+bool routes_differ(const meta::CollectionRecord& a, const meta::CollectionRecord& b) {
+    return &a != &b && (a.keys_version != b.keys_version || a.config_version != b.config_version ||
+                        a.schema != b.schema);
 }
 
-collection::ShardAvailability use_of(meta::ShardStage stage) {
+collection::ShardAvailability availability_of(meta::ShardStage stage) {
     using meta::ShardStage;
     if (stage == ShardStage::kActive) return collection::ShardAvailability::kAll;
     if (stage == ShardStage::kActiveRead) return collection::ShardAvailability::kMirroredToFallback;
@@ -56,9 +55,9 @@ Reconciler::Reconciler(Options options)
     QD_ASSERT(options_.make_remote_client != nullptr);
 }
 
-Status Reconciler::load(MetaSnapshotPtr now, bool joining) {
-    QD_TRY(directories_.begin(now->state, joining));
-    adopt(std::move(now));
+Status Reconciler::load(MetaSnapshotPtr metadata, bool joining) {
+    QD_TRY(directories_.begin(metadata->state, joining));
+    adopt(std::move(metadata));
     return {};
 }
 
@@ -75,40 +74,42 @@ bool Reconciler::ready() const {
     return ready_;
 }
 
-// What changed does not matter here: the state tells what to do.
-void Reconciler::on_applied(MetaSnapshotPtr now, std::vector<meta::Delta> /*deltas*/) {
-    adopt(std::move(now));
+// The deltas are not needed, because reconciliation compares whole states.
+void Reconciler::on_applied(MetaSnapshotPtr metadata, std::vector<meta::Delta> /*deltas*/) {
+    adopt(std::move(metadata));
     schedule();
 }
 
-void Reconciler::on_replaced(MetaSnapshotPtr now) {
+void Reconciler::on_replaced(MetaSnapshotPtr metadata) {
     {
         const std::lock_guard lock(mutex_);
         replaced_ = true;
     }
-    adopt(std::move(now));
+    adopt(std::move(metadata));
     schedule();
 }
 
-/// Shows `now` to requests. Makes what is new; closes nothing, for this must not block.
-void Reconciler::adopt(MetaSnapshotPtr now) {
+/// Publishes `metadata` to requests. Creates new collections but closes none, because it must not
+/// block.
+void Reconciler::adopt(MetaSnapshotPtr metadata) {
     const std::lock_guard lock(mutex_);
-    if (now_ && now->index < now_->index) return;
+    if (metadata_ && metadata->index < metadata_->index) return;
     CollectionRegistry::Table table;
-    for (const auto& [name, record] : now->state.collections()) {
+    for (const auto& [name, record] : metadata->state.collections()) {
         auto& local = local_collections_[record->uid];
-        if (!local) local = make_local_collection(name, record, now->state, !started_);
+        if (!local) local = make_local_collection(name, record, metadata->state, !started_);
         if (routes_differ(*local->record, *record)) set_outdated(record->uid, true);
-        if (local->record->keys_version != record->keys_version) sharding_changed_at_ = now->index;
+        if (local->record->keys_version != record->keys_version)
+            sharding_changed_at_ = metadata->index;
         local->record = record;
         (meta::is_staged(name) ? table.staged : table.collections).emplace(name, local->target);
         table.by_incarnation.emplace(std::pair(record->uid, record->incarnation), local->target);
     }
-    for (const auto& [alias, target] : now->state.aliases())
+    for (const auto& [alias, target] : metadata->state.aliases())
         table.aliases.emplace(alias, target);
-    now_ = std::move(now);
+    metadata_ = std::move(metadata);
     options_.registry->publish(std::move(table));
-    applied_ = now_->index;
+    applied_ = metadata_->index;
 }
 
 void Reconciler::set_outdated(std::uint64_t uid, bool outdated) {
@@ -124,13 +125,14 @@ bool Reconciler::routes_current(std::string_view name) const {
     if (!any_outdated_) return true;
     const std::lock_guard lock(mutex_);
     if (name.empty()) return outdated_.empty();
-    const auto record = now_->state.collection(options_.registry->resolve(name));
+    const auto record = metadata_->state.collection(options_.registry->resolve(name));
     return !record || !outdated_.contains(record->uid);
 }
 
 Reconciler::LocalCollectionPtr Reconciler::make_local_collection(const std::string& name,
-                                            const meta::CollectionPtr& record,
-                                            const meta::State& state, bool existed_at_startup) const {
+                                                                 const meta::CollectionPtr& record,
+                                                                 const meta::State& state,
+                                                                 bool existed_at_startup) const {
     collection::CollectionOptions options;
     options.name = meta::published_name(name);
     options.directory = directories_.of(*record);
@@ -138,18 +140,19 @@ Reconciler::LocalCollectionPtr Reconciler::make_local_collection(const std::stri
     options.schema = record->schema;
     options.searchers = options_.searchers;
     options.open_shards = options_.open_shards;
-    if (options_.watch) options.watch = options_.watch(name);
+    if (options_.observer_for) options.observer = options_.observer_for(name);
     options.open_concurrency = options_.open_concurrency;
     if (options_.replication) options.replication = options_.replication(*record);
     options.shard = options_.shard;
     options.shard.must_exist = must_have_shards(*record, state);
     options.shard.predates_process = existed_at_startup;
-    if (const auto back =
-            has_shards(*record, options_.self) ? directories_.restore_quarantined(*record) : Status();
-        !back.ok()) {
-        log_error("cluster", "folder_not_brought_back", "collection={} error={}", name,
-                  describe(back.error()));
-        options.shard.must_exist = true;  // rather than empty ones in their place
+    if (const auto restored = has_shards(*record, options_.self)
+                                  ? directories_.restore_quarantined(*record)
+                                  : Status();
+        !restored.ok()) {
+        log_error("cluster", "directory_not_restored", "collection={} error={}", name,
+                  describe(restored.error()));
+        options.shard.must_exist = true;  // do not create empty shards in their place
     }
     auto local = std::make_shared<LocalCollection>();
     local->closed = stays_closed(*record, existed_at_startup);
@@ -161,14 +164,14 @@ Reconciler::LocalCollectionPtr Reconciler::make_local_collection(const std::stri
     return local;
 }
 
-/// Shards are made empty for a collection that came to be while this peer was a member. Those of an
-/// older one it had in an earlier life: they are here, or they are lost.
+/// Empty shards are created only for a collection that was created while this peer was a member.
+/// The shards of an older collection date from an earlier membership, and either exist or are lost.
 bool Reconciler::must_have_shards(const meta::CollectionRecord& record,
                                   const meta::State& state) const {
     return !is_member(state, options_.self) || record.uid < state.admitted_at(options_.self);
 }
 
-/// Recovery mode spares what may have ended the process before. What is made meanwhile is opened.
+/// Recovery mode avoids opening what may have crashed the process. New collections are opened.
 bool Reconciler::stays_closed(const meta::CollectionRecord& record, bool existed_at_startup) const {
     return options_.closed && (existed_at_startup || directories_.has(record));
 }
@@ -180,14 +183,15 @@ model::CollectionConfig Reconciler::config_of(const meta::CollectionRecord& reco
 }
 
 collection::ShardLayout Reconciler::layout_of(const std::string& name,
-                                           const meta::CollectionRecord& record, bool member,
-                                           bool closed) const {
+                                              const meta::CollectionRecord& record, bool member,
+                                              bool closed) const {
     collection::ShardLayout layout;
     layout.keys_version = record.keys_version;
     if (const auto& change = record.resharding; change && !change->over()) {
         layout.ring = collection::RingChange{
             .key = change->key,
-            .excluded_shard = change->excludes_shard() ? std::optional(change->shard) : std::nullopt,
+            .excluded_shard =
+                change->excludes_shard() ? std::optional(change->shard) : std::nullopt,
             .held = change->blocks_writes(),
             .mixed = change->has_foreign_points(),
             .filling = change->stage != meta::ReshardingStage::kWriteCommitted};
@@ -195,42 +199,45 @@ collection::ShardLayout Reconciler::layout_of(const std::string& name,
     for (const auto& placement : record.shards) {
         if (placement.key) layout.keys.emplace(placement.shard, *placement.key);
         if (placement.stage != meta::ShardStage::kActive)
-            layout.uses.emplace(placement.shard, use_of(placement.stage));
+            layout.uses.emplace(placement.shard, availability_of(placement.stage));
         if (placement.min_keys_version > 0)
             layout.min_keys_version.emplace(placement.shard, placement.min_keys_version);
-        const bool alone = placement.is_only_on(options_.self);
+        const bool only_local = placement.is_only_on(options_.self);
         if (member && placement.is_lost() && !placement.has(options_.self))
             layout.lost.insert(placement.shard);
-        // Made its only copy by force: what it holds is all that is left, and is here or is lost.
-        if (alone && placement.set.forced_promotions > 0)
+        // After a forced promotion this replica holds all remaining data, so it must not be
+        // recreated empty.
+        if (only_local && placement.set.forced_promotions > 0)
             layout.must_exist.insert(placement.shard);
-        const bool here = alone || (options_.replication && placement.has(options_.self));
-        if (here && closed) {
+        const bool is_local = only_local || (options_.replication && placement.has(options_.self));
+        if (is_local && closed) {
             layout.closed.emplace(placement.shard, options_.closed(record, placement));
-        } else if (here) {
-            layout.here.insert(placement.shard);
+        } else if (is_local) {
+            layout.local.insert(placement.shard);
         }
-        if (!alone || options_.replication)
-            layout.clients.emplace(placement.shard, options_.make_remote_client(name, record, placement));
+        if (!only_local || options_.replication)
+            layout.clients.emplace(placement.shard,
+                                   options_.make_remote_client(name, record, placement));
     }
     return layout;
 }
 
 void Reconciler::when_reconciled(std::uint64_t uid, std::uint64_t index, Deadline deadline,
-                              Reply<bool> reply) {
-    // Those whose time is over make room first.
+                                 Reply<bool> reply) {
+    // Drop expired waiters first.
     notify_waiters();
     std::optional<Error> rejection;
     {
         const std::lock_guard lock(mutex_);
         if (stopping_) {
             rejection = server_stopping();
-        } else if (waiting_.size() >= kWaitingMax) {
-            rejection = Error{ErrorCode::kUnavailable, "too many wait for changes of metadata", 1};
+        } else if (waiting_.size() >= kReconcileWaitersMax) {
+            rejection = Error{ErrorCode::kUnavailable,
+                              "too many requests are waiting for metadata changes; retry later", 1};
         } else {
-            const auto over =
-                deadline.is_never() ? deadline : Deadline::at(deadline.when() + kGrace);
-            waiting_.push_back({uid, index, over, std::exchange(reply, {})});
+            const auto expires_at =
+                deadline.is_never() ? deadline : Deadline::at(deadline.when() + kWaiterGrace);
+            waiting_.push_back({uid, index, expires_at, std::exchange(reply, {})});
         }
     }
     if (rejection) return reply(std::move(*rejection));
@@ -238,27 +245,30 @@ void Reconciler::when_reconciled(std::uint64_t uid, std::uint64_t index, Deadlin
 }
 
 void Reconciler::notify_waiters() {
-    std::vector<std::pair<Reply<bool>, Result<bool>>> answers;
+    std::vector<std::pair<Reply<bool>, Result<bool>>> completed;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(waiting_, [&](Waiter& one) {
-            Result<bool> answer = true;
+        std::erase_if(waiting_, [&](Waiter& waiter) {
+            Result<bool> result = true;
             bool reconciled = false;
-            if (const auto local = local_collections_.find(one.uid); local != local_collections_.end()) {
-                reconciled = local->second->reconciled >= one.index;
-                if (reconciled && local->second->failure) answer = *local->second->failure;
+            if (const auto local = local_collections_.find(waiter.uid);
+                local != local_collections_.end()) {
+                reconciled = local->second->reconciled >= waiter.index;
+                if (reconciled && local->second->failure) result = *local->second->failure;
             } else {
-                reconciled = now_ && now_->index >= one.index && now_->state.next_uid() > one.uid;
+                reconciled = metadata_ && metadata_->index >= waiter.index &&
+                             metadata_->state.next_uid() > waiter.uid;
             }
-            if (!reconciled && !one.over.passed()) return false;
+            if (!reconciled && !waiter.expires_at.passed()) return false;
             if (!reconciled)
-                answer = Error{ErrorCode::kTimeout, "the change of metadata was not seen in time"};
-            answers.emplace_back(std::move(one.reply), std::move(answer));
+                result = Error{ErrorCode::kTimeout,
+                               "timed out waiting for this peer to apply a metadata change"};
+            completed.emplace_back(std::move(waiter.reply), std::move(result));
             return true;
         });
     }
-    for (auto& [reply, answer] : answers)
-        reply(std::move(answer));
+    for (auto& [reply, result] : completed)
+        reply(std::move(result));
 }
 
 void Reconciler::schedule() {
@@ -267,8 +277,9 @@ void Reconciler::schedule() {
         if (!started_ || posted_ || stopping_) return;
         posted_ = true;
     }
-    // The lane is for this alone and holds at most this one task: it refuses only when it ended.
-    if (!options_.strand->post([this] { run(); }).ok()) log_info("cluster", "lane_ended", "");
+    // The strand holds at most this one task, so it rejects the task only after it has stopped.
+    if (!options_.strand->post([this] { run(); }).ok())
+        log_info("cluster", "reconciler_stopped", "");
 }
 
 void Reconciler::run() {
@@ -281,37 +292,39 @@ void Reconciler::run() {
 }
 
 bool Reconciler::reconcile_all() {
-    MetaSnapshotPtr now;
+    MetaSnapshotPtr metadata;
     std::vector<std::pair<std::uint64_t, LocalCollectionPtr>> locals;
     bool replaced = false;
     {
         const std::lock_guard lock(mutex_);
-        now = now_;
+        metadata = metadata_;
         replaced = std::exchange(replaced_, false);
-        // Newest first: who has just made one is waiting for it.
+        // Newest first, because the creator of a new collection is waiting for it.
         locals.assign(local_collections_.rbegin(), local_collections_.rend());
     }
-    std::set<std::uint64_t> wanted;
-    for (const auto& [name, record] : now->state.collections())
-        wanted.insert(record->uid);
-    // After a replacement remove_leftovers() follows, which must not meet a removal that has just begun.
+    std::set<std::uint64_t> live_uids;
+    for (const auto& [name, record] : metadata->state.collections())
+        live_uids.insert(record->uid);
+    // After a metadata snapshot, files are removed synchronously so that remove_leftovers() below
+    // does not race with the removal.
     for (const auto& [uid, local] : locals) {
-        if (!wanted.contains(uid) && !local->retired) retire(uid, *local, replaced);
+        if (!live_uids.contains(uid) && !local->retired) retire(uid, *local, replaced);
     }
-    // What was made and removed while this peer had nothing to tell it by.
-    if (const auto tidied = replaced ? directories_.remove_leftovers(now->state) : Status(); !tidied.ok())
-        log_warn("cluster", "folders_not_tidied", "error={}", describe(tidied.error()));
+    // A metadata snapshot can skip both the creation and the deletion of a collection.
+    if (const auto cleaned = replaced ? directories_.remove_leftovers(metadata->state) : Status();
+        !cleaned.ok())
+        log_warn("cluster", "directory_cleanup_failed", "error={}", describe(cleaned.error()));
     for (const auto& [uid, local] : locals) {
         if (stopping()) return false;
-        if (wanted.contains(uid) && !reconcile(*local, now->index)) return true;
+        if (live_uids.contains(uid) && !reconcile(*local, metadata->index)) return true;
     }
     for (const auto& [uid, local] : locals) {
         if (stopping()) return false;
-        if (is_newer(now->index)) return true;
-        if (!wanted.contains(uid) || local->opened) continue;
-        const auto opened = opens_eagerly(*local) ? open(*local, now->index) : Status();
+        if (is_newer(metadata->index)) return true;
+        if (!live_uids.contains(uid) || local->opened) continue;
+        const auto opened = opens_eagerly(*local) ? open(*local, metadata->index) : Status();
         if (!opened.ok() && opened.error().code == ErrorCode::kCancelled) return !stopping();
-        // Its shards are tried again when they are asked for.
+        // Shards that failed to open are retried on first use.
         local->opened = true;
         if (!opened.ok()) {
             log_error("cluster", "collection_not_opened", "collection={} error={}", local->name,
@@ -323,14 +336,14 @@ bool Reconciler::reconcile_all() {
     {
         const std::lock_guard lock(mutex_);
         first = !std::exchange(ready_, true);
-        more = now_->index > now->index;
+        more = metadata_->index > metadata->index;
     }
     if (first) log_info("cluster", "collections_opened", "count={}", locals.size());
     if (first && options_.on_ready) options_.on_ready();
     return more;
 }
 
-void Reconciler::retire(std::uint64_t uid, LocalCollection& local, bool at_once) {
+void Reconciler::retire(std::uint64_t uid, LocalCollection& local, bool synchronous) {
     local.retired = true;
     meta::CollectionPtr record;
     {
@@ -342,7 +355,7 @@ void Reconciler::retire(std::uint64_t uid, LocalCollection& local, bool at_once)
     const auto removal = [this, uid, name = local.name, record] {
         remove_files(uid, name, *record);
     };
-    if (at_once || !removals_.post(removal).ok()) removal();
+    if (synchronous || !removals_.post(removal).ok()) removal();
 }
 
 void Reconciler::remove_files(std::uint64_t uid, const std::string& name,
@@ -364,7 +377,7 @@ bool Reconciler::reconcile(LocalCollection& local, std::uint64_t index) {
     {
         const std::lock_guard lock(mutex_);
         record = local.record;
-        member = is_member(now_->state, options_.self);
+        member = is_member(metadata_->state, options_.self);
     }
     if (record != local.applied_record) update_shards(local, record, member);
     if (any_outdated_) {
@@ -394,15 +407,16 @@ bool Reconciler::reconcile(LocalCollection& local, std::uint64_t index) {
     return true;
 }
 
-/// The collection was made from its first record, so only what differs from it is told.
-void Reconciler::update_shards(LocalCollection& local, const meta::CollectionPtr& record, bool member) {
+/// Passes on only what differs from the record that the shards already reflect.
+void Reconciler::update_shards(LocalCollection& local, const meta::CollectionPtr& record,
+                               bool member) {
     const auto* before = local.applied_record.get();
     const bool placed = before == nullptr || before->shards != record->shards;
     if (placed || before->keys_version != record->keys_version)
         local.target->place(layout_of(local.name, *record, member, local.closed));
     if (placed) {
         directories_.remove_other_shards(*record, options_.self, member);
-        // Shards that came here are opened with the others.
+        // Newly placed shards must be opened too.
         if (before != nullptr) local.opened = false;
     }
     if (before == nullptr || before->config_version != record->config_version)
@@ -412,7 +426,8 @@ void Reconciler::update_shards(LocalCollection& local, const meta::CollectionPtr
     local.applied_record = record;
 }
 
-/// Copies take part in what the others do from the start; for the rest there may be no room.
+/// A replicated shard must take part in replication from the start. Other shards open early only
+/// while there is capacity.
 bool Reconciler::opens_eagerly(const LocalCollection& local) const {
     const auto& shards = local.applied_record->shards;
     return !options_.open_shards ||
@@ -421,18 +436,19 @@ bool Reconciler::opens_eagerly(const LocalCollection& local) const {
                            return placement.has(options_.self) &&
                                   !placement.is_only_on(options_.self);
                        }) ||
-           (options_.open_shards->count() < kOpenedAhead && options_.open_shards->has_room());
+           (options_.open_shards->count() < kEagerOpenShardsMax &&
+            options_.open_shards->has_room());
 }
 
-/// Opens at least one shard, then makes way for what is newer (kCancelled).
+/// Opens at least one shard, and then yields with kCancelled if newer metadata has arrived.
 Status Reconciler::open(LocalCollection& local, std::uint64_t index) {
     bool first = true;
     const auto start = SystemClock::instance().now();
     auto opened = local.target->open([this, index, &first]() -> Status {
-        const bool go_on = !stopping() && (first || !is_newer(index));
+        const bool proceed = !stopping() && (first || !is_newer(index));
         first = false;
-        if (go_on) return {};
-        return Error{ErrorCode::kCancelled, "something newer is to be done first"};
+        if (proceed) return {};
+        return Error{ErrorCode::kCancelled, "opening was interrupted by newer metadata"};
     });
     local.open_time = local.open_time.load() + (SystemClock::instance().now() - start);
     return opened;
@@ -446,7 +462,7 @@ Duration Reconciler::open_time(std::uint64_t uid) const {
 
 bool Reconciler::is_newer(std::uint64_t index) const {
     const std::lock_guard lock(mutex_);
-    return now_->index > index;
+    return metadata_->index > index;
 }
 
 bool Reconciler::stopping() const {
@@ -461,8 +477,8 @@ void Reconciler::begin_shutdown() {
         stopping_ = true;
         waiting.swap(waiting_);
     }
-    for (auto& one : waiting)
-        one.reply(server_stopping());
+    for (auto& waiter : waiting)
+        waiter.reply(server_stopping());
 }
 
 void Reconciler::stop() {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes what is on this peer match the metadata. Names and aliases show in the registry as soon as
-// an entry is applied; opening, changing and removing shards follows on a lane of its own, always
-// towards the newest state, so that missed steps and restarts need no care of their own.
-// How to use: load(), start(), hand it to the MetaLog as observer, stop(). Requests that changed
-// something wait by when_reconciled(). Thread safety: all methods. Ownership: owns the collections,
-// shares them with the registry; borrows the executors. Invariants: shards of one collection are
-// touched by the lane alone; a collection is removed from the metadata before its files are.
+// Makes the local collections match the metadata. Names and aliases appear in the registry as soon
+// as an entry is applied. Opening, changing and removing shards follows on a dedicated strand,
+// which always works towards the newest state, so skipped entries and restarts need no special
+// handling.
+// How to use: call load() and start(), register it as the observer of the MetaLog, and finally call
+// stop(). A request that changed the metadata waits with when_reconciled().
+// Thread safety: all methods.
+// Ownership: owns the collections and shares them with the registry; borrows the executors.
+// Invariants: only the strand changes the shards of a collection. A collection is removed from the
+// metadata before its files are.
 #pragma once
 
 #include <atomic>
@@ -19,10 +22,10 @@
 #include <string_view>
 #include <vector>
 
+#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/collection/collection.hpp>
-#include <qdrantd/base/deadline.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/catalog/collection_directories.hpp"
@@ -32,7 +35,7 @@ namespace qdrantd::cluster {
 class Reconciler final : public consensus::MetaObserver {
   public:
     using MetaSnapshotPtr = std::shared_ptr<const consensus::MetaSnapshot>;
-    /// Serves a shard that this peer does not serve from its own disk.
+    /// Creates the client of a shard that is not served directly from the local disk.
     using RemoteClientFactory = std::function<std::shared_ptr<collection::ShardClient>(
         const std::string& collection, const meta::CollectionRecord& record,
         const meta::ShardPlacement& placement)>;
@@ -40,70 +43,72 @@ class Reconciler final : public consensus::MetaObserver {
         std::string storage_path;
         PeerId self;
         CollectionRegistry* registry = nullptr;
-        Executor* strand = nullptr;  // one thread, for this alone
+        Executor* strand = nullptr;  // a dedicated executor with one thread
         Executor* searchers = nullptr;
-        shard::ShardOptions shard;  // of every shard
+        shard::ShardOptions shard;  // for every shard
         RemoteClientFactory make_remote_client;
-        /// What the shards of a collection know of their copies elsewhere. Then `make_remote_client` is
-        /// asked for every shard. Null in a process that stands alone.
+        /// Supplies the replication options of a collection's shards. If it is set,
+        /// `make_remote_client` is called for every shard. Null in standalone mode.
         std::function<std::function<std::optional<shard::ReplicationOptions>(ShardId)>(
             const meta::CollectionRecord& record)>
             replication = nullptr;
-        /// Of the process; null: shards stay open.
+        /// The cache of the process. If null, shards stay open.
         std::shared_ptr<collection::OpenShardCache> open_shards = nullptr;
-        /// In recovery mode: answers for a shard here, for collections that this peer had before
-        /// stay closed. Null otherwise.
+        /// Set only in recovery mode, in which existing collections stay closed. Creates the client
+        /// that responds in place of a local shard.
         std::function<std::shared_ptr<collection::ShardClient>(
             const meta::CollectionRecord& record, const meta::ShardPlacement& placement)>
             closed = nullptr;
-        /// Called once, on the lane, when ready() turns true.
+        /// Called once, on the strand, when ready() becomes true.
         std::function<void()> on_ready = nullptr;
-        /// Who is told of the work of a collection's shards here. May be null.
-        std::function<std::shared_ptr<collection::UsageObserver>(const std::string& name)> watch =
-            nullptr;
-        /// Beats what the collections say.
+        /// Returns the usage observer of a collection. May be null.
+        std::function<std::shared_ptr<collection::UsageObserver>(const std::string& name)>
+            observer_for = nullptr;
+        /// Overrides the settings of the collections.
         model::OptimizersConfigDiff optimizers = {};
-        std::size_t open_concurrency = 4;  // shards of one collection
+        std::size_t open_concurrency = 4;  // shards per collection
     };
     explicit Reconciler(Options options);
 
-    /// Shows the collections of `now` and tidies their folders. Nothing is opened yet. `joining`:
-    /// a cluster took this peer in, and nothing of its metadata has come.
-    Status load(MetaSnapshotPtr now, bool joining);
-    /// Opens collections on the lane, as many as may stay open; ready() turns true at the end.
+    /// Publishes the collections of `metadata` and cleans up their directories, but opens nothing.
+    /// `joining` is true if a cluster has admitted this peer and none of its metadata has arrived.
+    Status load(MetaSnapshotPtr metadata, bool joining);
+    /// Opens, on the strand, as many collections as may stay open. ready() then becomes true.
     void start();
-    /// True once the collections of load() were opened, or failed to, or are left for their first
-    /// use.
+    /// True once each collection of load() has opened, failed to open, or been left to open on
+    /// first use.
     [[nodiscard]] bool ready() const;
 
-    void on_applied(MetaSnapshotPtr now, std::vector<meta::Delta> deltas) override;
-    void on_replaced(MetaSnapshotPtr now) override;
+    void on_applied(MetaSnapshotPtr metadata, std::vector<meta::Delta> deltas) override;
+    void on_replaced(MetaSnapshotPtr metadata) override;
 
-    /// Replies once the shards here of collection `uid` are as of entry `index` or a later one,
-    /// with the error that kept them from opening; also when the collection and its files are gone.
-    /// One that is not known here yet is waited for. The deadline bounds how long that is kept, not
-    /// the answer, which is kTimeout when somebody else is answered; where very many wait it is
-    /// kUnavailable.
-    void when_reconciled(std::uint64_t uid, std::uint64_t index, Deadline deadline, Reply<bool> reply);
+    /// Replies once the local shards of collection `uid` reflect entry `index` or a later one, or
+    /// the collection and its files are gone. The reply carries the error if the shards failed to
+    /// open. A collection that is not known yet is waited for.
+    /// The deadline bounds only how long the waiter is kept: it gets kTimeout the next time that
+    /// waiters are checked. Replies kUnavailable if there are too many waiters.
+    void when_reconciled(std::uint64_t uid, std::uint64_t index, Deadline deadline,
+                         Reply<bool> reply);
 
     /// The time spent opening the shards of collection `uid` ahead of their first use.
     [[nodiscard]] Duration open_time(std::uint64_t uid) const;
-    /// The index of the metadata whose names and aliases the registry shows.
+    /// The index of the metadata whose names and aliases are in the registry.
     [[nodiscard]] std::uint64_t applied() const { return applied_.load(); }
     /// The index at which the shard keys or the hash ring of any collection last changed.
     [[nodiscard]] std::uint64_t sharding_changed_at() const { return sharding_changed_at_.load(); }
-    /// Whether the collection, given by name or alias, has been told its newest sharding,
-    /// configuration and payload schema. An empty name asks about all collections.
+    /// True if the collection, given by name or alias, has received its newest sharding,
+    /// configuration and payload schema. An empty name checks all collections.
     [[nodiscard]] bool routes_current(std::string_view name) const;
 
-    /// Ends work on the lane that takes long; answers all who wait.
+    /// Cancels long work on the strand and fails all waiters.
     void begin_shutdown();
-    /// Closes all collections. REQUIRES: the lane has ended.
+    /// Closes all collections.
+    /// REQUIRES: the strand has stopped.
     void stop();
 
   private:
-    /// A collection as it is here. `record`, `reconciled` and `failure` under the lock, the rest on
-    /// the lane.
+    /// The local state of a collection. `mutex_` guards `record`, `reconciled` and `failure`; the
+    /// other fields belong to the strand.
     struct LocalCollection {
         std::string name;
         CollectionRegistry::CollectionPtr target;
@@ -111,47 +116,51 @@ class Reconciler final : public consensus::MetaObserver {
         std::uint64_t reconciled = 0;
         std::optional<Error> failure;
         std::atomic<Duration> open_time{};
-        meta::CollectionPtr applied_record;  // what the shards know of
-        bool existed_at_startup = false;   // opened when nothing else is to do
+        meta::CollectionPtr applied_record;  // the record that the shards reflect
+        bool existed_at_startup = false;     // opened only when there is no other work
         bool opened = false;
-        bool closed = false;   // stays so: recovery mode
+        bool closed = false;   // kept closed by recovery mode
         bool retired = false;  // deleted and closed; its files are being removed
     };
     using LocalCollectionPtr = std::shared_ptr<LocalCollection>;
     struct Waiter {
         std::uint64_t uid = 0;
         std::uint64_t index = 0;
-        Deadline over;
+        Deadline expires_at;
         Reply<bool> reply;
     };
 
-    void adopt(MetaSnapshotPtr now);
-    /// REQUIRES: the lock is held.
+    void adopt(MetaSnapshotPtr metadata);
+    /// REQUIRES: `mutex_` is held.
     void set_outdated(std::uint64_t uid, bool outdated);
-    [[nodiscard]] LocalCollectionPtr make_local_collection(const std::string& name, const meta::CollectionPtr& record,
-                                      const meta::State& state, bool existed_at_startup) const;
+    [[nodiscard]] LocalCollectionPtr make_local_collection(const std::string& name,
+                                                           const meta::CollectionPtr& record,
+                                                           const meta::State& state,
+                                                           bool existed_at_startup) const;
     [[nodiscard]] bool must_have_shards(const meta::CollectionRecord& record,
                                         const meta::State& state) const;
-    [[nodiscard]] bool stays_closed(const meta::CollectionRecord& record, bool existed_at_startup) const;
-    /// `member`: this peer is one, and keeps what it has of shards that are lost. `closed`: and
-    /// opens nothing.
+    [[nodiscard]] bool stays_closed(const meta::CollectionRecord& record,
+                                    bool existed_at_startup) const;
+    /// If `member` is set, this peer is a member and keeps the files of lost shards. If `closed` is
+    /// set, no local shard is opened.
     [[nodiscard]] collection::ShardLayout layout_of(const std::string& name,
-                                                 const meta::CollectionRecord& record, bool member,
-                                                 bool closed) const;
+                                                    const meta::CollectionRecord& record,
+                                                    bool member, bool closed) const;
     [[nodiscard]] model::CollectionConfig config_of(const meta::CollectionRecord& record) const;
     void schedule();
     void run();
-    /// One walk over all collections; true when there is a newer state to walk towards.
+    /// Makes one pass over all collections. Returns true if newer metadata has arrived.
     bool reconcile_all();
-    /// Closes a deleted collection. Its files go on another thread unless `at_once`.
-    void retire(std::uint64_t uid, LocalCollection& local, bool at_once);
+    /// Closes a deleted collection. Its files are removed on another thread unless `synchronous` is
+    /// set.
+    void retire(std::uint64_t uid, LocalCollection& local, bool synchronous);
     void remove_files(std::uint64_t uid, const std::string& name,
                       const meta::CollectionRecord& record);
-    /// False when something newer came up on the way.
+    /// Returns false if newer metadata interrupted the work.
     bool reconcile(LocalCollection& local, std::uint64_t index);
     void update_shards(LocalCollection& local, const meta::CollectionPtr& record, bool member);
     Status open(LocalCollection& local, std::uint64_t index);
-    /// Whether a collection of the start is opened ahead of its first use.
+    /// True if a collection that existed at startup is opened before its first use.
     [[nodiscard]] bool opens_eagerly(const LocalCollection& local) const;
     [[nodiscard]] bool is_newer(std::uint64_t index) const;
     [[nodiscard]] bool stopping() const;
@@ -160,7 +169,7 @@ class Reconciler final : public consensus::MetaObserver {
     const Options options_;
     const CollectionDirectories directories_;
     mutable std::mutex mutex_;
-    MetaSnapshotPtr now_;
+    MetaSnapshotPtr metadata_;
     std::map<std::uint64_t, LocalCollectionPtr> local_collections_;  // by uid
     std::vector<Waiter> waiting_;
     std::set<std::uint64_t> outdated_;  // uids for which routes_current() is false
@@ -170,7 +179,7 @@ class Reconciler final : public consensus::MetaObserver {
     std::atomic<std::uint64_t> sharding_changed_at_ = 0;
     bool started_ = false;
     bool posted_ = false;
-    bool replaced_ = false;  // since the last walk
+    bool replaced_ = false;  // since the last pass
     bool ready_ = false;
     bool stopping_ = false;
     /// Removing the files of a large collection must not hold up the changes of the others.

@@ -6,13 +6,14 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
-#include <qdrantd/base/clock.hpp>
-#include <qdrantd/base/log.hpp>
-#include <qdrantd/base/random.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
 #include <qdrantd/model/validate.hpp>
@@ -22,14 +23,10 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::uint32_t kShardsMax = 1024;
-/// How long shards on other peers are waited for where a collection is shown.
+/// How long a request for collection info waits for remote shards.
 constexpr auto kInfoWait = std::chrono::seconds(2);
 constexpr auto kMetadataReadWait = std::chrono::seconds(1);
 constexpr std::size_t kWarningsMax = 20;
-
-Error missing(std::string_view name) {
-    return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
-}
 
 model::CollectionConfig config_of(const model::CreateCollection& request,
                                   const CollectionDefaults& defaults, std::size_t peers) {
@@ -39,7 +36,7 @@ model::CollectionConfig config_of(const model::CreateCollection& request,
     params.sparse_vectors = request.sparse_vectors;
     params.custom_sharding = request.custom_sharding;
     const auto automatic = request.custom_sharding
-                               ? 1  // of each key
+                               ? 1  // per shard key
                                : static_cast<std::uint32_t>(peers) * defaults.shard_number_per_node;
     params.shard_number = request.shard_number.value_or(defaults.shard_number.value_or(automatic));
     params.replication_factor = request.replication_factor.value_or(defaults.replication_factor);
@@ -98,9 +95,9 @@ CollectionInfo info_of(const meta::CollectionRecord& record, const shard::ShardI
     return info;
 }
 
-/// The colour is that of who waits for it: green while every request is served.
-void add_findings(CollectionInfo& info, const std::vector<Finding>& found) {
-    for (const auto& finding : found) {
+/// Clients wait for green, so a finding changes the status only if requests fail.
+void add_findings(CollectionInfo& info, const std::vector<Finding>& findings) {
+    for (const auto& finding : findings) {
         if (info.warnings.size() < kWarningsMax) info.warnings.push_back(finding.message);
         if (finding.severity != Severity::kUnavailable) continue;
         info.status = CollectionStatus::kRed;
@@ -108,9 +105,9 @@ void add_findings(CollectionInfo& info, const std::vector<Finding>& found) {
     }
 }
 
-void add_notes(CollectionInfo& info, const std::vector<std::string>& notes) {
-    for (const auto& note : notes) {
-        if (info.warnings.size() < kWarningsMax) info.warnings.push_back(note);
+void add_warnings(CollectionInfo& info, const std::vector<std::string>& warnings) {
+    for (const auto& warning : warnings) {
+        if (info.warnings.size() < kWarningsMax) info.warnings.push_back(warning);
     }
 }
 
@@ -132,65 +129,72 @@ bool all_on(PeerId peer, const meta::CollectionRecord& record) {
 
 }  // namespace
 
-ReplicatedCollections::ReplicatedCollections(const Dependencies& parts)
-    : deps_(parts),
+ReplicatedCollections::ReplicatedCollections(const Dependencies& deps)
+    : deps_(deps),
       strand_(*deps_.control),
       others_(std::make_shared<PeerCatchUp>(deps_.transport, deps_.self, deps_.lease_remaining)),
       shards_({deps_.self, deps_.log, deps_.registry, &strand_, deps_.transport,
-               [this](std::uint64_t uid, const MetaSnapshotPtr& now, Deadline deadline,
-                      Reply<bool> reply) { when_applied_on_peers(uid, now, deadline, std::move(reply)); },
+               [this](std::uint64_t uid, const MetaSnapshotPtr& metadata, Deadline deadline,
+                      Reply<bool> reply) {
+                   when_applied_on_peers(uid, metadata, deadline, std::move(reply));
+               },
                deps_.transfers_enabled, deps_.default_method, deps_.stage_of, deps_.points_stage_of,
                deps_.calls, deps_.scrub_result_of, deps_.reports, deps_.resharding_enabled,
                deps_.failed_transfers_of}) {}
 
-void ReplicatedCollections::when_applied_on_peers(std::uint64_t uid, const MetaSnapshotPtr& now,
-                                       Deadline deadline, Reply<bool> reply) {
-    auto here = [others = others_, now, deadline,
-                 reply = std::move(reply)](Result<bool> settled) mutable {
-        if (!settled.ok()) {
-            reply(std::move(settled));
+void ReplicatedCollections::when_applied_on_peers(std::uint64_t uid,
+                                                  const MetaSnapshotPtr& metadata,
+                                                  Deadline deadline, Reply<bool> reply) {
+    auto on_reconciled = [others = others_, metadata, deadline,
+                          reply = std::move(reply)](Result<bool> reconciled) mutable {
+        if (!reconciled.ok()) {
+            reply(std::move(reconciled));
             return;
         }
-        others->wait(*now, deadline, [reply = std::move(reply)]() mutable { reply(true); });
+        others->wait(*metadata, deadline, [reply = std::move(reply)]() mutable { reply(true); });
     };
-    // The change is made; not to see its end in time is no failure of it.
-    deps_.reconciler->when_reconciled(uid, now->index, deadline,
-                                    TimedReply<bool>::make(std::move(here), deadline, true));
+    // The change is committed, so it succeeds even if reconciliation misses the deadline.
+    deps_.reconciler->when_reconciled(
+        uid, metadata->index, deadline,
+        TimedReply<bool>::make(std::move(on_reconciled), deadline, true));
 }
 
 void ReplicatedCollections::create(std::string name, model::CreateCollection request,
                                    Deadline deadline, Reply<bool> reply) {
     strand_.run_async<bool>(
         deadline, std::move(reply),
-        [this, name = std::move(name), request = std::move(request), deadline](Reply<bool> answer) {
+        [this, name = std::move(name), request = std::move(request),
+         deadline](Reply<bool> on_done) {
             // No metadata makes an invalid request valid, so its rejection needs no quorum.
             const auto draft = plan(name, request);
             if (!draft.ok() && draft.error().code == ErrorCode::kValidation)
-                return answer(draft.error());
-            after_read_barrier<bool>(deadline, std::move(answer),
-                               [this, name, request, deadline](Reply<bool> current) {
-                                   propose_creation(name, request, deadline, std::move(current));
-                               });
+                return on_done(draft.error());
+            after_read_barrier<bool>(
+                deadline, std::move(on_done), [this, name, request, deadline](Reply<bool> current) {
+                    propose_creation(name, request, deadline, std::move(current));
+                });
         });
 }
 
-/// Shards with copies elsewhere stay open, so this peer can only have so many.
-Status ReplicatedCollections::check_open_shard_capacity(const std::vector<meta::ShardPlacement>& shards) const {
-    const auto here = std::count_if(shards.begin(), shards.end(), [this](const auto& placement) {
-        return placement.has(deps_.self) && !placement.is_only_on(deps_.self);
-    });
-    if (here == 0 || !deps_.open_shards ||
-        deps_.open_shards->could_keep_open(static_cast<std::size_t>(here)))
+/// Replicated shards are pinned open, which limits how many this peer can host.
+Status ReplicatedCollections::check_open_shard_capacity(
+    const std::vector<meta::ShardPlacement>& shards) const {
+    const auto replicated =
+        std::count_if(shards.begin(), shards.end(), [this](const auto& placement) {
+            return placement.has(deps_.self) && !placement.is_only_on(deps_.self);
+        });
+    if (replicated == 0 || !deps_.open_shards ||
+        deps_.open_shards->could_keep_open(static_cast<std::size_t>(replicated)))
         return {};
-    return Error{
-        ErrorCode::kUnavailable,
-        fmt::format("this peer has too few file descriptors for {} more replicated shards", here)};
+    return Error{ErrorCode::kUnavailable,
+                 fmt::format("this peer has too few file descriptors for {} more replicated shards",
+                             replicated)};
 }
 
 Result<meta::CreateCollection> ReplicatedCollections::plan(
     const std::string& name, const model::CreateCollection& request) const {
-    const auto now = deps_.log->published();
-    const auto& state = now->state;
+    const auto metadata = deps_.log->published();
+    const auto& state = metadata->state;
     const bool staged =
         meta::is_staged(name) && state.cluster_keys().contains(meta::restore_key_of(name));
     QD_TRY(model::validate_collection_name(staged ? meta::published_name(name) : name));
@@ -211,23 +215,25 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
             fmt::format("Can't create collection with name {}. Max collections limit reached: {}",
                         name, deps_.max_collections)};
     }
-    const auto marks = PlacementLabels::of(state);
-    const auto with_copies =
+    const auto labels = PlacementLabels::of(state);
+    const auto data_peers =
         std::count_if(state.peers().begin(), state.peers().end(),
-                      [&](const auto& peer) { return !marks.witnesses.contains(peer.first); });
-    if (with_copies == 0 && !state.peers().empty()) {
+                      [&](const auto& peer) { return !labels.witnesses.contains(peer.first); });
+    if (data_peers == 0 && !state.peers().empty()) {
         return Error{ErrorCode::kBadRequest,
                      fmt::format("Can't create collection with name {}. Every peer is a witness, "
                                  "which has no replicas",
                                  name)};
     }
-    const auto peers = std::max<std::size_t>(static_cast<std::size_t>(with_copies), 1);
+    const auto peers = std::max<std::size_t>(static_cast<std::size_t>(data_peers), 1);
     meta::CreateCollection change;
     change.name = name;
     change.incarnation = std::max<std::uint64_t>(Random::entropy(), 1);
     auto defaults = deps_.defaults;
-    // What nobody asked for in this request must not keep older peers from reading it.
-    if (!check_feature_version(meta::kFeatureVersionAllDataTypes).ok()) defaults.quantization.reset();
+    // A default that the request did not ask for must not make the entry unreadable for older
+    // peers.
+    if (!check_feature_version(meta::kFeatureVersionAllDataTypes).ok())
+        defaults.quantization.reset();
     model::CollectionPatch limits;
     limits.strict_mode_json = request.strict_mode_json;
     QD_ASSIGN(change.config, model::apply_patch(config_of(request, defaults, peers), limits));
@@ -271,59 +277,60 @@ void ReplicatedCollections::propose_creation(const std::string& name,
         return;
     }
     const auto incarnation = change->incarnation;
-    deps_.log->propose(
-        std::move(*change), deadline,
-        [this, name = name, request = request, incarnation, deadline,
-         reply = std::move(reply)](Result<bool> made) mutable {
-            if (made.ok()) {
-                finish_creation(name, incarnation, deadline, std::move(reply));
-            } else if (made.error().code == ErrorCode::kPreconditionFailed && !deadline.passed()) {
-                // A peer that was to have shards left meanwhile: place them again.
-                create(std::move(name), std::move(request), deadline, std::move(reply));
-            } else {
-                reply(std::move(made));
-            }
-        });
+    deps_.log->propose(std::move(*change), deadline,
+                       [this, name = name, request = request, incarnation, deadline,
+                        reply = std::move(reply)](Result<bool> created) mutable {
+                           if (created.ok()) {
+                               finish_creation(name, incarnation, deadline, std::move(reply));
+                           } else if (created.error().code == ErrorCode::kPreconditionFailed &&
+                                      !deadline.passed()) {
+                               // A peer that was to host shards has left, so place them again.
+                               create(std::move(name), std::move(request), deadline,
+                                      std::move(reply));
+                           } else {
+                               reply(std::move(created));
+                           }
+                       });
 }
 
 void ReplicatedCollections::finish_creation(const std::string& name, std::uint64_t incarnation,
                                             Deadline deadline, Reply<bool> reply) {
-    const auto now = deps_.log->published();
-    const auto record = now->state.collection(name);
-    if (!record || record->incarnation != incarnation) {  // made, and removed by somebody since
+    const auto metadata = deps_.log->published();
+    const auto record = metadata->state.collection(name);
+    if (!record || record->incarnation != incarnation) {  // already deleted again
         reply(true);
         return;
     }
-    const bool alone = all_on(deps_.self, *record);
-    when_applied_on_peers(record->uid, now, deadline,
-               [this, name, incarnation, alone, deadline,
-                reply = std::move(reply)](Result<bool> shown) mutable {
-                   // A server that stops has nothing to undo: the next start makes the shards.
-                   const bool failed = !shown.ok() && shown.error().code != ErrorCode::kUnavailable;
-                   if (!failed || !alone) {
-                       reply(std::move(shown));
-                   } else {
-                       undo_creation(name, incarnation, shown.error(), deadline, std::move(reply));
-                   }
-               });
+    const bool all_local = all_on(deps_.self, *record);
+    when_applied_on_peers(
+        record->uid, metadata, deadline,
+        [this, name, incarnation, all_local, deadline,
+         reply = std::move(reply)](Result<bool> applied) mutable {
+            // A shutdown needs no rollback, because the next start creates the shards.
+            const bool failed = !applied.ok() && applied.error().code != ErrorCode::kUnavailable;
+            if (!failed || !all_local) {
+                reply(std::move(applied));
+            } else {
+                undo_creation(name, incarnation, applied.error(), deadline, std::move(reply));
+            }
+        });
 }
 
-/// Nobody has the shards that could not be made here, so the collection goes again, unless its name
-/// is somebody else's by now.
+/// Deletes a collection whose only replicas could not be created, unless its name has been reused.
 void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t incarnation,
                                           const Error& reason, Deadline deadline,
                                           Reply<bool> reply) {
     strand_.run_async<bool>(
         Deadline::never(), std::move(reply),
-        [this, name, incarnation, reason, deadline](Reply<bool> answer) mutable {
+        [this, name, incarnation, reason, deadline](Reply<bool> on_done) mutable {
             deps_.log->propose(
                 meta::RemoveCollection{name, incarnation}, deadline,
-                [reason, answer = std::move(answer)](const Result<bool>& removed) mutable {
+                [name, reason, on_done = std::move(on_done)](const Result<bool>& removed) mutable {
                     if (!removed.ok()) {
-                        log_warn("cluster", "creation_not_undone", "error={:?}",
-                                 describe(removed.error()));
+                        log_warn("cluster", "collection_rollback_failed",
+                                 "collection={} error={:?}", name, describe(removed.error()));
                     }
-                    answer(reason);
+                    on_done(reason);
                 });
         });
 }
@@ -332,25 +339,25 @@ void ReplicatedCollections::patch(std::string name, model::CollectionPatch patch
                                   Reply<bool> reply) {
     after_read_barrier<bool>(
         deadline, std::move(reply),
-        [this, name = std::move(name), patch = std::move(patch), deadline](Reply<bool> answer) {
-            propose_patch(name, patch, deadline, std::move(answer));
+        [this, name = std::move(name), patch = std::move(patch), deadline](Reply<bool> on_done) {
+            propose_patch(name, patch, deadline, std::move(on_done));
         });
 }
 
 Status ReplicatedCollections::check_feature_version(std::uint32_t needed) const {
-    const bool alone = deps_.transport == nullptr;
-    if (alone || needed <= deps_.log->published()->state.feature_version()) return {};
+    const bool standalone = deps_.transport == nullptr;
+    if (standalone || needed <= deps_.log->published()->state.feature_version()) return {};
     return Error{ErrorCode::kPreconditionFailed,
-                 "some peers of this cluster are of a version that does not know this yet: it can "
-                 "be used as soon as all of them have been upgraded and are reachable"};
+                 "some peers of this cluster run a version that does not support this feature yet; "
+                 "it can be used as soon as all of them have been upgraded and are reachable"};
 }
 
 void ReplicatedCollections::propose_patch(const std::string& name,
                                           const model::CollectionPatch& patch, Deadline deadline,
                                           Reply<bool> reply) {
-    const auto real = deps_.registry->resolve(name);
-    const auto record = deps_.log->published()->state.collection(real);
-    auto config = record ? model::apply_patch(record->config, patch) : missing(name);
+    const auto resolved_name = deps_.registry->resolve(name);
+    const auto record = deps_.log->published()->state.collection(resolved_name);
+    auto config = record ? model::apply_patch(record->config, patch) : collection_not_found(name);
     if (!config.ok()) {
         reply(std::move(config).error());
         return;
@@ -359,12 +366,13 @@ void ReplicatedCollections::propose_patch(const std::string& name,
         reply(std::move(valid).error());
         return;
     }
-    if (auto readable = check_feature_version(meta::required_feature_version(*config)); !readable.ok()) {
-        reply(std::move(readable).error());
+    if (auto supported = check_feature_version(meta::required_feature_version(*config));
+        !supported.ok()) {
+        reply(std::move(supported).error());
         return;
     }
     deps_.log->propose(
-        meta::SetCollectionConfig{real, record->config_version, std::move(*config),
+        meta::SetCollectionConfig{resolved_name, record->config_version, std::move(*config),
                                   record->incarnation},
         deadline,
         [this, name = name, uid = record->uid, patch = patch, deadline,
@@ -374,7 +382,7 @@ void ReplicatedCollections::propose_patch(const std::string& name,
             } else if (*set) {
                 when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
             } else {
-                // Somebody was faster: patch what is there now.
+                // A concurrent change won, so apply the patch to the new configuration.
                 this->patch(std::move(name), std::move(patch), deadline, std::move(reply));
             }
         });
@@ -382,15 +390,16 @@ void ReplicatedCollections::propose_patch(const std::string& name,
 
 void ReplicatedCollections::remove(std::string name, Deadline deadline, Reply<bool> reply) {
     strand_.run_async<bool>(deadline, std::move(reply),
-                          [this, name = std::move(name), deadline](Reply<bool> answer) {
-                              propose_removal(name, deadline, std::move(answer));
-                          });
+                            [this, name = std::move(name), deadline](Reply<bool> on_done) {
+                                propose_removal(name, deadline, std::move(on_done));
+                            });
 }
 
 void ReplicatedCollections::propose_removal(const std::string& name, Deadline deadline,
                                             Reply<bool> reply) {
     const auto record = deps_.log->published()->state.collection(name);
-    // Not known here: another peer may have made it just now, so the log decides.
+    // Even if the collection is unknown here, another peer may just have created it, so the log
+    // decides.
     const auto uid = record ? record->uid : 0;
     deps_.log->propose(
         meta::RemoveCollection{name}, deadline,
@@ -405,17 +414,18 @@ void ReplicatedCollections::propose_removal(const std::string& name, Deadline de
 
 void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOperation operation,
                                            Deadline deadline, Reply<bool> reply) {
-    after_read_barrier<bool>(
-        deadline, std::move(reply),
-        [this, name = std::move(name), operation = std::move(operation), deadline](
-            Reply<bool> answer) { shards_.change(name, operation, deadline, std::move(answer)); });
+    after_read_barrier<bool>(deadline, std::move(reply),
+                             [this, name = std::move(name), operation = std::move(operation),
+                              deadline](Reply<bool> on_done) {
+                                 shards_.change(name, operation, deadline, std::move(on_done));
+                             });
 }
 
 void ReplicatedCollections::read_metadata(Task read) const {
     if (deps_.fence == nullptr || deps_.fence->is_open(MetadataFence::kAllCollections))
         return read();
     deps_.fence->wait(MetadataFence::kAllCollections, Deadline::after(kMetadataReadWait),
-                       [read = std::move(read)](const Status& /*current*/) mutable { read(); });
+                      [read = std::move(read)](const Status& /*current*/) mutable { read(); });
 }
 
 void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
@@ -427,22 +437,22 @@ void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
 void ReplicatedCollections::describe_collection(const std::string& name,
                                                 Reply<CollectionInfo> reply) {
     auto target = deps_.registry->find(name);
-    const auto real = deps_.registry->resolve(name);
-    const auto record = deps_.log->published()->state.collection(real);
+    const auto resolved_name = deps_.registry->resolve(name);
+    const auto record = deps_.log->published()->state.collection(resolved_name);
     if (!target.ok() || !record) {
-        reply(missing(name));
+        reply(collection_not_found(name));
         return;
     }
-    (*target)->info(Deadline::after(kInfoWait), [this, real, record, target = *target,
+    (*target)->info(Deadline::after(kInfoWait), [this, resolved_name, record, target = *target,
                                                  reply = std::move(reply)](
                                                     const Result<shard::ShardInfo>& state) mutable {
         if (!state.ok()) return reply(state.error());
         auto info = info_of(*record, *state);
         info.init_time_ms = static_cast<std::uint64_t>(deps_.reconciler->open_time(record->uid) /
                                                        std::chrono::milliseconds(1));
-        add_notes(info, partial_restore_warnings(deps_.log->published()->state, *record));
-        if (deps_.findings_of) add_findings(info, deps_.findings_of(real));
-        if (deps_.warnings_of) add_notes(info, deps_.warnings_of(record->uid));
+        add_warnings(info, partial_restore_warnings(deps_.log->published()->state, *record));
+        if (deps_.findings_of) add_findings(info, deps_.findings_of(resolved_name));
+        if (deps_.warnings_of) add_warnings(info, deps_.warnings_of(record->uid));
         reply(std::move(info));
     });
 }

@@ -1,28 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// CollectionService on the replicated metadata: a change is validated, proposed, and answered once
-// it is applied, the shards here match it, and reachable peers show it. Equal in a process alone
-// and in a cluster. Thread safety: all methods. Ownership: borrows what Parts names, until the
-// control executor has ended. Errors: what the state machine decides is the same on every peer;
-// waiting for shards and peers after that fails no change but a creation whose shards cannot be
-// made here.
+// Implements CollectionService on the replicated metadata, both standalone and in a cluster. A
+// change is validated and proposed. The reply follows once the change is applied, the local shards
+// match it, and the reachable peers have applied it too.
+// Thread safety: all methods.
+// Ownership: borrows the dependencies until the control executor has stopped.
+// Errors: the state machine decides identically on every peer. The wait for shards and peers does
+// not fail a committed change, except for a creation whose local shards cannot be created.
 #pragma once
 
 #include <atomic>
 #include <memory>
 
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/node.hpp>
 #include <qdrantd/cluster/routing/metadata_fence.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/change_barrier.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
-#include "cluster/sharding/collection_cluster.hpp"
 #include "cluster/catalog/control_strand.hpp"
 #include "cluster/catalog/peer_catch_up.hpp"
 #include "cluster/catalog/reconciler.hpp"
+#include "cluster/sharding/collection_cluster.hpp"
 
 namespace qdrantd::cluster {
 
@@ -33,34 +34,35 @@ class ReplicatedCollections final : public CollectionService {
         consensus::MetaLog* log = nullptr;
         Reconciler* reconciler = nullptr;
         const CollectionRegistry* registry = nullptr;
-        Executor* control = nullptr;  // validation and proposals; may block on the disk
+        Executor* control = nullptr;  // runs validation and proposals; may block on disk I/O
         Executor* searchers = nullptr;
-        consensus::Transport* transport = nullptr;  // null in a process that stands alone
+        consensus::Transport* transport = nullptr;  // null in standalone mode
         CollectionDefaults defaults;
         std::uint32_t max_collections = 0;  // 0: no limit
-        bool transfers_enabled = false;          // shards are replicated and moved on request
+        bool transfers_enabled = false;     // shards can be replicated and moved on request
         meta::TransferMethod default_method = meta::TransferMethod::kSnapshot;
-        std::function<std::optional<TransferStage>(const GlobalShardId&, PeerId to)> stage_of = nullptr;
-        std::shared_ptr<const collection::OpenShardCache> open_shards = nullptr;  // null: no limit
-        std::function<std::optional<TransferStage>(const GlobalShardId&, ShardId to)> points_stage_of =
+        std::function<std::optional<TransferStage>(const GlobalShardId&, PeerId to)> stage_of =
             nullptr;
+        std::shared_ptr<const collection::OpenShardCache> open_shards = nullptr;  // null: no limit
+        std::function<std::optional<TransferStage>(const GlobalShardId&, ShardId to)>
+            points_stage_of = nullptr;
         PeerCalls* calls = nullptr;
-        /// The last comparison of the copy here with the others; null: there are no others.
+        /// Returns the last anti-entropy check of the local replica. Null without replication.
         std::function<std::optional<ScrubResult>(const GlobalShardId&)> scrub_result_of = nullptr;
         ReplicaReportCollector* reports = nullptr;
         bool resharding_enabled = true;
         std::function<std::uint64_t(std::uint64_t uid)> failed_transfers_of = nullptr;
-        /// What is the matter with a collection, the worst first; null: nobody looks.
+        /// Returns the health findings of a collection, most severe first. May be null.
         std::function<std::vector<Finding>(const std::string& name)> findings_of = nullptr;
-        /// What else is worth a word to who looks at the collection of that uid; null: nothing.
+        /// Returns further warnings for the collection with the given uid. May be null.
         std::function<std::vector<std::string>(std::uint64_t)> warnings_of = nullptr;
-        /// Asked before indexes and vector names are made; null: no limit.
+        /// Checked before an index or a named vector is created. If null, there is no limit.
         std::shared_ptr<shard::ResourceQuota> growth = nullptr;
         /// Both are null on a standalone server.
         MetadataFence* fence = nullptr;
         PeerCatchUp::LeaseRemaining lease_remaining = nullptr;
     };
-    explicit ReplicatedCollections(const Dependencies& parts);
+    explicit ReplicatedCollections(const Dependencies& deps);
 
     void create(std::string name, model::CreateCollection request, Deadline deadline,
                 Reply<bool> reply) override;
@@ -90,18 +92,20 @@ class ReplicatedCollections final : public CollectionService {
         shards_.info(name, deadline, shards_.with_digests(name, deadline, std::move(reply)));
     }
     void cluster_info_from_all_peers(std::string name, Deadline deadline,
-                           Reply<CollectionClusterInfo> reply) override {
+                                     Reply<CollectionClusterInfo> reply) override {
         shards_.info_from_all_peers(name, deadline, std::move(reply));
     }
-    /// What answers the calls of that of other peers.
-    void handle_replica_stats(const std::string& body, Deadline deadline, Reply<std::string> reply) const {
-        const auto life = decode_collection_incarnation(body);
-        if (!life.ok()) return reply(life.error());
-        shards_.report_local_replicas(*life, deadline,
-                     [reply = std::move(reply)](const Result<ReplicaStatsReport>& told) mutable {
-                         if (!told.ok()) return reply(told.error());
-                         reply(encode(*told));
-                     });
+    /// Handles the RPC that cluster_info_from_all_peers() sends to other peers.
+    void handle_replica_stats(const std::string& body, Deadline deadline,
+                              Reply<std::string> reply) const {
+        const auto incarnation = decode_collection_incarnation(body);
+        if (!incarnation.ok()) return reply(incarnation.error());
+        shards_.report_local_replicas(
+            *incarnation, deadline,
+            [reply = std::move(reply)](const Result<ReplicaStatsReport>& report) mutable {
+                if (!report.ok()) return reply(report.error());
+                reply(encode(*report));
+            });
     }
     void change_cluster(std::string name, CollectionClusterOperation operation, Deadline deadline,
                         Reply<bool> reply) override;
@@ -112,7 +116,7 @@ class ReplicatedCollections final : public CollectionService {
         });
     }
     void shard_optimizations(std::string name, Deadline deadline,
-                    Reply<std::vector<ShardOptimizationInfo>> reply) override;
+                             Reply<std::vector<ShardOptimizationInfo>> reply) override;
     void memory(std::string name, Deadline deadline, Reply<model::MemoryReport> reply) override;
     [[nodiscard]] bool ready() const override { return deps_.reconciler->ready(); }
 
@@ -121,7 +125,8 @@ class ReplicatedCollections final : public CollectionService {
 
     [[nodiscard]] Result<meta::CreateCollection> plan(const std::string& name,
                                                       const model::CreateCollection& request) const;
-    [[nodiscard]] Status check_open_shard_capacity(const std::vector<meta::ShardPlacement>& shards) const;
+    [[nodiscard]] Status check_open_shard_capacity(
+        const std::vector<meta::ShardPlacement>& shards) const;
     void propose_creation(const std::string& name, const model::CreateCollection& request,
                           Deadline deadline, Reply<bool> reply);
     void finish_creation(const std::string& name, std::uint64_t incarnation, Deadline deadline,
@@ -134,7 +139,7 @@ class ReplicatedCollections final : public CollectionService {
     struct IndexChange {
         std::string collection;
         model::JsonPath path;
-        std::optional<model::FieldSchema> schema;  // none: removes it
+        std::optional<model::FieldSchema> schema;  // nullopt removes the index
         bool wait = false;
         Deadline deadline;
     };
@@ -142,16 +147,16 @@ class ReplicatedCollections final : public CollectionService {
     void propose_field_index(const IndexChange& change, Reply<model::UpdateResult> reply);
     struct VectorChange {
         std::string collection, name;
-        std::optional<model::NewVector> vector;  // none: removes it
+        std::optional<model::NewVector> vector;  // nullopt removes the vector
         bool wait = false;
         Deadline deadline;
     };
     void change_vector(VectorChange change, Reply<model::UpdateResult> reply);
     void propose_vector(const VectorChange& change, Reply<model::UpdateResult> reply);
-    /// Once what the metadata says now holds for the shards of all peers that can be reached.
+    /// Replies once the shards on all reachable peers reflect the current metadata.
     void when_reconciled_everywhere(std::uint64_t uid, const VectorChange& change,
-                                 Reply<model::UpdateResult> reply);
-    /// Refuses what some member of the cluster cannot read yet.
+                                    Reply<model::UpdateResult> reply);
+    /// Rejects a change that some member of the cluster cannot read yet.
     [[nodiscard]] Status check_feature_version(std::uint32_t needed) const;
     [[nodiscard]] Status check_quota() const {
         return deps_.growth ? deps_.growth->admit() : Status();
@@ -160,8 +165,9 @@ class ReplicatedCollections final : public CollectionService {
     /// has: operators must be able to inspect a peer that has lost its quorum.
     void read_metadata(Task read) const;
     void describe_collection(const std::string& name, Reply<CollectionInfo> reply);
-    /// Runs `work(reply)` on the control lane after a read barrier. Every change that is validated
-    /// or placed by this peer's metadata begins here, so that it sees all earlier changes.
+    /// Runs `work(reply)` on the control strand after a read barrier. Every change that is
+    /// validated or placed with this peer's metadata starts here, so that it sees all earlier
+    /// changes.
     template <typename T, typename Work>
     void after_read_barrier(Deadline deadline, Reply<T> reply, Work work) {
         consensus::barrier_before_change(*deps_.log, deadline,
@@ -169,12 +175,13 @@ class ReplicatedCollections final : public CollectionService {
                                           work = std::move(work)](const Status& current) mutable {
                                              if (!current.ok()) return reply(current.error());
                                              strand_.run_async<T>(deadline, std::move(reply),
-                                                                std::move(work));
+                                                                  std::move(work));
                                          });
     }
-    /// Once the shards here of collection `uid` match, and then other peers have applied the same.
-    void when_applied_on_peers(std::uint64_t uid, const MetaSnapshotPtr& now, Deadline deadline,
-                    Reply<bool> reply);
+    /// Replies once the local shards of collection `uid` match `metadata` and the other peers have
+    /// applied it.
+    void when_applied_on_peers(std::uint64_t uid, const MetaSnapshotPtr& metadata,
+                               Deadline deadline, Reply<bool> reply);
 
     const Dependencies deps_;
     ControlStrand strand_;

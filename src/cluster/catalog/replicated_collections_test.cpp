@@ -9,7 +9,7 @@
 namespace qdrantd::cluster {
 namespace {
 
-/// Two peers that agree through one list of entries; each sees the other's when it is asked to.
+/// Two peers that share one list of committed entries. Each applies the other's entries on request.
 class TwoPeersTest : public ::testing::Test {
   protected:
     TwoPeersTest() {
@@ -21,16 +21,17 @@ class TwoPeersTest : public ::testing::Test {
             });
             EXPECT_TRUE(put.ok());
         }
-        ignore_result(second_log_.catch_up(), "told to its proposer");
+        ignore_result(second_log_.catch_up(), "the proposer gets the result");
         first_ = std::make_unique<TestPeer>(directory_.sub("1"), kFirst, first_log_, &transport_);
-        second_ = std::make_unique<TestPeer>(directory_.sub("2"), kSecond, second_log_, &transport_);
+        second_ =
+            std::make_unique<TestPeer>(directory_.sub("2"), kSecond, second_log_, &transport_);
         EXPECT_TRUE(first_->start().ok());
         EXPECT_TRUE(second_->start().ok());
         first_->calls.handlers = {{kSecond, &second_->table}};
         second_->calls.handlers = {{kFirst, &first_->table}};
     }
     ~TwoPeersTest() override {
-        // Neither is called while the other goes.
+        // Stop both first, so that neither is called while it is being destroyed.
         first_->stop();
         second_->stop();
     }
@@ -38,19 +39,19 @@ class TwoPeersTest : public ::testing::Test {
     static constexpr PeerId kFirst{1};
     static constexpr PeerId kSecond{2};
     TestDirectory directory_;
-    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
-    FakeLog first_log_{agreed_};
-    FakeLog second_log_{agreed_};
+    std::shared_ptr<CommittedEntries> committed_ = std::make_shared<CommittedEntries>();
+    FakeLog first_log_{committed_};
+    FakeLog second_log_{committed_};
     FakeTransport transport_;
     std::unique_ptr<TestPeer> first_;
     std::unique_ptr<TestPeer> second_;
 };
 
-TEST_F(TwoPeersTest, ACreationShowsOnBothWhenItIsAnswered) {
+TEST_F(TwoPeersTest, CreationIsVisibleOnBothPeersAtReply) {
     ASSERT_TRUE(first_->create("c").ok());
     const auto record = second_log_.published()->state.collection("c");
     ASSERT_NE(record, nullptr);
-    EXPECT_EQ(record->config.params.shard_number, 2U);  // one for each peer
+    EXPECT_EQ(record->config.params.shard_number, 2U);  // one per peer
     EXPECT_TRUE(second_->registry.find("c").ok());
     EXPECT_TRUE(second_->info("c").ok());
     ASSERT_TRUE(second_->remove("c").ok());
@@ -58,46 +59,47 @@ TEST_F(TwoPeersTest, ACreationShowsOnBothWhenItIsAnswered) {
     EXPECT_FALSE(*first_->remove("c"));
 }
 
-TEST_F(TwoPeersTest, WhatAMemberCannotReadIsRefusedUntilAllDo) {
+TEST_F(TwoPeersTest, RejectsFeatureUntilAllMembersSupportIt) {
     ASSERT_TRUE(first_->create("c").ok());
     const auto add = [this] {
         return await_reply<model::UpdateResult>([this](auto reply) {
             first_->collections.create_vector("c", "words", model::SparseVectorParams{}, true,
-                                              TestPeer::patience(), std::move(reply));
+                                              TestPeer::default_deadline(), std::move(reply));
         });
     };
     EXPECT_EQ(add().error().code, ErrorCode::kPreconditionFailed);
     EXPECT_FALSE(first_log_.published()->state.collection("c")->config.created_at.has_value());
     ASSERT_TRUE(*await_reply<bool>([this](auto reply) {
-        first_log_.propose(meta::RaiseFeatureVersion{meta::kCurrentFeatureVersion, {kFirst, kSecond}},
-                           Deadline::never(), std::move(reply));
+        first_log_.propose(
+            meta::RaiseFeatureVersion{meta::kCurrentFeatureVersion, {kFirst, kSecond}},
+            Deadline::never(), std::move(reply));
     }));
     for (int round = 0; round < 2; ++round) {
         const auto added = add();
         ASSERT_TRUE(added.ok()) << describe(added.error());
         EXPECT_EQ(added->status, model::UpdateStatus::kCompleted);
-        // Writes through the other peer may have it at once.
-        const auto known = *second_->registry.find("c");
-        EXPECT_TRUE(known->config()->params.has_vector("words"));
+        // Writes through the other peer can use the vector immediately.
+        const auto collection = *second_->registry.find("c");
+        EXPECT_TRUE(collection->config()->params.has_vector("words"));
     }
     ASSERT_TRUE(first_->create("d").ok());
     EXPECT_TRUE(first_log_.published()->state.collection("d")->config.created_at.has_value());
 }
 
-TEST_F(TwoPeersTest, OfTwoCreationsOneIsRefused) {
+TEST_F(TwoPeersTest, RejectsOneOfTwoConcurrentCreations) {
     for (int round = 0; round < 10; ++round) {
         const auto name = std::to_string(round);
         auto other = std::async(std::launch::async, [&] { return second_->create(name, 1); });
-        const auto mine = first_->create(name, 1);
-        const auto its = other.get();
-        ASSERT_NE(mine.ok(), its.ok());
-        const auto& refused = mine.ok() ? its.error() : mine.error();
-        EXPECT_EQ(refused.code, ErrorCode::kAlreadyExists);
-        EXPECT_EQ(refused.message, fmt::format("Collection `{}` already exists!", name));
+        const auto first_result = first_->create(name, 1);
+        const auto second_result = other.get();
+        ASSERT_NE(first_result.ok(), second_result.ok());
+        const auto& rejection = first_result.ok() ? second_result.error() : first_result.error();
+        EXPECT_EQ(rejection.code, ErrorCode::kAlreadyExists);
+        EXPECT_EQ(rejection.message, fmt::format("Collection `{}` already exists!", name));
     }
 }
 
-TEST_F(TwoPeersTest, PointsAreServedByEitherPeerWhereverTheyAre) {
+TEST_F(TwoPeersTest, EitherPeerServesAllPoints) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     ASSERT_TRUE(first_->put("c", 1, 60).ok());
     ASSERT_TRUE(second_->put("c", 61, 40).ok());
@@ -126,7 +128,7 @@ TEST_F(TwoPeersTest, PointsAreServedByEitherPeerWhereverTheyAre) {
     }
 }
 
-TEST_F(TwoPeersTest, ErrorsOfTheOtherPeersShardsComeAsTheyAre) {
+TEST_F(TwoPeersTest, ForwardsErrorsOfRemoteShardsUnchanged) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     model::SetPayload missing;
     missing.payload = model::Payload::trusted(R"({"a":1})");
@@ -135,7 +137,8 @@ TEST_F(TwoPeersTest, ErrorsOfTheOtherPeersShardsComeAsTheyAre) {
         std::set<std::string> texts;
         for (auto* peer : {first_.get(), second_.get()}) {
             const auto set = await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
-                peer->points.update("c", {missing}, {true, TestPeer::patience()}, std::move(reply));
+                peer->points.update("c", {missing}, {true, TestPeer::default_deadline()},
+                                    std::move(reply));
             });
             ASSERT_FALSE(set.ok());
             texts.insert(describe(set.error()));
@@ -144,14 +147,14 @@ TEST_F(TwoPeersTest, ErrorsOfTheOtherPeersShardsComeAsTheyAre) {
     }
 }
 
-TEST_F(TwoPeersTest, AShardThatCannotBeReachedFailsOnlyWhatNeedsIt) {
+TEST_F(TwoPeersTest, UnreachableShardFailsOnlyRequestsThatNeedIt) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     ASSERT_TRUE(first_->put("c", 1, 100).ok());
-    const auto here = first_->registry.find("c").value();
+    const auto collection = first_->registry.find("c").value();
     first_->calls.handlers.clear();
-    first_->calls.gone = {kSecond};
+    first_->calls.refusing = {kSecond};
     EXPECT_EQ(first_->count("c").error().code, ErrorCode::kUnavailable);
-    // Both shards are meant, and nothing is written to the one that is here.
+    // The write spans both shards, and the local one must stay unchanged.
     EXPECT_EQ(first_->put("c", 101, 100).error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(*second_->count("c"), 100U);
     const auto info = first_->info("c");
@@ -166,24 +169,24 @@ TEST_F(TwoPeersTest, AShardThatCannotBeReachedFailsOnlyWhatNeedsIt) {
     EXPECT_LT(served, 20);
 }
 
-TEST_F(TwoPeersTest, AnIndexIsAnsweredWhenTheOtherPeersShardHasItToo) {
+TEST_F(TwoPeersTest, IndexCreationWaitsForRemoteShard) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     ASSERT_TRUE(first_->put("c", 1, 100).ok());
     const auto path = model::JsonPath::key("k");
-    const auto made = await_reply<model::UpdateResult>([&](auto reply) {
+    const auto created = await_reply<model::UpdateResult>([&](auto reply) {
         first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
-                                               TestPeer::patience(), std::move(reply));
+                                               TestPeer::default_deadline(), std::move(reply));
     });
-    ASSERT_TRUE(made.ok()) << describe(made.error());
-    EXPECT_EQ(made->status, model::UpdateStatus::kCompleted);
+    ASSERT_TRUE(created.ok()) << describe(created.error());
+    EXPECT_EQ(created->status, model::UpdateStatus::kCompleted);
     EXPECT_EQ(second_->info("c")->payload_schema.at(path).points, 100U);
     EXPECT_EQ(first_->info("c")->payload_schema.at(path).points, 100U);
 }
 
-TEST_F(TwoPeersTest, AnIndexIsWaitedForOnAPeerThatHasNotAppliedItYet) {
+TEST_F(TwoPeersTest, IndexCreationWaitsForLaggingPeer) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     ASSERT_TRUE(first_->put("c", 1, 100).ok());
-    transport_.logs.erase(kSecond);  // nobody brings it up to date
+    transport_.logs.erase(kSecond);  // the second peer does not catch up by itself
     const auto path = model::JsonPath::key("k");
     const auto create = [&](Deadline deadline) {
         return await_reply<model::UpdateResult>([&](auto reply) {
@@ -191,18 +194,19 @@ TEST_F(TwoPeersTest, AnIndexIsWaitedForOnAPeerThatHasNotAppliedItYet) {
                                                    deadline, std::move(reply));
         });
     };
-    const auto late = create(Deadline::after(std::chrono::milliseconds(200)));
-    ASSERT_TRUE(late.ok()) << describe(late.error());
-    EXPECT_EQ(late->status, model::UpdateStatus::kWaitTimeout);
+    const auto timed_out = create(Deadline::after(std::chrono::milliseconds(200)));
+    ASSERT_TRUE(timed_out.ok()) << describe(timed_out.error());
+    EXPECT_EQ(timed_out->status, model::UpdateStatus::kWaitTimeout);
     EXPECT_TRUE(second_->info("c")->payload_schema.empty());
-    auto made = std::async(std::launch::async, [&] { return create(TestPeer::patience()); });
-    while (made.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready)
-        ignore_result(second_log_.catch_up(), "told to its proposer");
-    EXPECT_EQ(made.get()->status, model::UpdateStatus::kCompleted);
+    auto created =
+        std::async(std::launch::async, [&] { return create(TestPeer::default_deadline()); });
+    while (created.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready)
+        ignore_result(second_log_.catch_up(), "the proposer gets the result");
+    EXPECT_EQ(created.get()->status, model::UpdateStatus::kCompleted);
     EXPECT_EQ(second_->info("c")->payload_schema.at(path).points, 100U);
 }
 
-TEST_F(TwoPeersTest, ACollectionThatThePeerHasNotHeardOfYetIsWaitedFor) {
+TEST_F(TwoPeersTest, ShardRpcWaitsForUnknownCollection) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     const auto record = first_log_.published()->state.collection("c");
     ShardAddress next{record->uid + 1, 77, ShardId(0)};
@@ -210,34 +214,34 @@ TEST_F(TwoPeersTest, ACollectionThatThePeerHasNotHeardOfYetIsWaitedFor) {
     append_address(next, body);
     append_read_options({}, body);
     std::promise<Result<std::string>> promise;
-    auto answer = promise.get_future();
+    auto future = promise.get_future();
     second_->table.handle(
-        kFirst, CallKind::kShardInfo, body, TestPeer::patience(),
+        kFirst, CallKind::kShardInfo, body, TestPeer::default_deadline(),
         [&](Result<std::string> result) { promise.set_value(std::move(result)); });
-    EXPECT_EQ(answer.wait_for(std::chrono::seconds(0)), std::future_status::timeout);
+    EXPECT_EQ(future.wait_for(std::chrono::seconds(0)), std::future_status::timeout);
     ASSERT_TRUE(second_->create("d", 1).ok());
-    EXPECT_EQ(answer.get().error().code, ErrorCode::kUnavailable);  // another life
-    second_->table.handle(kFirst, CallKind::kShardInfo, "damaged", TestPeer::patience(),
+    EXPECT_EQ(future.get().error().code, ErrorCode::kUnavailable);  // another incarnation
+    second_->table.handle(kFirst, CallKind::kShardInfo, "malformed", TestPeer::default_deadline(),
                           [](const Result<std::string>& result) {
                               EXPECT_EQ(result.error().code, ErrorCode::kFormat);
                           });
-    second_->table.handle(kFirst, static_cast<CallKind>(200), body, TestPeer::patience(),
+    second_->table.handle(kFirst, static_cast<CallKind>(200), body, TestPeer::default_deadline(),
                           [](const Result<std::string>& result) {
                               EXPECT_EQ(result.error().code, ErrorCode::kUnsupported);
                           });
 }
 
-TEST_F(TwoPeersTest, MoreThanOneReplicaIsNotServedYet) {
+TEST_F(TwoPeersTest, DoesNotServeReplicatedShardWithoutRouter) {
     ASSERT_TRUE(first_->create("c", 1, 2).ok());
     for (auto* peer : {first_.get(), second_.get()}) {
-        const auto counted = peer->count("c");
-        ASSERT_FALSE(counted.ok());
-        EXPECT_EQ(counted.error().code, ErrorCode::kUnavailable);
-        EXPECT_NE(counted.error().message.find("replicas on peers"), std::string::npos);
+        const auto point_count = peer->count("c");
+        ASSERT_FALSE(point_count.ok());
+        EXPECT_EQ(point_count.error().code, ErrorCode::kUnavailable);
+        EXPECT_NE(point_count.error().message.find("replicas on peers"), std::string::npos);
     }
 }
 
-TEST_F(TwoPeersTest, ASilentPeerDoesNotFailAChange) {
+TEST_F(TwoPeersTest, UnresponsivePeerDoesNotFailChange) {
     transport_.logs.erase(kSecond);
     EXPECT_TRUE(first_->create("c", 1).ok());
     transport_.failures["http://2"].count = 1;
@@ -250,7 +254,7 @@ TEST_F(TwoPeersTest, PatchesOfTwoPeersAreBothKept) {
         model::CollectionPatch change;
         change.metadata_json = metadata;
         return await_reply<bool>([&](auto reply) {
-            peer.collections.patch("c", change, TestPeer::patience(), std::move(reply));
+            peer.collections.patch("c", change, TestPeer::default_deadline(), std::move(reply));
         });
     };
     for (int round = 0; round < 20; ++round) {
@@ -261,7 +265,7 @@ TEST_F(TwoPeersTest, PatchesOfTwoPeersAreBothKept) {
         ASSERT_TRUE(patch(*first_, fmt::format(R"({{"a{}":1}})", key)).ok());
         ASSERT_TRUE(other.get().ok());
     }
-    ignore_result(first_log_.catch_up(), "told to its proposer");
+    ignore_result(first_log_.catch_up(), "the proposer gets the result");
     const auto metadata = first_->info("c")->config.metadata_json;
     for (int round = 0; round < 20; ++round) {
         EXPECT_NE(metadata.find(fmt::format("\"a{}\"", round)), std::string::npos) << metadata;
@@ -269,7 +273,7 @@ TEST_F(TwoPeersTest, PatchesOfTwoPeersAreBothKept) {
     }
 }
 
-TEST_F(TwoPeersTest, APatchNeverHitsAnotherLifeOfTheName) {
+TEST_F(TwoPeersTest, ChangeIgnoresOtherIncarnationOfName) {
     ASSERT_TRUE(first_->create("c", 1).ok());
     const auto old = first_log_.published()->state.collection("c");
     ASSERT_TRUE(second_->remove("c").ok());
@@ -288,27 +292,28 @@ TEST_F(TwoPeersTest, APatchNeverHitsAnotherLifeOfTheName) {
     EXPECT_NE(first_log_.published()->state.collection("c"), nullptr);
 }
 
-TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
-    // The second peer hears of the first one's changes only when it asks.
+TEST_F(TwoPeersTest, DoesNotRejectChangesBasedOnStaleMetadata) {
+    // The second peer learns of the first peer's changes only through a read barrier.
     transport_.logs.erase(kSecond);
     const auto patch = [&](const std::string& name) {
         model::CollectionPatch change;
         change.metadata_json = R"({"a":1})";
         return await_reply<bool>([&](auto reply) {
-            second_->collections.patch(name, change, TestPeer::patience(), std::move(reply));
+            second_->collections.patch(name, change, TestPeer::default_deadline(),
+                                       std::move(reply));
         });
     };
     const auto index = [&](const std::string& name) {
         return await_reply<model::UpdateResult>([&](auto reply) {
-            second_->collections.create_field_index(name, model::JsonPath::key("k"),
-                                                    model::FieldSchema{model::FieldType::kInteger},
-                                                    true, TestPeer::patience(), std::move(reply));
+            second_->collections.create_field_index(
+                name, model::JsonPath::key("k"), model::FieldSchema{model::FieldType::kInteger},
+                true, TestPeer::default_deadline(), std::move(reply));
         });
     };
     const auto alias = [&](const std::string& target) {
         return await_reply<bool>([&](auto reply) {
-            first_->collections.update_aliases({CreateAlias{target, "alias"}}, TestPeer::patience(),
-                                               std::move(reply));
+            first_->collections.update_aliases({CreateAlias{target, "alias"}},
+                                               TestPeer::default_deadline(), std::move(reply));
         });
     };
     ASSERT_TRUE(first_->create("a", 1).ok());
@@ -317,7 +322,7 @@ TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
     EXPECT_TRUE(index("b").ok());
     ASSERT_TRUE(first_->remove("a").ok());
     EXPECT_TRUE(second_->create("a", 1).ok());
-    // An alias that went over to another collection meanwhile.
+    // The alias has moved to another collection in the meantime.
     ASSERT_TRUE(alias("a").ok());
     ASSERT_EQ(second_->registry.resolve("alias"), "");
     ASSERT_TRUE(patch("alias").ok());
@@ -336,9 +341,9 @@ TEST_F(TwoPeersTest, NothingIsRefusedFromWhatAPeerHasNotHeardYet) {
 }
 
 TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
-    const auto set_drain_on_first = [this](const std::optional<DrainLabel>& mark) {
+    const auto set_drain_on_first = [this](const std::optional<DrainLabel>& label) {
         return await_reply<bool>([&](auto reply) {
-            first_log_.propose(set_drain(kFirst, mark), Deadline::never(), std::move(reply));
+            first_log_.propose(set_drain(kFirst, label), Deadline::never(), std::move(reply));
         });
     };
     ASSERT_TRUE(set_drain_on_first(DrainLabel{1, 0}).ok());
@@ -353,7 +358,7 @@ TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
     keyed.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
     keyed.custom_sharding = true;
     ASSERT_TRUE(await_reply<bool>([&](auto reply) {
-                    second_->collections.create("keyed", keyed, TestPeer::patience(),
+                    second_->collections.create("keyed", keyed, TestPeer::default_deadline(),
                                                 std::move(reply));
                 }).ok());
     ASSERT_TRUE(set_drain_on_first(DrainLabel{2, 0}).ok());
@@ -361,13 +366,14 @@ TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
     key.key = model::ShardKey(std::string("tenant"));
     key.placement = std::vector<PeerId>{kFirst};
     const auto rejected = await_reply<bool>([&](auto reply) {
-        second_->collections.change_cluster("keyed", key, TestPeer::patience(), std::move(reply));
+        second_->collections.change_cluster("keyed", key, TestPeer::default_deadline(),
+                                            std::move(reply));
     });
     ASSERT_FALSE(rejected.ok());
     EXPECT_EQ(rejected.error().message, "Peer 1 is being drained and gets no new replicas");
 }
 
-TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {
+TEST_F(TwoPeersTest, RemovedPeerGetsNoShardsAndDeletesItsOwn) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     const auto removed = await_reply<bool>([&](auto reply) {
         first_log_.propose(meta::RemovePeer{kSecond}, Deadline::never(), std::move(reply));
@@ -377,26 +383,26 @@ TEST_F(TwoPeersTest, ARemovedPeerIsNotChosenAndItsShardsLeave) {
     EXPECT_EQ(first_log_.published()->state.collection("d")->shards.size(), 1U);
     const auto record = first_log_.published()->state.collection("c");
     const auto uid = record->uid;
-    const auto told = await_reply<bool>([&](auto reply) {
+    const auto first_reconciled = await_reply<bool>([&](auto reply) {
         first_->reconciler.when_reconciled(uid, first_log_.published()->index, Deadline::never(),
-                                        std::move(reply));
+                                           std::move(reply));
     });
-    ASSERT_TRUE(told.ok());
+    ASSERT_TRUE(first_reconciled.ok());
     EXPECT_NE(first_->count("c").error().message.find("no replica"), std::string::npos);
-    // The removed peer, told of it, deletes what it held.
+    // The removed peer deletes its shards once it applies the removal.
     const auto shards =
         directory_.sub("2") + fmt::format("/collections/{}-{}", uid, record->incarnation);
     ASSERT_FALSE(std::filesystem::is_empty(shards));
-    ignore_result(second_log_.catch_up(), "told to its proposer");
-    const auto settled = await_reply<bool>([&](auto reply) {
+    ignore_result(second_log_.catch_up(), "the proposer gets the result");
+    const auto second_reconciled = await_reply<bool>([&](auto reply) {
         second_->reconciler.when_reconciled(uid, second_log_.published()->index, Deadline::never(),
-                                         std::move(reply));
+                                            std::move(reply));
     });
-    ASSERT_TRUE(settled.ok());
+    ASSERT_TRUE(second_reconciled.ok());
     EXPECT_TRUE(std::filesystem::is_empty(shards));
 }
 
-TEST(ReplicatedCollections, IndexesAreAnsweredWhenBuiltAndInOrder) {
+TEST(ReplicatedCollections, CompletesIndexChangesInOrder) {
     const TestDirectory directory;
     FakeLog log(std::make_shared<CommittedEntries>());
     TestPeer peer(directory.sub("storage"), PeerId(1), log, nullptr);
@@ -419,7 +425,7 @@ TEST(ReplicatedCollections, IndexesAreAnsweredWhenBuiltAndInOrder) {
     };
     for (int round = 0; round < 20; ++round) {
         ASSERT_EQ(create(false)->status, model::UpdateStatus::kAcknowledged);
-        // The same again waits for the building that is under way.
+        // Repeating the request waits for the build in progress.
         ASSERT_EQ(create(true)->status, model::UpdateStatus::kCompleted);
         ASSERT_EQ(peer.info("c")->payload_schema.at(path).points, 500U);
         ASSERT_EQ(drop()->status, model::UpdateStatus::kCompleted);
@@ -439,7 +445,7 @@ TEST(ReplicatedCollections, ManyShardsDoNotHoldUpTheNextCollection) {
     FakeLog log(std::make_shared<CommittedEntries>());
     TestPeer peer(directory.sub("storage"), PeerId(1), log, nullptr);
     ASSERT_TRUE(peer.start().ok());
-    // So many that they are not made before this test is over, however it is scheduled.
+    // There are too many shards to create before the test ends, however it is scheduled.
     auto large = std::async(std::launch::async, [&] { return peer.create("large", 1000); });
     while (!log.published()->state.collection("large"))
         std::this_thread::yield();

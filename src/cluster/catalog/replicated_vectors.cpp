@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors that come and go while a collection lives: part of ReplicatedCollections.
+// The operations of ReplicatedCollections that add and remove named vectors.
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/wait_reconciled.hpp>
 #include <qdrantd/cluster/calls/timed_reply.hpp>
+#include <qdrantd/cluster/calls/wait_reconciled.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/validate.hpp>
 
@@ -13,14 +13,14 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Where the request does not say.
+/// The timeout for requests that specify none.
 constexpr Duration kVectorWait = std::chrono::seconds(60);
 
 Deadline vector_deadline(Deadline deadline) {
     return deadline.is_never() ? Deadline::after(kVectorWait) : deadline;
 }
 
-/// Whether `params` changed.
+/// Returns whether `params` changed.
 Result<bool> apply_change(model::CollectionParams& params, const std::string& name,
                           const std::optional<model::NewVector>& vector) {
     if (vector) return model::add_named_vector(params, name, *vector);
@@ -48,15 +48,15 @@ void ReplicatedCollections::change_vector(VectorChange change, Reply<model::Upda
     const auto deadline = change.deadline;
     after_read_barrier<model::UpdateResult>(
         deadline, std::move(reply),
-        [this, change = std::move(change)](Reply<model::UpdateResult> answer) {
-            propose_vector(change, std::move(answer));
+        [this, change = std::move(change)](Reply<model::UpdateResult> on_done) {
+            propose_vector(change, std::move(on_done));
         });
 }
 
 void ReplicatedCollections::propose_vector(const VectorChange& change,
                                            Reply<model::UpdateResult> reply) {
-    const auto real = deps_.registry->resolve(change.collection);
-    const auto record = deps_.log->published()->state.collection(real);
+    const auto resolved_name = deps_.registry->resolve(change.collection);
+    const auto record = deps_.log->published()->state.collection(resolved_name);
     auto config = record ? record->config : model::CollectionConfig();
     auto changed = record ? apply_change(config.params, change.name, change.vector)
                           : Error{ErrorCode::kNotFound,
@@ -69,7 +69,7 @@ void ReplicatedCollections::propose_vector(const VectorChange& change,
     if (allowed.ok() && change.vector) allowed = check_quota();
     if (!allowed.ok()) return reply(std::move(allowed).error());
     deps_.log->propose(
-        meta::SetCollectionConfig{real, record->config_version, std::move(config),
+        meta::SetCollectionConfig{resolved_name, record->config_version, std::move(config),
                                   record->incarnation},
         change.deadline,
         [this, uid, change, reply = std::move(reply)](const Result<bool>& set) mutable {
@@ -78,30 +78,32 @@ void ReplicatedCollections::propose_vector(const VectorChange& change,
             } else if (*set) {
                 when_reconciled_everywhere(uid, change, std::move(reply));
             } else {
-                // Somebody was faster: change what is there now.
+                // A concurrent change won, so retry with the new configuration.
                 change_vector(change, std::move(reply));
             }
         });
 }
 
-void ReplicatedCollections::when_reconciled_everywhere(std::uint64_t uid, const VectorChange& change,
-                                                    Reply<model::UpdateResult> reply) {
-    const auto now = deps_.log->published();
-    const auto done =
+void ReplicatedCollections::when_reconciled_everywhere(std::uint64_t uid,
+                                                       const VectorChange& change,
+                                                       Reply<model::UpdateResult> reply) {
+    const auto metadata = deps_.log->published();
+    const auto final_status =
         change.wait ? model::UpdateStatus::kCompleted : model::UpdateStatus::kAcknowledged;
-    auto answer = TimedReply<model::UpdateResult>::make(
+    auto on_done = TimedReply<model::UpdateResult>::make(
         std::move(reply), change.deadline,
-        model::UpdateResult{now->index, model::UpdateStatus::kWaitTimeout});
-    when_applied_on_peers(
-        uid, now, change.deadline,
-        [calls = deps_.calls, self = deps_.self, uid, now, done, deadline = change.deadline,
-         answer = std::move(answer)](const Result<bool>& shown) mutable {
-            if (!shown.ok()) return answer(shown.error());
-            wait_reconciled_on_peers(calls, self, *now, uid, deadline,
-                                   [now, done, answer = std::move(answer)]() mutable {
-                                       answer(model::UpdateResult{now->index, done});
-                                   });
-        });
+        model::UpdateResult{metadata->index, model::UpdateStatus::kWaitTimeout});
+    when_applied_on_peers(uid, metadata, change.deadline,
+                          [calls = deps_.calls, self = deps_.self, uid, metadata, final_status,
+                           deadline = change.deadline,
+                           on_done = std::move(on_done)](const Result<bool>& applied) mutable {
+                              if (!applied.ok()) return on_done(applied.error());
+                              wait_reconciled_on_peers(
+                                  calls, self, *metadata, uid, deadline,
+                                  [metadata, final_status, on_done = std::move(on_done)]() mutable {
+                                      on_done(model::UpdateResult{metadata->index, final_status});
+                                  });
+                          });
 }
 
 }  // namespace qdrantd::cluster

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far the indexing of shards is, and what they take: part of ReplicatedCollections.
+// The operations of ReplicatedCollections that report indexing progress and memory usage.
 #include <fmt/core.h>
 
 #include <qdrantd/base/concurrency/gather.hpp>
@@ -10,7 +10,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Of the incarnation and the number of the shard, so that it stays.
+/// The UUID is derived from the incarnation and the shard number, so that it is stable.
 model::PointId uuid_of_shard(std::uint64_t incarnation, ShardId shard) {
     std::array<std::uint8_t, 16> bytes{};
     for (std::size_t i = 0; i < 8; ++i)
@@ -23,26 +23,26 @@ model::PointId uuid_of_shard(std::uint64_t incarnation, ShardId shard) {
 }  // namespace
 
 void ReplicatedCollections::shard_optimizations(std::string name, Deadline deadline,
-                                       Reply<std::vector<ShardOptimizationInfo>> reply) {
+                                                Reply<std::vector<ShardOptimizationInfo>> reply) {
     const auto target = deps_.registry->find(name);
     const auto record = deps_.log->published()->state.collection(deps_.registry->resolve(name));
     if (!target.ok() || !record) {
         return reply(
             Error{ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)});
     }
-    const auto here = (*target)->local_shards();
-    auto gather = Gather<ShardOptimizationInfo>::make(here.size(), std::move(reply));
-    std::size_t place = 0;
-    for (const auto shard : here) {
-        auto part = gather->part(place++);
+    const auto local_ids = (*target)->local_shards();
+    auto gather = Gather<ShardOptimizationInfo>::make(local_ids.size(), std::move(reply));
+    std::size_t part_index = 0;
+    for (const auto shard : local_ids) {
+        auto part = gather->part(part_index++);
         const auto id = uuid_of_shard(record->incarnation, shard);
-        const auto copy = (*target)->here(shard);
-        if (!copy) {  // it went meanwhile
+        const auto replica = (*target)->here(shard);
+        if (!replica) {  // the shard has just been moved away
             part(ShardOptimizationInfo{id, shard});
             continue;
         }
-        copy->info({deadline}, [id, shard, copy, part = std::move(part)](
-                                   const Result<shard::ShardInfo>& info) mutable {
+        replica->info({deadline}, [id, shard, replica, part = std::move(part)](
+                                      const Result<shard::ShardInfo>& info) mutable {
             if (!info.ok()) return part(info.error());
             part(ShardOptimizationInfo{id, shard, *info});
         });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a real copy took alone, handed to a primary that the test plays.
+// Tests how a real replica merges its divergent log into a primary that the test simulates.
 #include <qdrantd/cluster/replicas/degraded/divergent_log_merger.hpp>
 
 #include <atomic>
@@ -14,7 +14,7 @@ using replication::ChangeKind;
 constexpr PeerId kMerging{1};
 constexpr PeerId kPrimary{2};
 
-/// Holds each merge back until the test answers it.
+/// Holds each merge request until the test replies to it.
 class HeldMerges final : public PeerCallHandler {
   public:
     struct Held {
@@ -33,50 +33,52 @@ class HeldMerges final : public PeerCallHandler {
     Guarded<std::vector<Held>> held;
 };
 
-class BranchMergesTest : public ::testing::Test {
+class DivergentLogMergerTest : public ::testing::Test {
   protected:
-    BranchMergesTest() {
+    DivergentLogMergerTest() {
         for (const auto peer : {kMerging, kPrimary})
-            agree(meta::PutPeer{peer, fmt::format("http://{}", peer.value)});
+            commit_change(meta::PutPeer{peer, fmt::format("http://{}", peer.value)});
         peer_ = std::make_unique<ReplicaPeer>(directory_.sub("1"), kMerging, log_);
         peer_->calls.handlers = {{kPrimary, &primary_}};
-        DivergentLogMerger::Dependencies parts;
-        parts.self = kMerging;
-        parts.calls = &peer_->calls;
-        parts.directory = &peer_->directory;
-        parts.readers = &readers_;
-        parts.next_id = [this] { return OperationId{7, ++calls_}; };
+        DivergentLogMerger::Dependencies deps;
+        deps.self = kMerging;
+        deps.calls = &peer_->calls;
+        deps.directory = &peer_->directory;
+        deps.readers = &readers_;
+        deps.next_id = [this] { return OperationId{7, ++calls_}; };
         tracker_ = UnmergedTracker::make(
             {kMerging, directory_.sub("1"), &peer_->calls, &peer_->registry, &log_, true});
-        parts.tracker = tracker_.get();
-        parts.log = &log_;
-        parts.metadata_is_current = [] { return true; };
-        merges_ = DivergentLogMerger::make(std::move(parts));
+        deps.tracker = tracker_.get();
+        deps.log = &log_;
+        deps.metadata_is_current = [] { return true; };
+        merger_ = DivergentLogMerger::make(std::move(deps));
     }
-    ~BranchMergesTest() override {
-        merges_->stop();
+    ~DivergentLogMergerTest() override {
+        merger_->stop();
         tracker_->stop();
         readers_.stop();
         peer_->stop();
     }
 
-    void agree(meta::Change change) {
-        const auto agreed = await_reply<bool>([&](auto reply) {
+    void commit_change(meta::Change change) {
+        const auto committed = await_reply<bool>([&](auto reply) {
             log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
-        EXPECT_TRUE(agreed.ok());
+        EXPECT_TRUE(committed.ok());
     }
-    /// The copy here takes writes alone, and then another line of the shard goes on.
-    std::shared_ptr<collection::ShardReplica> stood_in() {
+    /// Makes the local replica accept a write as a degraded primary while the shard's main history
+    /// continues without it.
+    std::shared_ptr<collection::ShardReplica> make_diverged_replica() {
         const auto shard = make_shared_shard(log_, "c", {kPrimary, kMerging});
         auto& directory = peer_->directory;
         EXPECT_TRUE(eventually([&] {
-            const auto copy = directory.local_replica(shard);
-            return copy && copy->report();
+            const auto replica = directory.local_replica(shard);
+            return replica && replica->report();
         }));
-        auto copy = directory.local_replica(shard);
-        copy->become_degraded_primary(Epoch(1000), [](const Status& begun) { EXPECT_TRUE(begun.ok()); });
-        EXPECT_TRUE(eventually([&] { return copy->degraded_mode().has_value(); }));
+        auto replica = directory.local_replica(shard);
+        replica->become_degraded_primary(Epoch(1000),
+                                         [](const Status& started) { EXPECT_TRUE(started.ok()); });
+        EXPECT_TRUE(eventually([&] { return replica->degraded_mode().has_value(); }));
         const auto written = await_reply<model::UpdateResult>([&](auto reply) {
             peer_->registry.find(shard.uid, shard.incarnation)
                 ->here(shard.shard)
@@ -91,14 +93,14 @@ class BranchMergesTest : public ::testing::Test {
         removal.peer = kMerging;
         meta::ChangeReplicas entry;
         entry.changes = {{"c", shard.incarnation, shard.shard, removal}};
-        agree(entry);
-        EXPECT_TRUE(eventually([&] { return copy->divergence().has_value(); }));
-        return copy;
+        commit_change(entry);
+        EXPECT_TRUE(eventually([&] { return replica->divergence().has_value(); }));
+        return replica;
     }
-    /// Until the primary was asked once more.
+    /// Waits for the next merge request to the primary.
     HeldMerges::Held next_call() {
         EXPECT_TRUE(eventually([&] {
-            merges_->tick();
+            merger_->tick();
             return !primary_.held.read()->empty();
         }));
         auto held = primary_.held.lock();
@@ -106,8 +108,8 @@ class BranchMergesTest : public ::testing::Test {
         held->erase(held->begin());
         return first;
     }
-    static bool is_marked(collection::ShardReplica& copy) {
-        const auto report = copy.report();
+    static bool has_divergence_marker(collection::ShardReplica& replica) {
+        const auto report = replica.report();
         return report && report->divergence;
     }
 
@@ -118,24 +120,25 @@ class BranchMergesTest : public ::testing::Test {
     HeldMerges primary_;
     std::unique_ptr<ReplicaPeer> peer_;
     std::shared_ptr<UnmergedTracker> tracker_;
-    std::shared_ptr<DivergentLogMerger> merges_;
+    std::shared_ptr<DivergentLogMerger> merger_;
 };
 
-/// Or a copy that lost its mark is filled anew, and what it took is nowhere.
-TEST_F(BranchMergesTest, TheMarkStaysUntilThePrimaryAnsweredForAllOfIt) {
-    const auto copy = stood_in();
+/// Without its marker the replica could be resynced, which would lose the unmerged writes.
+TEST_F(DivergentLogMergerTest, KeepsMarkerUntilPrimaryAcknowledgesAllEntries) {
+    const auto replica = make_diverged_replica();
     auto first = next_call();
     ASSERT_FALSE(first.call.entries.empty());
-    EXPECT_EQ(first.call.entries.back().position.seq, copy->divergence()->last);
-    merges_->tick();
-    EXPECT_TRUE(is_marked(*copy)) << "all was sent, and nothing answered";
+    EXPECT_EQ(first.call.entries.back().position.seq, replica->divergence()->last);
+    merger_->tick();
+    EXPECT_TRUE(has_divergence_marker(*replica))
+        << "everything was sent, but nothing is acknowledged";
     first.reply(Error{ErrorCode::kTimeout, "it may have been done"});
 
     auto second = next_call();
-    EXPECT_EQ(second.call.id, first.call.id) << "the same call, so it is carried out once";
-    EXPECT_TRUE(is_marked(*copy));
+    EXPECT_EQ(second.call.id, first.call.id) << "the retry has the same id, so it is applied once";
+    EXPECT_TRUE(has_divergence_marker(*replica));
     second.reply(encode(shard::MergeOutcome{}));
-    EXPECT_TRUE(eventually([&] { return !is_marked(*copy); }));
+    EXPECT_TRUE(eventually([&] { return !has_divergence_marker(*replica); }));
 }
 
 }  // namespace

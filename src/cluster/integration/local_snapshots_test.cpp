@@ -7,39 +7,37 @@
 
 #include <qdrantd/base/fault_point.hpp>
 
-#include "cluster/testing/cluster_fixture.hpp"
 #include "cluster/fenced_snapshots.hpp"
+#include "cluster/testing/cluster_fixture.hpp"
 
 namespace qdrantd::cluster {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr PeerId kSelf(7);
-
-/// Refuses to rename an upload into the folder of snapshots, as between two disks.
+/// Fails the first rename of an upload into the snapshot directory, as if it crossed file systems.
 class TwoDisks final : public storage::FileObserver {
   public:
     TwoDisks() { storage::install_file_observer(this); }
     ~TwoDisks() override { storage::install_file_observer(nullptr); }
     int before(storage::FileStep step, const std::string& path) override {
         if (step != storage::FileStep::kRename || !path.ends_with("/kept.snapshot")) return 0;
-        return refused++ == 0 ? EXDEV : 0;
+        return rename_attempts++ == 0 ? EXDEV : 0;
     }
     void after(storage::FileStep, const std::string&) override {}
-    int refused = 0;
+    int rename_attempts = 0;
 };
 
-/// Does something once, as soon as an archive is written.
-class Meanwhile final : public storage::FileObserver {
+/// Runs an action once, while a storage snapshot is being written.
+class DuringStorageSnapshot final : public storage::FileObserver {
   public:
-    explicit Meanwhile(std::function<void()> act) : act_(std::move(act)) {
+    explicit DuringStorageSnapshot(std::function<void()> act) : act_(std::move(act)) {
         storage::install_file_observer(this);
     }
-    ~Meanwhile() override { storage::install_file_observer(nullptr); }
+    ~DuringStorageSnapshot() override { storage::install_file_observer(nullptr); }
     int before(storage::FileStep /*step*/, const std::string& path) override {
         if (path.find("work:tmp/") == std::string::npos) return 0;
-        // The first one is the whole archive, the second one the first collection in it.
+        // The first file is the whole archive, and the second is its first collection.
         if (first_.empty()) first_ = path;
         if (path != first_ && !done_.exchange(true)) act_();
         return 0;
@@ -54,7 +52,7 @@ class Meanwhile final : public storage::FileObserver {
 
 class LocalSnapshotsTest : public ::testing::Test {
   protected:
-    LocalSnapshotsTest() : log_(agreed_), peer_(storage_, kSelf, log_, nullptr) {
+    LocalSnapshotsTest() : log_(committed_), peer_(storage_, kSelf, log_, nullptr) {
         const auto started = peer_.start();
         EXPECT_TRUE(started.ok()) << describe(started.error());
         begin({});
@@ -84,7 +82,7 @@ class LocalSnapshotsTest : public ::testing::Test {
             snapshots_->recover({collection, {}}, "file://" + path, {}, std::move(reply));
         });
     }
-    /// What unfinished work left.
+    /// Counts the temporary files that unfinished work left behind.
     std::size_t leftovers() const {
         std::size_t count = 0;
         for (const auto* directory : {"/tmp", "/snapshots/work:tmp"}) {
@@ -95,14 +93,14 @@ class LocalSnapshotsTest : public ::testing::Test {
         return count;
     }
     std::size_t changes() const {
-        const std::lock_guard lock(agreed_->mutex);
-        return agreed_->entries.size();
+        const std::lock_guard lock(committed_->mutex);
+        return committed_->entries.size();
     }
 
-    /// In memory where there is such a folder: much is synced here.
+    /// These tests sync often, so they use a RAM disk if there is one.
     TestDirectory directory_{fs::exists("/dev/shm") ? "/dev/shm" : ::testing::TempDir()};
     const std::string storage_ = directory_.sub("storage");
-    const std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
+    const std::shared_ptr<CommittedEntries> committed_ = std::make_shared<CommittedEntries>();
     FakeLog log_;
     TestPeer peer_;
     std::unique_ptr<LocalSnapshots> snapshots_;
@@ -110,8 +108,8 @@ class LocalSnapshotsTest : public ::testing::Test {
 
 TEST_F(LocalSnapshotsTest, APeerWithoutALeaseCatchesUpBeforeItResolvesAnAlias) {
     ASSERT_TRUE(peer_.create("c", 1).ok());
-    FakeLog elsewhere(agreed_);
-    elsewhere.propose(meta::ChangeAliases{{meta::PutAlias{"live", "c"}}}, Deadline::never(),
+    FakeLog other_log(committed_);
+    other_log.propose(meta::ChangeAliases{{meta::PutAlias{"live", "c"}}}, Deadline::never(),
                       [](const Result<bool>& changed) { EXPECT_TRUE(changed.ok()); });
     ThreadPool resuming({.name = "resume"});
     MetadataFence::Dependencies deps;
@@ -133,13 +131,13 @@ TEST_F(LocalSnapshotsTest, APeerWithoutALeaseCatchesUpBeforeItResolvesAnAlias) {
     resuming.stop();
 }
 
-TEST_F(LocalSnapshotsTest, NothingIsMadeForASnapshotThatIsDamaged) {
+TEST_F(LocalSnapshotsTest, CreatesNothingForCorruptSnapshot) {
     ASSERT_TRUE(peer_.create("c", 2).ok());
     ASSERT_TRUE(peer_.put("c", 1, 50).ok());
-    const auto made = make("c");
-    ASSERT_TRUE(made.ok()) << describe(made.error());
-    const auto path = path_of("c", made->name);
-    // In the last shard's files: the head and the list read well.
+    const auto snapshot = make("c");
+    ASSERT_TRUE(snapshot.ok()) << describe(snapshot.error());
+    const auto path = path_of("c", snapshot->name);
+    // Corrupt a file of the last shard, so that the header and the file list remain valid.
     const auto bytes = *storage::read_file(path);
     const auto at = bytes.rfind("CURRENT");
     ASSERT_NE(at, std::string::npos);
@@ -160,13 +158,13 @@ TEST_F(LocalSnapshotsTest, NothingIsMadeForASnapshotThatIsDamaged) {
     EXPECT_EQ(leftovers(), 0U);
 }
 
-TEST_F(LocalSnapshotsTest, AFailedChangeLeavesAllShardsAndUndoesWhatWasMade) {
+TEST_F(LocalSnapshotsTest, FailedRecoveryRollsBackAllShards) {
     ASSERT_TRUE(peer_.create("c", 3).ok());
     ASSERT_TRUE(peer_.put("c", 1, 50).ok());
-    const auto made = make("c");
-    ASSERT_TRUE(made.ok()) << describe(made.error());
+    const auto snapshot = make("c");
+    ASSERT_TRUE(snapshot.ok()) << describe(snapshot.error());
     ASSERT_TRUE(peer_.put("c", 100, 20).ok());
-    const auto path = path_of("c", made->name);
+    const auto path = path_of("c", snapshot->name);
     install_fault_handler([](std::string_view name) { return name == "shard.install.switched"; });
     EXPECT_FALSE(recover("c", path).ok());
     EXPECT_EQ(*peer_.count("c"), 70U);
@@ -181,20 +179,20 @@ TEST_F(LocalSnapshotsTest, AFailedChangeLeavesAllShardsAndUndoesWhatWasMade) {
     EXPECT_EQ(leftovers(), 0U);
 }
 
-TEST_F(LocalSnapshotsTest, OneOfEverythingLacksWhatIsRemovedMeanwhile) {
+TEST_F(LocalSnapshotsTest, StorageSnapshotOmitsCollectionsDeletedMeanwhile) {
     for (const auto* name : {"a", "b", "c", "d"})
         ASSERT_TRUE(peer_.create(name).ok());
-    Result<SnapshotDescription> made = Error{};
+    Result<SnapshotDescription> snapshot = Error{};
     {
-        const Meanwhile removal([&] {
+        const DuringStorageSnapshot removal([&] {
             EXPECT_TRUE(peer_.remove("b").ok());
             EXPECT_TRUE(peer_.remove("c").ok());
-            EXPECT_TRUE(peer_.create("c").ok());  // another one of that name
+            EXPECT_TRUE(peer_.create("c").ok());  // another incarnation
         });
-        made = make("");
+        snapshot = make("");
     }
-    ASSERT_TRUE(made.ok()) << describe(made.error());
-    const auto archive = *storage::read_file(storage_ + "/snapshots/" + made->name);
+    ASSERT_TRUE(snapshot.ok()) << describe(snapshot.error());
+    const auto archive = *storage::read_file(storage_ + "/snapshots/" + snapshot->name);
     const auto contents = archive.substr(archive.rfind("config.json"));
     for (const auto* name : {"a", "d"})
         EXPECT_NE(contents.find(fmt::format("\"{}\":", name)), std::string::npos) << name;
@@ -203,17 +201,17 @@ TEST_F(LocalSnapshotsTest, OneOfEverythingLacksWhatIsRemovedMeanwhile) {
     EXPECT_EQ(leftovers(), 0U);
 }
 
-TEST_F(LocalSnapshotsTest, WorkHasLimitsOfTimeAndRoom) {
+TEST_F(LocalSnapshotsTest, EnforcesTimeAndDiskSpaceLimits) {
     ASSERT_TRUE(peer_.create("c").ok());
-    const auto whole = make("c");
-    ASSERT_TRUE(whole.ok()) << describe(whole.error());
+    const auto complete = make("c");
+    ASSERT_TRUE(complete.ok()) << describe(complete.error());
     SnapshotOptions options;
     options.time_max = Duration::zero();
     begin(options);
-    const auto late = make("c");
-    ASSERT_FALSE(late.ok());
-    EXPECT_EQ(late.error().code, ErrorCode::kTimeout);
-    EXPECT_FALSE(recover("c", path_of("c", whole->name)).ok());
+    const auto timed_out = make("c");
+    ASSERT_FALSE(timed_out.ok());
+    EXPECT_EQ(timed_out.error().code, ErrorCode::kTimeout);
+    EXPECT_FALSE(recover("c", path_of("c", complete->name)).ok());
     options = {};
     options.free_bytes_min = UINT64_MAX;
     begin(options);
@@ -224,26 +222,26 @@ TEST_F(LocalSnapshotsTest, WorkHasLimitsOfTimeAndRoom) {
     EXPECT_EQ(leftovers(), 0U);
 }
 
-TEST_F(LocalSnapshotsTest, AnUploadOnAnotherDiskIsKept) {
+TEST_F(LocalSnapshotsTest, StoresUploadFromAnotherFileSystem) {
     ASSERT_TRUE(peer_.create("c").ok());
     ASSERT_TRUE(peer_.put("c", 1, 10).ok());
-    const auto made = make("c");
-    ASSERT_TRUE(made.ok()) << describe(made.error());
+    const auto snapshot = make("c");
+    ASSERT_TRUE(snapshot.ok()) << describe(snapshot.error());
     SnapshotOptions options;
     options.temp_path = directory_.sub("temp");
     begin(options);
     const auto uploaded = snapshots_->new_upload_path();
     ASSERT_TRUE(uploaded.ok()) << describe(uploaded.error());
     EXPECT_TRUE(uploaded->starts_with(options.temp_path));
-    fs::copy_file(path_of("c", made->name), *uploaded);
+    fs::copy_file(path_of("c", snapshot->name), *uploaded);
     TwoDisks disks;
     const auto recovered = await_reply<bool>([&](auto reply) {
         snapshots_->recover_upload({"c", {}}, {*uploaded, "kept.snapshot"}, {}, std::move(reply));
     });
     ASSERT_TRUE(recovered.ok()) << describe(recovered.error());
-    EXPECT_EQ(disks.refused, 2);
+    EXPECT_EQ(disks.rename_attempts, 2);
     EXPECT_EQ(*storage::read_file(path_of("c", "kept.snapshot")),
-              *storage::read_file(path_of("c", made->name)));
+              *storage::read_file(path_of("c", snapshot->name)));
     snapshots_->stop();
     EXPECT_FALSE(fs::exists(*uploaded));
     EXPECT_EQ(leftovers(), 0U);

@@ -11,7 +11,7 @@ using replication::ChangeKind;
 constexpr PeerId kOne{1};
 constexpr PeerId kTwo{2};
 
-/// Consensus over a FakeLog, led by whom the test says.
+/// Consensus over a FakeLog, whose leader the test chooses.
 class LedConsensus final : public consensus::Consensus {
   public:
     LedConsensus(PeerId self, FakeLog& log) : self_(self), log_(log) {}
@@ -60,209 +60,218 @@ class LedConsensus final : public consensus::Consensus {
     FakeLog& log_;
 };
 
-/// Calls of the other peer, whose process may be gone.
+/// Calls to the other peer, whose process the test can kill.
 class SwitchedCalls final : public PeerCalls {
   public:
     explicit SwitchedCalls(PeerCalls& calls) : calls_(calls) {}
     void call(PeerId to, CallKind kind, std::string body, Deadline deadline,
               Reply<std::string> reply) override {
-        if (gone) return reply(Error{ErrorCode::kUnavailable, "it is gone"});
+        if (down) return reply(Error{ErrorCode::kUnavailable, "the peer is down"});
         calls_.call(to, kind, std::move(body), deadline, std::move(reply));
     }
     void send_message(PeerId to, std::string message) override {
-        if (!gone) calls_.send_message(to, std::move(message));
+        if (!down) calls_.send_message(to, std::move(message));
     }
-    [[nodiscard]] bool connection_refused(PeerId) const override { return gone; }
+    [[nodiscard]] bool connection_refused(PeerId) const override { return down; }
 
-    std::atomic<bool> gone = false;
+    std::atomic<bool> down = false;
 
   private:
     PeerCalls& calls_;
 };
 
-/// One peer with its lane; calls between them go directly.
-struct LanePeer {
-    LanePeer(const std::string& directory, PeerId self, FakeLog& log)
-        : replicas(directory, self, log), calls(replicas.calls), consensus(self, log), lane(parts()) {
-        replicas.on_propose = [this](const ShardChange& change) { lane.propose(change); };
+/// One peer with its control loop. Calls between peers are direct.
+struct ControlLoopPeer {
+    ControlLoopPeer(const std::string& directory, PeerId self, FakeLog& log)
+        : replicas(directory, self, log),
+          calls(replicas.calls),
+          consensus(self, log),
+          control_loop(dependencies()) {
+        replicas.on_propose = [this](const ShardChange& change) { control_loop.propose(change); };
         table.serve(CallKind::kReport, [this](PeerId from, const std::string& body, Deadline,
                                               Reply<std::string> reply) {
-            lane.handle_report(from, body, std::move(reply));
+            control_loop.handle_report(from, body, std::move(reply));
         });
         table.serve(CallKind::kPropose, [this](PeerId from, const std::string& body, Deadline,
                                                Reply<std::string> reply) {
-            lane.handle_proposals(from, body, std::move(reply));
+            control_loop.handle_proposals(from, body, std::move(reply));
         });
         table.set_listener([this](PeerId from, const std::string& message) {
             replicas.directory.take(from, message);
         });
     }
-    ReplicaControlLoop::Dependencies parts() {
-        ReplicaControlLoop::Dependencies parts;
-        parts.self = replicas.self;
-        parts.consensus = &consensus;
-        parts.calls = &calls;
-        parts.directory = &replicas.directory;
-        return parts;
+    ReplicaControlLoop::Dependencies dependencies() {
+        ReplicaControlLoop::Dependencies deps;
+        deps.self = replicas.self;
+        deps.consensus = &consensus;
+        deps.calls = &calls;
+        deps.directory = &replicas.directory;
+        return deps;
     }
     bool may_serve() {
         return replicas.directory.lease().may_serve(replicas.directory.applied(),
-                                                  SystemClock::instance().now());
+                                                    SystemClock::instance().now());
     }
 
     ReplicaPeer replicas;
     SwitchedCalls calls;
     LedConsensus consensus;
     CallTable table;
-    ReplicaControlLoop lane;
+    ReplicaControlLoop control_loop;
 };
 
-class ReplicaLaneTest : public ::testing::Test {
+class ReplicaControlLoopTest : public ::testing::Test {
   protected:
-    ReplicaLaneTest() {
+    ReplicaControlLoopTest() {
         for (const auto peer : {kOne, kTwo}) {
-            agree(meta::PutPeer{peer, fmt::format("http://{}", peer.value)});
-            agree(meta::PeerStarted{peer, ReplicaPeer::start_of(peer)});
+            commit_change(meta::PutPeer{peer, fmt::format("http://{}", peer.value)});
+            commit_change(meta::PeerStarted{peer, ReplicaPeer::start_of(peer)});
         }
-        ignore_result(second_log_.catch_up(), "told to its proposer");
-        one_ = std::make_unique<LanePeer>(directory_.sub("1"), kOne, first_log_);
-        two_ = std::make_unique<LanePeer>(directory_.sub("2"), kTwo, second_log_);
+        ignore_result(second_log_.catch_up(), "the proposer gets the result");
+        one_ = std::make_unique<ControlLoopPeer>(directory_.sub("1"), kOne, first_log_);
+        two_ = std::make_unique<ControlLoopPeer>(directory_.sub("2"), kTwo, second_log_);
         one_->replicas.calls.handlers = {{kTwo, &two_->table}};
         two_->replicas.calls.handlers = {{kOne, &one_->table}};
     }
-    ~ReplicaLaneTest() override {
-        one_->lane.stop();
-        two_->lane.stop();
+    ~ReplicaControlLoopTest() override {
+        one_->control_loop.stop();
+        two_->control_loop.stop();
         one_->replicas.stop();
         two_->replicas.stop();
     }
-    void agree(meta::Change change) {
-        const auto agreed = await_reply<bool>([&](auto reply) {
+    void commit_change(meta::Change change) {
+        const auto committed = await_reply<bool>([&](auto reply) {
             first_log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
-        ASSERT_TRUE(agreed.ok());
+        ASSERT_TRUE(committed.ok());
     }
     void start() {
-        one_->lane.start();
-        two_->lane.start();
+        one_->control_loop.start();
+        two_->control_loop.start();
     }
-    /// The set as the leader has it, once the other peer knows it, too.
+    /// Returns the leader's replica set, after the other peer has caught up.
     replication::ReplicaSet set(const GlobalShardId& shard) {
-        ignore_result(second_log_.catch_up(), "told to its proposer");
+        ignore_result(second_log_.catch_up(), "the proposer gets the result");
         return *one_->replicas.directory.set_of(shard)();
     }
 
     TestDirectory directory_;
-    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
-    FakeLog first_log_{agreed_};
-    FakeLog second_log_{agreed_};
-    std::unique_ptr<LanePeer> one_;
-    std::unique_ptr<LanePeer> two_;
+    std::shared_ptr<CommittedEntries> committed_ = std::make_shared<CommittedEntries>();
+    FakeLog first_log_{committed_};
+    FakeLog second_log_{committed_};
+    std::unique_ptr<ControlLoopPeer> one_;
+    std::unique_ptr<ControlLoopPeer> two_;
 };
 
-TEST_F(ReplicaLaneTest, LeasesComeFromTheLeaderAfterARoundOfItsOwn) {
-    EXPECT_FALSE(one_->lane.majority());
+TEST_F(ReplicaControlLoopTest, LeaderGrantsLeasesAfterConfirmingLeadership) {
+    EXPECT_FALSE(one_->control_loop.majority());
     start();
     EXPECT_TRUE(eventually([&] { return one_->may_serve() && two_->may_serve(); }));
     EXPECT_GT(one_->consensus.barriers, 0);
     EXPECT_EQ(two_->consensus.barriers, 0);
-    EXPECT_TRUE(one_->lane.majority() && two_->lane.majority());
-    // A leader whose rounds fail grants nothing, and what was granted runs out.
+    EXPECT_TRUE(one_->control_loop.majority() && two_->control_loop.majority());
+    // A leader that cannot confirm its leadership grants no leases, and earlier leases expire.
     first_log_.without_leader = true;
     EXPECT_TRUE(eventually([&] { return !one_->may_serve() && !two_->may_serve(); }));
 }
 
-TEST_F(ReplicaLaneTest, WithoutALeaderNobodyServesAndNoMajorityIsSeen) {
+TEST_F(ReplicaControlLoopTest, NoPeerServesOrSeesQuorumWithoutLeader) {
     start();
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
     one_->consensus.leader = 0;
     two_->consensus.leader = 0;
-    EXPECT_TRUE(eventually([&] { return !one_->lane.majority() && !two_->lane.majority(); }));
+    EXPECT_TRUE(eventually(
+        [&] { return !one_->control_loop.majority() && !two_->control_loop.majority(); }));
     EXPECT_TRUE(eventually([&] { return !one_->may_serve() && !two_->may_serve(); }));
 }
 
-TEST_F(ReplicaLaneTest, TheLeaderNamesAPrimaryAndTakesProposalsOfOthers) {
+TEST_F(ReplicaControlLoopTest, LeaderPromotesPrimaryAndAcceptsProposals) {
     const auto shard = make_shared_shard(first_log_, "c", {kTwo, kOne});
-    ignore_result(second_log_.catch_up(), "told to its proposer");
+    ignore_result(second_log_.catch_up(), "the proposer gets the result");
     start();
-    // Nobody reigns before a promotion names the start of its process.
+    // There is no primary until a promotion names its process start.
     ASSERT_TRUE(eventually([&] {
-        const auto now = set(shard);
-        return now.primary == kTwo && now.primary_start == ReplicaPeer::start_of(kTwo);
+        const auto current = set(shard);
+        return current.primary == kTwo && current.primary_start == ReplicaPeer::start_of(kTwo);
     }));
-    // The primary wants the other one out, as it does where that one does not follow.
-    // A proposal that comes too early is dropped, so the primary repeats it.
+    // The primary proposes to remove the other replica, as it would if that replica lagged. A
+    // proposal that comes too early is dropped, so the primary repeats it.
     replication::SetChange change;
     auto next = SystemClock::instance().now();
     EXPECT_TRUE(eventually([&] {
-        const auto now = set(shard);
-        if (now.in_sync(kOne) && SystemClock::instance().now() >= next) {
+        const auto current = set(shard);
+        if (current.in_sync(kOne) && SystemClock::instance().now() >= next) {
             next = SystemClock::instance().now() + std::chrono::milliseconds(100);
             change.kind = ChangeKind::kRemove;
-            change.epoch = now.epoch;
-            change.version = now.version;
+            change.epoch = current.epoch;
+            change.version = current.version;
             change.peer = kOne;
-            two_->lane.propose({shard, change});
+            two_->control_loop.propose({shard, change});
         }
-        return !now.in_sync(kOne);
+        return !current.in_sync(kOne);
     }));
-    EXPECT_TRUE(set(shard).in_sync(kTwo)) << "never the last one";
-    // It answers, and so it comes back by itself.
+    EXPECT_TRUE(set(shard).in_sync(kTwo)) << "the last in-sync replica is never removed";
+    // The removed replica is responsive, so it rejoins automatically.
     EXPECT_TRUE(eventually([&] { return set(shard).in_sync(kOne); }));
 }
 
-TEST_F(ReplicaLaneTest, AProcessThatIsGoneIsReplacedAndLeavesTheSet) {
+TEST_F(ReplicaControlLoopTest, FailsOverFromDeadPeerAndRemovesIt) {
     const auto shard = make_shared_shard(first_log_, "c", {kTwo, kOne});
-    ignore_result(second_log_.catch_up(), "told to its proposer");
+    ignore_result(second_log_.catch_up(), "the proposer gets the result");
     start();
-    ASSERT_TRUE(eventually([&] { return set(shard).primary_start == ReplicaPeer::start_of(kTwo); }));
-    two_->lane.stop();
-    one_->calls.gone = true;
+    ASSERT_TRUE(
+        eventually([&] { return set(shard).primary_start == ReplicaPeer::start_of(kTwo); }));
+    two_->control_loop.stop();
+    one_->calls.down = true;
     EXPECT_TRUE(eventually([&] { return set(shard).primary == kOne; }));
     EXPECT_TRUE(eventually([&] { return !set(shard).in_sync(kTwo); }));
     EXPECT_TRUE(set(shard).in_sync(kOne));
 }
 
-TEST_F(ReplicaLaneTest, WhoLeavesIsWaitedForNoMore) {
+TEST_F(ReplicaControlLoopTest, RemovesPeerThatIsShuttingDown) {
     const auto shard = make_shared_shard(first_log_, "c", {kTwo, kOne});
-    ignore_result(second_log_.catch_up(), "told to its proposer");
+    ignore_result(second_log_.catch_up(), "the proposer gets the result");
     start();
-    ASSERT_TRUE(eventually([&] { return set(shard).primary_start == ReplicaPeer::start_of(kTwo); }));
+    ASSERT_TRUE(
+        eventually([&] { return set(shard).primary_start == ReplicaPeer::start_of(kTwo); }));
     EXPECT_TRUE(eventually([&] {
-        two_->lane.begin_shutdown();
+        two_->control_loop.begin_shutdown();
         return set(shard).primary == kOne;
     }));
     EXPECT_FALSE(set(shard).in_sync(kTwo));
 }
 
-TEST_F(ReplicaLaneTest, WhoAsksOneThatDoesNotLeadIsRefused) {
+TEST_F(ReplicaControlLoopTest, FollowerRejectsReports) {
     start();
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
-    PeerHeartbeat standing;
-    standing.lease = {kOne, 1, 0};
-    const auto asked = await_reply<std::string>(
-        [&](auto reply) { two_->lane.handle_report(kOne, encode(standing), std::move(reply)); });
-    ASSERT_FALSE(asked.ok());
-    EXPECT_EQ(asked.error().code, ErrorCode::kUnavailable);
-    // Nor does a peer speak for another one.
-    const auto lied = await_reply<std::string>(
-        [&](auto reply) { one_->lane.handle_report(kTwo, encode(standing), std::move(reply)); });
-    EXPECT_FALSE(lied.ok());
+    PeerHeartbeat heartbeat;
+    heartbeat.lease = {kOne, 1, 0};
+    const auto response = await_reply<std::string>([&](auto reply) {
+        two_->control_loop.handle_report(kOne, encode(heartbeat), std::move(reply));
+    });
+    ASSERT_FALSE(response.ok());
+    EXPECT_EQ(response.error().code, ErrorCode::kUnavailable);
+    // A peer cannot report on behalf of another.
+    const auto forged = await_reply<std::string>([&](auto reply) {
+        one_->control_loop.handle_report(kTwo, encode(heartbeat), std::move(reply));
+    });
+    EXPECT_FALSE(forged.ok());
     const auto corrupt = await_reply<std::string>(
-        [&](auto reply) { one_->lane.handle_report(kTwo, "?", std::move(reply)); });
+        [&](auto reply) { one_->control_loop.handle_report(kTwo, "?", std::move(reply)); });
     EXPECT_FALSE(corrupt.ok());
 }
 
-TEST_F(ReplicaLaneTest, TheEndAnswersWhoWaits) {
+TEST_F(ReplicaControlLoopTest, RejectsReportsAfterStop) {
     start();
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
-    one_->lane.stop();
-    PeerHeartbeat standing;
-    standing.lease = {kTwo, 1, 0};
-    const auto asked = await_reply<std::string>(
-        [&](auto reply) { one_->lane.handle_report(kTwo, encode(standing), std::move(reply)); });
-    ASSERT_FALSE(asked.ok());
-    EXPECT_EQ(asked.error().code, ErrorCode::kUnavailable);
+    one_->control_loop.stop();
+    PeerHeartbeat heartbeat;
+    heartbeat.lease = {kTwo, 1, 0};
+    const auto response = await_reply<std::string>([&](auto reply) {
+        one_->control_loop.handle_report(kTwo, encode(heartbeat), std::move(reply));
+    });
+    ASSERT_FALSE(response.ok());
+    EXPECT_EQ(response.error().code, ErrorCode::kUnavailable);
 }
 
 }  // namespace

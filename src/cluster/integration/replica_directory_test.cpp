@@ -10,9 +10,6 @@ namespace {
 
 using replication::ChangeKind;
 
-constexpr PeerId kSelf{1};
-constexpr PeerId kOther{2};
-
 class ReplicaDirectoryTest : public ::testing::Test {
   protected:
     ReplicaDirectoryTest() {
@@ -29,18 +26,18 @@ class ReplicaDirectoryTest : public ::testing::Test {
 
     ReplicaDirectory& directory() { return peer_->directory; }
     replication::ReplicaSet set(const GlobalShardId& shard) { return *directory().set_of(shard)(); }
-    /// The change as the newest set takes it.
+    /// Returns a change that is based on the newest replica set.
     replication::SetChange change(const GlobalShardId& shard, ChangeKind kind, PeerId peer) {
-        const auto now = set(shard);
-        replication::SetChange made;
-        made.kind = kind;
-        made.epoch = now.epoch;
-        made.version = now.version;
-        made.peer = peer;
-        made.start = ReplicaPeer::start_of(peer);
-        return made;
+        const auto current = set(shard);
+        replication::SetChange result;
+        result.kind = kind;
+        result.epoch = current.epoch;
+        result.version = current.version;
+        result.peer = peer;
+        result.start = ReplicaPeer::start_of(peer);
+        return result;
     }
-    bool agree(const GlobalShardId& shard, const replication::SetChange& change) {
+    bool commit_change(const GlobalShardId& shard, const replication::SetChange& change) {
         meta::ChangeReplicas entry;
         entry.changes = {{"c", shard.incarnation, shard.shard, change}};
         const auto done = await_reply<bool>(
@@ -48,8 +45,8 @@ class ReplicaDirectoryTest : public ::testing::Test {
         return done.ok() && *done;
     }
     bool is_open(const GlobalShardId& shard) {
-        const auto copy = directory().local_replica(shard);
-        return copy && copy->report();
+        const auto replica = directory().local_replica(shard);
+        return replica && replica->report();
     }
 
     TestDirectory directory_;
@@ -58,17 +55,17 @@ class ReplicaDirectoryTest : public ::testing::Test {
     std::unique_ptr<ReplicaPeer> peer_;
 };
 
-TEST_F(ReplicaDirectoryTest, SetsFollowTheMetadataAndReachTheCopyHere) {
+TEST_F(ReplicaDirectoryTest, PassesReplicaSetChangesToLocalReplica) {
     const auto shard = make_shared_shard(log_, "c", {kOther, kSelf});
-    const auto ask = directory().set_of(shard);
-    EXPECT_EQ(ask()->primary, kOther);
-    EXPECT_EQ(ask()->replicas.size(), 2U);
+    const auto current_set = directory().set_of(shard);
+    EXPECT_EQ(current_set()->primary, kOther);
+    EXPECT_EQ(current_set()->replicas.size(), 2U);
     EXPECT_EQ(directory().applied(), log_.published()->index);
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
-    ASSERT_TRUE(agree(shard, change(shard, ChangeKind::kPromote, kSelf)));
-    EXPECT_EQ(ask()->primary, kSelf) << "told before the entry is answered";
+    ASSERT_TRUE(commit_change(shard, change(shard, ChangeKind::kPromote, kSelf)));
+    EXPECT_EQ(current_set()->primary, kSelf) << "the set is updated before the proposal completes";
     EXPECT_EQ(directory().applied(), log_.published()->index);
-    // The copy reigns, and so logs an entry of its own, which goes to the other one.
+    // The new primary appends an entry of its own for the other replica.
     EXPECT_TRUE(eventually([&] {
         const auto report = directory().local_replica(shard)->report();
         return report && report->epoch == Epoch(2) && report->appended.seq > OpSeq(0);
@@ -76,18 +73,18 @@ TEST_F(ReplicaDirectoryTest, SetsFollowTheMetadataAndReachTheCopyHere) {
 }
 
 TEST_F(ReplicaDirectoryTest, AShardThatIsNotKnownHasAnEmptySet) {
-    const auto ask = directory().set_of({900, 1, ShardId(3)});
-    EXPECT_TRUE(ask()->replicas.empty());
-    EXPECT_EQ(ask()->primary, replication::kNoPeer);
+    const auto current_set = directory().set_of({900, 1, ShardId(3)});
+    EXPECT_TRUE(current_set()->replicas.empty());
+    EXPECT_EQ(current_set()->primary, replication::kNoPeer);
     EXPECT_EQ(directory().local_replica({900, 1, ShardId(3)}), nullptr);
 }
 
-TEST_F(ReplicaDirectoryTest, WhatACopySaysIsAddressedAndNamed) {
+TEST_F(ReplicaDirectoryTest, AddressesOutgoingMessages) {
     const auto shard = make_shared_shard(log_, "c", {kSelf, kOther});
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
-    ASSERT_TRUE(agree(shard, change(shard, ChangeKind::kPromote, kSelf)));
-    ASSERT_TRUE(eventually([&] { return !other_.told.lock()->empty(); }));
-    const auto message = decode_shard_message(other_.told.lock()->front());
+    ASSERT_TRUE(commit_change(shard, change(shard, ChangeKind::kPromote, kSelf)));
+    ASSERT_TRUE(eventually([&] { return !other_.messages.lock()->empty(); }));
+    const auto message = decode_shard_message(other_.messages.lock()->front());
     ASSERT_TRUE(message.ok());
     EXPECT_EQ(message->shard, shard);
     EXPECT_EQ(message->message.from, kSelf);
@@ -106,85 +103,85 @@ TEST_F(ReplicaDirectoryTest, WhatACopySaysIsAddressedAndNamed) {
     EXPECT_EQ(proposed.back().change.peer, kOther);
 }
 
-TEST_F(ReplicaDirectoryTest, ARemovedCopyLetsTheOthersGoOn) {
+TEST_F(ReplicaDirectoryTest, RemovedReplicaReleasesItsLease) {
     const auto shard = make_shared_shard(log_, "c", {kOther, kSelf});
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
     auto removal = change(shard, ChangeKind::kRemove, kSelf);
     removal.start = {};
     removal.lease_ms = 500;
-    ASSERT_TRUE(agree(shard, removal));
-    // Told before the entry is answered, and whatever becomes of the copy here.
-    const auto told = *other_.told.lock();
-    ASSERT_FALSE(told.empty());
-    const auto message = decode_shard_message(told.back());
+    ASSERT_TRUE(commit_change(shard, removal));
+    // The release is sent before the proposal completes, whatever happens to the local replica.
+    const auto sent = *other_.messages.lock();
+    ASSERT_FALSE(sent.empty());
+    const auto message = decode_shard_message(sent.back());
     ASSERT_TRUE(message.ok());
     EXPECT_EQ(message->shard, shard);
     EXPECT_EQ(message->message.kind, replication::MessageKind::kReleased);
     EXPECT_EQ(message->message.to, kOther);
     EXPECT_EQ(message->message.incarnation, replication::Incarnation(2));
-    // Again for a copy that was not there to hear it.
-    replication::Message asked;
-    asked.kind = replication::MessageKind::kReleaseRequest;
-    asked.from = kOther;
-    asked.to = kSelf;
-    directory().take(kOther, encode(ShardMessage{shard, asked}));
-    ASSERT_EQ(other_.told.lock()->size(), told.size() + 1);
-    EXPECT_EQ(other_.told.lock()->back(), told.back());
+    // The release is repeated for a replica that missed it.
+    replication::Message request;
+    request.kind = replication::MessageKind::kReleaseRequest;
+    request.from = kOther;
+    request.to = kSelf;
+    directory().take(kOther, encode(ShardMessage{shard, request}));
+    ASSERT_EQ(other_.messages.lock()->size(), sent.size() + 1);
+    EXPECT_EQ(other_.messages.lock()->back(), sent.back());
 }
 
-TEST_F(ReplicaDirectoryTest, MessagesReachTheCopyTheyAreFor) {
+TEST_F(ReplicaDirectoryTest, DeliversMessagesOnlyToAddressedReplica) {
     const auto shard = make_shared_shard(log_, "c", {kOther, kSelf});
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
-    // An append of a newer epoch than the copy knows: it is answered by its sender's number.
+    // The replica responds to the sender of an append.
     replication::Message append;
     append.kind = replication::MessageKind::kAppend;
     append.from = kOther;
     append.to = kSelf;
     append.epoch = Epoch(1);
-    const auto answers = [&] { return other_.told.lock()->size(); };
-    const auto tell = [&](PeerId from, const GlobalShardId& name) {
+    const auto response_count = [&] { return other_.messages.lock()->size(); };
+    const auto deliver = [&](PeerId from, const GlobalShardId& name) {
         directory().take(from, encode(ShardMessage{name, append}));
     };
-    tell(kOther, shard);
-    ASSERT_TRUE(eventually([&] { return answers() > 0; }));
-    const auto answer = decode_shard_message(other_.told.lock()->front());
-    ASSERT_TRUE(answer.ok());
-    EXPECT_EQ(answer->message.to, kOther);
-    const auto before = answers();
-    tell(kSelf, shard);                         // not from whom it names
-    tell(kOther, {shard.uid, 5, ShardId(0)});   // another life
-    tell(kOther, {shard.uid, 77, ShardId(9)});  // no such shard
+    deliver(kOther, shard);
+    ASSERT_TRUE(eventually([&] { return response_count() > 0; }));
+    const auto response = decode_shard_message(other_.messages.lock()->front());
+    ASSERT_TRUE(response.ok());
+    EXPECT_EQ(response->message.to, kOther);
+    const auto before = response_count();
+    deliver(kSelf, shard);                         // the sender does not match the message
+    deliver(kOther, {shard.uid, 5, ShardId(0)});   // another incarnation
+    deliver(kOther, {shard.uid, 77, ShardId(9)});  // no such shard
     directory().take(kOther, "not a message");
     append.to = kOther;
-    tell(kOther, shard);  // for another peer
+    deliver(kOther, shard);  // for another peer
     append.to = kSelf;
-    tell(kOther, shard);
-    ASSERT_TRUE(eventually([&] { return answers() > before; }));
-    EXPECT_EQ(answers(), before + 1) << "none but the last was answered";
+    deliver(kOther, shard);
+    ASSERT_TRUE(eventually([&] { return response_count() > before; }));
+    EXPECT_EQ(response_count(), before + 1) << "only the last message gets a response";
 }
 
-TEST_F(ReplicaDirectoryTest, ReadsNeedALeaseWhoseEntriesAreKnownHere) {
+TEST_F(ReplicaDirectoryTest, LeaseIsValidOnlyAfterItsIndexIsApplied) {
     make_shared_shard(log_, "c", {kOther, kSelf});
     const auto record = log_.published()->state.collection("c");
     auto* port = directory().options_of(*record)(ShardId(0))->port;
     EXPECT_FALSE(port->lease_valid());
     auto now = SystemClock::instance().now();
-    const auto ask = [&] {
-        now += std::chrono::milliseconds(1);  // a later lease takes the place of the one before
-        return directory().lease().ask({}, 1, directory().applied(), now).lease.number;
+    const auto request_lease = [&] {
+        now += std::chrono::milliseconds(1);  // a later lease replaces the earlier one
+        return directory().lease().make_request({}, 1, directory().applied(), now).lease.number;
     };
-    directory().lease().on_grant({ask(), log_.published()->index + 1}, now);
-    EXPECT_FALSE(port->lease_valid()) << "an entry is missing here";
-    directory().lease().on_grant({ask(), log_.published()->index}, now);
+    directory().lease().on_grant({request_lease(), log_.published()->index + 1}, now);
+    EXPECT_FALSE(port->lease_valid()) << "an entry has not been applied yet";
+    directory().lease().on_grant({request_lease(), log_.published()->index}, now);
     EXPECT_TRUE(port->lease_valid());
 }
 
-TEST_F(ReplicaDirectoryTest, OnlyCopiesHereAreReportedWhileTheyAreOpen) {
-    const auto mine = make_shared_shard(log_, "c", {kSelf, kOther});
+TEST_F(ReplicaDirectoryTest, ReportsOnlyOpenLocalReplicas) {
+    const auto local = make_shared_shard(log_, "c", {kSelf, kOther});
     make_shared_shard(log_, "d", {kOther});
-    ASSERT_TRUE(eventually([&] { return is_open(mine); }));
+    ASSERT_TRUE(eventually([&] { return is_open(local); }));
     ASSERT_EQ(directory().reports().size(), 1U);
-    EXPECT_EQ(directory().reports().front().shard, mine);
+    EXPECT_EQ(directory().reports().front().shard, local);
     EXPECT_EQ(directory().reports().front().report.start, ReplicaPeer::start_of(kSelf));
     const auto removed = await_reply<bool>([&](auto reply) {
         log_.propose(meta::RemoveCollection{"c"}, Deadline::never(), std::move(reply));
@@ -193,16 +190,16 @@ TEST_F(ReplicaDirectoryTest, OnlyCopiesHereAreReportedWhileTheyAreOpen) {
     EXPECT_TRUE(directory().reports().empty());
 }
 
-TEST_F(ReplicaDirectoryTest, ShardsAreHandedToMembersThatAreThere) {
+TEST_F(ReplicaDirectoryTest, TransfersLeadershipOnlyToReachableReplicas) {
     const auto shard = make_shared_shard(log_, "c", {kSelf, kOther});
     make_shared_shard(log_, "alone", {kSelf});
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
     EXPECT_EQ(directory().transfer_leadership(), 1U);
-    peer_->calls.gone = {kOther};
-    EXPECT_EQ(directory().transfer_leadership(), 0U) << "nobody could take it";
-    peer_->calls.gone.clear();
-    ASSERT_TRUE(agree(shard, change(shard, ChangeKind::kPromote, kOther)));
-    EXPECT_EQ(directory().transfer_leadership(), 0U) << "it is handed over";
+    peer_->calls.refusing = {kOther};
+    EXPECT_EQ(directory().transfer_leadership(), 0U) << "no replica can take over";
+    peer_->calls.refusing.clear();
+    ASSERT_TRUE(commit_change(shard, change(shard, ChangeKind::kPromote, kOther)));
+    EXPECT_EQ(directory().transfer_leadership(), 0U) << "leadership has been transferred";
 }
 
 }  // namespace

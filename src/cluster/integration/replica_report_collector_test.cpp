@@ -10,10 +10,10 @@
 namespace qdrantd::cluster {
 namespace {
 
-constexpr PeerId kAsker(1);
+constexpr PeerId kRequester(1);
 constexpr PeerId kHolder(2);
 constexpr PeerId kClosed(3);
-constexpr PeerId kSilent(4);
+constexpr PeerId kUnresponsive(4);
 constexpr GlobalShardId kShard{7, 77, ShardId(1)};
 
 replication::ReplicaReport report_at(std::uint64_t seq) {
@@ -24,32 +24,34 @@ replication::ReplicaReport report_at(std::uint64_t seq) {
     return report;
 }
 
-TEST(ReplicaReportCollector, WhoAnswersIsToldAndOthersAreLeftOut) {
-    FakeCalls line(kAsker);
+TEST(ReplicaReportCollector, CollectsReportsOfResponsivePeersOnly) {
+    FakeCalls calls(kRequester);
     std::map<PeerId, CallTable> tables;
-    const auto of = [&line](PeerId peer, std::optional<replication::ReplicaReport> report) {
-        return ReplicaReportCollector({peer, &line, [report](const GlobalShardId& shard) {
-                                return shard == kShard ? report : std::nullopt;
-                            }});
+    const auto collector_on = [&calls](PeerId peer,
+                                       std::optional<replication::ReplicaReport> report) {
+        return ReplicaReportCollector({peer, &calls, [report](const GlobalShardId& shard) {
+                                           return shard == kShard ? report : std::nullopt;
+                                       }});
     };
-    const auto asker = of(kAsker, report_at(10));
-    auto holder = of(kHolder, report_at(20));
-    auto closed = of(kClosed, std::nullopt);
+    const auto requester = collector_on(kRequester, report_at(10));
+    auto holder = collector_on(kHolder, report_at(20));
+    auto closed = collector_on(kClosed, std::nullopt);
     holder.register_handlers(tables[kHolder]);
     closed.register_handlers(tables[kClosed]);
     for (auto& [peer, table] : tables)
-        line.handlers[peer] = &table;
-    const auto ask = [&](const GlobalShardId& shard) {
-        std::promise<ReplicaReportMap> told;
-        asker.ask(shard, {kAsker, kHolder, kClosed, kSilent}, Deadline::never(),
-                  [&](Result<ReplicaReportMap> reports) { told.set_value(*std::move(reports)); });
-        return told.get_future().get();
+        calls.handlers[peer] = &table;
+    const auto collect = [&](const GlobalShardId& shard) {
+        std::promise<ReplicaReportMap> promise;
+        requester.ask(
+            shard, {kRequester, kHolder, kClosed, kUnresponsive}, Deadline::never(),
+            [&](Result<ReplicaReportMap> reports) { promise.set_value(*std::move(reports)); });
+        return promise.get_future().get();
     };
-    const auto told = ask(kShard);
-    ASSERT_EQ(told.size(), 2U);
-    EXPECT_EQ(told.at(kAsker), report_at(10));
-    EXPECT_EQ(told.at(kHolder), report_at(20));
-    EXPECT_TRUE(ask({7, 78, ShardId(1)}).empty());
+    const auto collected = collect(kShard);
+    ASSERT_EQ(collected.size(), 2U);
+    EXPECT_EQ(collected.at(kRequester), report_at(10));
+    EXPECT_EQ(collected.at(kHolder), report_at(20));
+    EXPECT_TRUE(collect({7, 78, ShardId(1)}).empty());
 }
 
 }  // namespace

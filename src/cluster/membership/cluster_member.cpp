@@ -3,9 +3,9 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/consensus/report.hpp>
 
 namespace qdrantd::cluster {
@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kRemoved = "this peer was removed from the cluster";
 constexpr std::string_view kRemedy =
-    "start it with --reinit and --bootstrap to join again, or with an empty storage folder";
+    "start it with --reinit and --bootstrap to join again, or with an empty storage directory";
 
 std::string with_slash(std::string uri) {
     if (!uri.empty() && uri.back() != '/') uri.push_back('/');
@@ -23,18 +23,17 @@ std::string with_slash(std::string uri) {
 
 }  // namespace
 
-ClusterMember::ClusterMember(const Dependencies& parts)
-    : self_(parts.self),
-      version_(parts.version),
-      consensus_(*parts.consensus),
-      transport_(*parts.transport),
-      readiness_(
-          std::make_shared<Readiness>(Readiness::Dependencies{parts.self, parts.consensus, parts.transport,
-                                                       parts.opened, parts.joining, parts.replicas})),
-      others_(std::make_shared<PeerCatchUp>(parts.transport, parts.self)),
-      placement_(parts.placement),
-      quotas_(parts.quotas),
-      unmerged_(parts.unmerged) {}
+ClusterMember::ClusterMember(const Dependencies& deps)
+    : self_(deps.self),
+      version_(deps.version),
+      consensus_(*deps.consensus),
+      transport_(*deps.transport),
+      readiness_(std::make_shared<Readiness>(Readiness::Dependencies{
+          deps.self, deps.consensus, deps.transport, deps.opened, deps.joining, deps.replicas})),
+      others_(std::make_shared<PeerCatchUp>(deps.transport, deps.self)),
+      placement_(deps.placement),
+      quotas_(deps.quotas),
+      unmerged_(deps.unmerged) {}
 
 consensus::ConsensusStatus ClusterMember::status() const {
     auto status = consensus_.hashed_status();
@@ -52,22 +51,22 @@ ClusterInfo ClusterMember::info() const {
     ClusterInfo info;
     info.enabled = true;
     info.consensus = status();
-    const auto now = consensus_.published();
-    // The others are no business of a removed peer any more.
+    const auto metadata = consensus_.published();
+    // A removed peer no longer lists the other members.
     if (!readiness_->removed()) {
-        for (const auto& [peer, uri] : now->state.peers())
+        for (const auto& [peer, uri] : metadata->state.peers())
             info.peers.emplace(peer, with_slash(uri));
     }
-    // A joining peer knows of no peer yet.
+    // A joining peer has no members in its metadata yet.
     info.peers.emplace(self_, with_slash(info.consensus.identity.uri));
     info.send_failures = transport_.send_failures();
     return info;
 }
 
 void ClusterMember::peers_health(Deadline deadline, Reply<std::map<PeerId, PeerHealth>> reply) {
-    const auto now = consensus_.published();
+    const auto metadata = consensus_.published();
     std::vector<PeerId> peers;
-    for (const auto& [peer, uri] : now->state.peers())
+    for (const auto& [peer, uri] : metadata->state.peers())
         peers.push_back(peer);
     auto gather = Gather<PeerHealth>::make(
         peers.size(),
@@ -78,20 +77,20 @@ void ClusterMember::peers_health(Deadline deadline, Reply<std::map<PeerId, PeerH
             reply(std::move(by_peer));
         });
     for (std::size_t i = 0; i < peers.size(); ++i) {
-        auto known = PeerHealth{with_slash(now->state.peers().at(peers[i]))};
+        auto peer_health = PeerHealth{with_slash(metadata->state.peers().at(peers[i]))};
         if (peers[i] == self_) {
-            known.responsive = true;
-            known.report = consensus::make_report(status(), version_);
-            gather->part(i)(std::move(known));
+            peer_health.responsive = true;
+            peer_health.report = consensus::make_report(status(), version_);
+            gather->part(i)(std::move(peer_health));
             continue;
         }
         transport_.request_report(peers[i], deadline,
-                             [known = std::move(known), part = gather->part(i)](
-                                 Result<consensus::PeerReport> report) mutable {
-                                 known.responsive = report.ok();
-                                 if (report.ok()) known.report = std::move(*report);
-                                 part(std::move(known));
-                             });
+                                  [peer_health = std::move(peer_health), part = gather->part(i)](
+                                      Result<consensus::PeerReport> report) mutable {
+                                      peer_health.responsive = report.ok();
+                                      if (report.ok()) peer_health.report = std::move(*report);
+                                      part(std::move(peer_health));
+                                  });
     }
 }
 
@@ -107,7 +106,7 @@ void ClusterMember::remove_peer(PeerId peer, bool force, Deadline deadline, Repl
                 reply(std::move(removed));
                 return;
             }
-            // That there was no such peer is no failure.
+            // Removing an unknown peer is not an error.
             others->wait(*consensus_.published(), deadline,
                          [reply = std::move(reply)]() mutable { reply(true); });
         });
@@ -120,16 +119,16 @@ void ClusterMember::recover(Reply<bool> reply) {
 
 void ClusterMember::list_keys(Reply<std::vector<std::string>> reply) {
     std::vector<std::string> keys;
-    const auto now = consensus_.published();
-    for (const auto& [key, value] : now->state.cluster_keys())
+    const auto metadata = consensus_.published();
+    for (const auto& [key, value] : metadata->state.cluster_keys())
         if (!is_reserved_key(key)) keys.push_back(key);
     reply(std::move(keys));
 }
 
 void ClusterMember::get_key(std::string key, Reply<std::optional<std::string>> reply) {
-    const auto now = consensus_.published();
-    const auto found = now->state.cluster_keys().find(key);
-    if (found == now->state.cluster_keys().end() || is_reserved_key(key)) {
+    const auto metadata = consensus_.published();
+    const auto found = metadata->state.cluster_keys().find(key);
+    if (found == metadata->state.cluster_keys().end() || is_reserved_key(key)) {
         reply(std::optional<std::string>());
     } else {
         reply(std::optional<std::string>(found->second));
@@ -147,21 +146,22 @@ std::optional<Error> ClusterMember::change_rejection() const {
 void ClusterMember::set_key(std::string key, std::optional<std::string> value_json, bool wait,
                             Deadline deadline, Reply<bool> reply) {
     if (is_reserved_key(key)) {
-        return reply(
-            Error{ErrorCode::kBadRequest,
-                  fmt::format("keys that begin with `{}` are the cluster's own", kReservedKeyPrefix)});
+        return reply(Error{ErrorCode::kBadRequest,
+                           fmt::format("keys that begin with `{}` are reserved for the cluster",
+                                       kReservedKeyPrefix)});
     }
     if (value_json && *value_json == "null") value_json.reset();
     meta::SetClusterKey change{std::move(key), std::move(value_json)};
     if (!wait) {
-        // Nobody hears of a refusal that comes later.
+        // Check now, because a later rejection cannot be reported to the client.
         const auto rejection = change_rejection();
         if (rejection) {
             reply(*rejection);
             return;
         }
         consensus_.propose(std::move(change), deadline, [](const Result<bool>& set) {
-            if (!set.ok()) log_warn("cluster", "key_not_set", "error={:?}", describe(set.error()));
+            if (!set.ok())
+                log_warn("cluster", "metadata_key_not_set", "error={:?}", describe(set.error()));
         });
         reply(true);
         return;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// ClusterService of a peer of a cluster. Thread safety: all methods. Ownership: borrows what Parts
-// names.
+// Implements ClusterService for a member of a cluster.
+// Thread safety: all methods.
+// Ownership: borrows the dependencies.
 #pragma once
 
 #include <functional>
@@ -22,14 +23,14 @@ class ClusterMember final : public ClusterService {
         consensus::Consensus* consensus = nullptr;
         consensus::Transport* transport = nullptr;
         std::string version;
-        std::function<bool()> opened;                       // local collections are open
-        bool joining = false;                               // this start was to join others
+        std::function<bool()> opened;  // true once the local collections are open
+        bool joining = false;          // the process was started to join a cluster
         std::shared_ptr<StartupRecoveryMonitor> replicas = nullptr;  // see Readiness
         PlacementService* placement = nullptr;
         QuotaService* quotas = nullptr;
         const UnmergedTracker* unmerged = nullptr;
     };
-    explicit ClusterMember(const Dependencies& parts);
+    explicit ClusterMember(const Dependencies& deps);
     ~ClusterMember() override { readiness_->stop(); }
     ClusterMember(const ClusterMember&) = delete;
     ClusterMember& operator=(const ClusterMember&) = delete;
@@ -48,9 +49,10 @@ class ClusterMember final : public ClusterService {
     [[nodiscard]] QuotaService* quotas() override { return quotas_; }
 
   private:
-    /// That of a peer that was removed while it was away tells so, whatever its own metadata say.
+    /// Reports a peer that was removed while offline as removed, although its own metadata does not
+    /// say so.
     [[nodiscard]] consensus::ConsensusStatus status() const;
-    /// Set when no change can be made from this peer now.
+    /// Returns the reason if this peer cannot propose changes now.
     [[nodiscard]] std::optional<Error> change_rejection() const;
 
     const PeerId self_;

@@ -4,16 +4,13 @@
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
 
-#include "cluster/testing/cluster_fixture.hpp"
 #include "cluster/membership/standalone_cluster.hpp"
+#include "cluster/testing/cluster_fixture.hpp"
 
 namespace qdrantd::cluster {
 namespace {
 
-constexpr PeerId kSelf(1);
-constexpr PeerId kOther(2);
-
-/// Consensus over a FakeLog: what is committed is applied by catch_up().
+/// Consensus over a FakeLog. Committed entries are applied by catch_up().
 class FakeConsensus final : public consensus::Consensus {
   public:
     explicit FakeConsensus(FakeLog& log) : log_(log) {}
@@ -25,7 +22,7 @@ class FakeConsensus final : public consensus::Consensus {
         log_.propose(std::move(change), deadline, std::move(reply));
     }
     void barrier(Deadline deadline, Reply<std::uint64_t> reply) override {
-        ignore_result(log_.catch_up(), "told to its proposer");
+        ignore_result(log_.catch_up(), "the proposer gets the result");
         log_.barrier(deadline, std::move(reply));
     }
     void start() override {}
@@ -37,8 +34,8 @@ class FakeConsensus final : public consensus::Consensus {
         status.identity = {kSelf, 1, "http://self:6335"};
         status.role = raft::Role::kFollower;
         status.leader = leader;
-        status.lane = lane;
-        status.lane_error = lane_error;
+        status.lane = thread_state;
+        status.lane_error = thread_error;
         status.applied = log_.published()->index;
         return status;
     }
@@ -57,21 +54,22 @@ class FakeConsensus final : public consensus::Consensus {
         propose(meta::RemovePeer{peer}, deadline, std::move(reply));
     }
     void announce(std::string, Deadline, Reply<bool> reply) override { reply(true); }
-    void request_snapshot() override { ++snapshots_asked; }
+    void request_snapshot() override { ++snapshot_requests; }
     void wait_applied(std::uint64_t index, Deadline, Reply<std::uint64_t> reply) override {
         if (stuck) {
             reply(Error{ErrorCode::kTimeout, "not applied in time"});
             return;
         }
-        ignore_result(log_.catch_up(index), "told to its proposer");
+        ignore_result(log_.catch_up(index), "the proposer gets the result");
         reply(published()->index);
     }
 
-    int snapshots_asked = 0;
+    int snapshot_requests = 0;
     bool stuck = false;
     PeerId leader;
-    consensus::ConsensusStatus::ThreadState lane = consensus::ConsensusStatus::ThreadState::kWorking;
-    std::string lane_error;
+    consensus::ConsensusStatus::ThreadState thread_state =
+        consensus::ConsensusStatus::ThreadState::kWorking;
+    std::string thread_error;
 
   private:
     FakeLog& log_;
@@ -81,55 +79,55 @@ class ClusterMemberTest : public ::testing::Test {
   protected:
     ClusterMemberTest() {
         transport_.logs[kOther] = &other_log_;
-        agree(meta::PutPeer{kSelf, "http://self:6335"});
+        commit_change(meta::PutPeer{kSelf, "http://self:6335"});
     }
-    void agree(meta::Change change) {
-        const auto agreed = await_reply<bool>([&](auto reply) {
+    void commit_change(meta::Change change) {
+        const auto committed = await_reply<bool>([&](auto reply) {
             other_log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
-        ASSERT_TRUE(agreed.ok());
+        ASSERT_TRUE(committed.ok());
     }
     std::unique_ptr<ClusterMember> make(bool joining = false) {
         return std::make_unique<ClusterMember>(ClusterMember::Dependencies{
             kSelf, &consensus_, &transport_, "1.19.0", [this] { return opened_; }, joining});
     }
     bool ready(ClusterMember& member) {
-        const auto answer =
-            await_reply<bool>([&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
-        return answer.ok() && *answer;
+        const auto result = await_reply<bool>(
+            [&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
+        return result.ok() && *result;
     }
 
-    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
-    FakeLog log_{agreed_};
-    FakeLog other_log_{agreed_};
+    std::shared_ptr<CommittedEntries> committed_ = std::make_shared<CommittedEntries>();
+    FakeLog log_{committed_};
+    FakeLog other_log_{committed_};
     FakeConsensus consensus_{log_};
     FakeTransport transport_;
     bool opened_ = true;
 };
 
-TEST_F(ClusterMemberTest, AJoiningPeerIsReadyOnceItKnowsTheOthersAndHasCaughtUp) {
+TEST_F(ClusterMemberTest, JoiningPeerIsReadyAfterCatchingUp) {
     const auto member = make(true);
-    EXPECT_FALSE(ready(*member));  // knows nobody
-    agree(meta::PutPeer{kOther, "http://other:6335"});
-    ignore_result(log_.catch_up(2), "told to its proposer");
-    agree(meta::SetClusterKey{"k", "1"});
+    EXPECT_FALSE(ready(*member));  // knows no other peer
+    commit_change(meta::PutPeer{kOther, "http://other:6335"});
+    ignore_result(log_.catch_up(2), "the proposer gets the result");
+    commit_change(meta::SetClusterKey{"k", "1"});
     consensus_.stuck = true;
-    EXPECT_FALSE(ready(*member));  // behind the other
+    EXPECT_FALSE(ready(*member));  // lags behind the other peer
     consensus_.stuck = false;
     opened_ = false;
     EXPECT_FALSE(ready(*member));  // its shards are not open
     opened_ = true;
     EXPECT_TRUE(ready(*member));
     EXPECT_EQ(log_.published()->index, 3U);
-    // From now on for good.
+    // Readiness is permanent.
     opened_ = false;
     consensus_.stuck = true;
     EXPECT_TRUE(ready(*member));
 }
 
-TEST_F(ClusterMemberTest, APeerThatTheLeaderHasNotFoundIsNotReady) {
-    agree(meta::PutPeer{kOther, "http://other:6335"});
-    ignore_result(log_.catch_up(), "told to its proposer");
+TEST_F(ClusterMemberTest, IsNotReadyUntilContactedByLeader) {
+    commit_change(meta::PutPeer{kOther, "http://other:6335"});
+    ignore_result(log_.catch_up(), "the proposer gets the result");
     const auto member = make();
     transport_.leader = kOther;
     EXPECT_FALSE(ready(*member));
@@ -138,7 +136,7 @@ TEST_F(ClusterMemberTest, APeerThatTheLeaderHasNotFoundIsNotReady) {
 }
 
 TEST_F(ClusterMemberTest, TheOnlyMemberIsReadyOnceItLeads) {
-    ignore_result(log_.catch_up(), "told to its proposer");
+    ignore_result(log_.catch_up(), "the proposer gets the result");
     const auto member = make();
     EXPECT_FALSE(ready(*member));
     consensus_.leader = kSelf;
@@ -147,21 +145,21 @@ TEST_F(ClusterMemberTest, TheOnlyMemberIsReadyOnceItLeads) {
 
 TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerHasExpired) {
     const PeerId unreachable(3);
-    agree(meta::PutPeer{kOther, "http://other:6335"});
-    agree(meta::PutPeer{unreachable, "http://third:6335"});
-    ignore_result(log_.catch_up(), "told to its proposer");
+    commit_change(meta::PutPeer{kOther, "http://other:6335"});
+    commit_change(meta::PutPeer{unreachable, "http://third:6335"});
+    ignore_result(log_.catch_up(), "the proposer gets the result");
     const auto time_until_acknowledged = [&](const Result<Duration>& remaining) {
         PeerCatchUp others(&transport_, kSelf, [&](PeerId peer, auto, Reply<Duration> reply) {
             EXPECT_EQ(peer, unreachable);
             reply(remaining);
         });
-        const auto began = SystemClock::instance().now();
+        const auto started_at = SystemClock::instance().now();
         const auto done = await_reply<bool>([&](Reply<bool> reply) {
             others.wait(*log_.published(), Deadline::after(Duration::zero()),
                         [reply = std::move(reply)]() mutable { reply(true); });
         });
         EXPECT_TRUE(done.ok());
-        return SystemClock::instance().now() - began;
+        return SystemClock::instance().now() - started_at;
     };
     const Duration lease = std::chrono::milliseconds(50);
     EXPECT_GE(time_until_acknowledged(lease), lease);
@@ -170,17 +168,17 @@ TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerH
               replication::kLeaseDurationWithDrift);
 }
 
-TEST_F(ClusterMemberTest, APeerThatReachesNobodyPasses) {
-    agree(meta::PutPeer{kOther, "http://other:6335"});
-    ignore_result(log_.catch_up(), "told to its proposer");
+TEST_F(ClusterMemberTest, IsReadyIfNoOtherPeerIsReachable) {
+    commit_change(meta::PutPeer{kOther, "http://other:6335"});
+    ignore_result(log_.catch_up(), "the proposer gets the result");
     transport_.logs.clear();
     EXPECT_TRUE(ready(*make()));
 }
 
-TEST_F(ClusterMemberTest, TellsOfPeersWithATrailingSlashAndWhoIsSilent) {
-    agree(meta::PutPeer{kOther, "http://other:6335"});
-    agree(meta::PutPeer{PeerId(3), "http://third:6335/"});
-    ignore_result(log_.catch_up(), "told to its proposer");
+TEST_F(ClusterMemberTest, ReportsPeerUrisAndResponsiveness) {
+    commit_change(meta::PutPeer{kOther, "http://other:6335"});
+    commit_change(meta::PutPeer{PeerId(3), "http://third:6335/"});
+    ignore_result(log_.catch_up(), "the proposer gets the result");
     const auto member = make();
     const auto info = member->info();
     EXPECT_TRUE(info.enabled);
@@ -216,30 +214,30 @@ TEST_F(ClusterMemberTest, KeysAreSetReadAndRemoved) {
               std::vector<std::string>{"k"});
     ASSERT_TRUE(set("null").ok());
     EXPECT_EQ(get(), std::nullopt);
-    // That it was not there is no failure.
+    // Removing a missing key is not an error.
     EXPECT_TRUE(*set(std::nullopt));
 }
 
-TEST_F(ClusterMemberTest, KeysOfTheClusterItselfAreNotTheUsers) {
+TEST_F(ClusterMemberTest, HidesAndProtectsReservedKeys) {
     const auto member = make();
-    const auto own = set_paused(true);
-    agree(own);
-    ignore_result(log_.catch_up(), "told to its proposer");
-    EXPECT_TRUE(consensus_.published()->state.cluster_keys().contains(own.key));
+    const auto reserved = set_paused(true);
+    commit_change(reserved);
+    ignore_result(log_.catch_up(), "the proposer gets the result");
+    EXPECT_TRUE(consensus_.published()->state.cluster_keys().contains(reserved.key));
     EXPECT_TRUE(await_reply<std::vector<std::string>>([&](auto reply) {
                     member->list_keys(std::move(reply));
                 })->empty());
     EXPECT_FALSE(await_reply<std::optional<std::string>>([&](auto reply) {
-                     member->get_key(own.key, std::move(reply));
+                     member->get_key(reserved.key, std::move(reply));
                  })->has_value());
-    const auto refused = await_reply<bool>([&](auto reply) {
-        member->set_key(own.key, "1", true, Deadline::never(), std::move(reply));
+    const auto rejected = await_reply<bool>([&](auto reply) {
+        member->set_key(reserved.key, "1", true, Deadline::never(), std::move(reply));
     });
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kBadRequest);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kBadRequest);
 }
 
-TEST_F(ClusterMemberTest, AKeyThatCannotBeSetIsRefusedAlsoWhenNobodyWaits) {
+TEST_F(ClusterMemberTest, RejectsKeyChangeWithoutWaitIfConsensusStopped) {
     const auto member = make();
     const auto set = [&] {
         return await_reply<bool>([&](auto reply) {
@@ -247,38 +245,39 @@ TEST_F(ClusterMemberTest, AKeyThatCannotBeSetIsRefusedAlsoWhenNobodyWaits) {
         });
     };
     EXPECT_TRUE(set().ok());
-    consensus_.lane = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
-    consensus_.lane_error = "consensus has stopped: disk full";
-    EXPECT_EQ(set().error(), (Error{ErrorCode::kInternal, consensus_.lane_error}));
-    consensus_.lane = consensus::ConsensusStatus::ThreadState::kWorking;
-    agree(meta::RemovePeer{kSelf});
-    ignore_result(log_.catch_up(), "told to its proposer");
+    consensus_.thread_state = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
+    consensus_.thread_error = "consensus has stopped: disk full";
+    EXPECT_EQ(set().error(), (Error{ErrorCode::kInternal, consensus_.thread_error}));
+    consensus_.thread_state = consensus::ConsensusStatus::ThreadState::kWorking;
+    commit_change(meta::RemovePeer{kSelf});
+    ignore_result(log_.catch_up(), "the proposer gets the result");
     EXPECT_EQ(set().error(),
               (Error{ErrorCode::kInternal, "this peer was removed from the cluster"}));
 }
 
-TEST_F(ClusterMemberTest, AJoiningPeerShowsItself) {
+TEST_F(ClusterMemberTest, JoiningPeerListsItself) {
     EXPECT_EQ(make(true)->info().peers,
               (std::map<PeerId, std::string>{{kSelf, "http://self:6335/"}}));
 }
 
-TEST_F(ClusterMemberTest, RemovingAnUnknownPeerIsNoFailure) {
+TEST_F(ClusterMemberTest, RemovingUnknownPeerSucceeds) {
     const auto member = make();
     EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
         member->remove_peer(PeerId(99), false, Deadline::never(), std::move(reply));
     }));
     EXPECT_TRUE(*await_reply<bool>([&](auto reply) { member->recover(std::move(reply)); }));
-    EXPECT_EQ(consensus_.snapshots_asked, 1);
+    EXPECT_EQ(consensus_.snapshot_requests, 1);
 }
 
-TEST(StandaloneCluster, RefusesWithTheTextOfTheApi) {
+TEST(StandaloneCluster, RejectsWithQdrantErrorText) {
     const TestDirectory directory;
     FakeLog log(std::make_shared<CommittedEntries>());
     TestPeer peer(directory.sub("storage"), kSelf, log, nullptr);
-    StandaloneCluster alone(peer.collections);
-    EXPECT_FALSE(alone.info().enabled);
-    const auto refused = await_reply<bool>([&](auto reply) { alone.recover(std::move(reply)); });
-    EXPECT_EQ(refused.error(),
+    StandaloneCluster standalone(peer.collections);
+    EXPECT_FALSE(standalone.info().enabled);
+    const auto rejected =
+        await_reply<bool>([&](auto reply) { standalone.recover(std::move(reply)); });
+    EXPECT_EQ(rejected.error(),
               (Error{ErrorCode::kStandalone, "Qdrant is running in standalone mode"}));
 }
 

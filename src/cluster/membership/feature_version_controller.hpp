@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lets the metadata say what is new once every member reads it (meta/metadata_level.hpp): asks the
-// others now and then while they are upgraded. How to use: make(), begin() once the consensus runs,
-// stop() after it ended. Thread safety: all methods. Ownership: borrows the log and the transport
-// until stop(). Errors: none; it tries again until the level is that of this build.
+// Raises the cluster feature version once every member supports it. During a rolling upgrade it
+// polls the other members periodically.
+// How to use: call make(), then begin() once consensus runs, and stop() after consensus has
+// stopped.
+// Thread safety: all methods.
+// Ownership: borrows the log and the transport until stop().
+// Errors: none; it retries until the cluster has the feature version of this build.
 #pragma once
 
 #include <memory>
@@ -16,11 +19,12 @@ namespace qdrantd::cluster {
 class FeatureVersionController : public std::enable_shared_from_this<FeatureVersionController> {
   public:
     static std::shared_ptr<FeatureVersionController> make(PeerId self, consensus::MetaLog& log,
-                                             consensus::Transport& transport, Duration interval) {
+                                                          consensus::Transport& transport,
+                                                          Duration interval) {
         return std::make_shared<FeatureVersionController>(self, log, transport, interval);
     }
     FeatureVersionController(PeerId self, consensus::MetaLog& log, consensus::Transport& transport,
-                Duration interval)
+                             Duration interval)
         : self_(self), log_(log), transport_(transport), interval_(interval) {}
 
     void begin() { reconcile(); }
@@ -29,8 +33,9 @@ class FeatureVersionController : public std::enable_shared_from_this<FeatureVers
   private:
     void reconcile();
     void schedule_reconcile();
-    /// What the members said, in the order of `members`.
-    void propose_if_supported(std::vector<PeerId> members, const std::vector<std::uint32_t>& levels);
+    /// `versions` has the feature version that each of `members` reported.
+    void propose_if_supported(std::vector<PeerId> members,
+                              const std::vector<std::uint32_t>& versions);
 
     const PeerId self_;
     consensus::MetaLog& log_;

@@ -15,15 +15,15 @@ namespace {
 constexpr PeerId kOwnPeer(1);
 constexpr PeerId kOlderPeer(2);
 
-/// The other peer answers as its build does.
+/// A transport to one other peer, which reports the given feature version.
 class OneOtherPeer final : public consensus::Transport {
   public:
     void set_peers(const std::map<PeerId, std::string>& /*uris*/) override {}
     void send(raft::Message /*message*/) override {}
     void request_report(PeerId peer, Deadline /*deadline*/,
-                   Reply<consensus::PeerReport> reply) override {
+                        Reply<consensus::PeerReport> reply) override {
         EXPECT_EQ(peer, kOlderPeer);
-        ++asked;
+        ++requests;
         if (unresponsive) return reply(Error{ErrorCode::kUnavailable, "down"});
         consensus::PeerReport report;
         report.metadata_level = feature_version;
@@ -36,12 +36,12 @@ class OneOtherPeer final : public consensus::Transport {
     [[nodiscard]] std::map<std::string, consensus::SendFailure> send_failures() const override {
         return {};
     }
-    std::atomic<int> asked = 0;
+    std::atomic<int> requests = 0;
     std::atomic<bool> unresponsive = true;
     std::atomic<std::uint32_t> feature_version = 0;
 };
 
-TEST(FeatureVersionController, RaisesTheLevelOnceEveryMemberSaysThatItReadsIt) {
+TEST(FeatureVersionController, RaisesVersionOnceEveryMemberSupportsIt) {
     FakeLog log(std::make_shared<CommittedEntries>());
     OneOtherPeer other;
     for (const auto peer : {kOwnPeer, kOlderPeer}) {
@@ -50,24 +50,26 @@ TEST(FeatureVersionController, RaisesTheLevelOnceEveryMemberSaysThatItReadsIt) {
                         Deadline::never(), std::move(reply));
         }));
     }
-    const auto keeper = FeatureVersionController::make(kOwnPeer, log, other, std::chrono::milliseconds(1));
-    keeper->begin();
+    const auto controller =
+        FeatureVersionController::make(kOwnPeer, log, other, std::chrono::milliseconds(1));
+    controller->begin();
     const auto until = [](auto condition) {
         const auto deadline = Deadline::after(std::chrono::seconds(20));
         while (!condition() && !deadline.passed())
             std::this_thread::yield();
         return condition();
     };
-    const auto asked_again = [&] {
-        return until([&, before = other.asked.load()] { return other.asked > before + 1; });
+    const auto polled_again = [&] {
+        return until([&, before = other.requests.load()] { return other.requests > before + 1; });
     };
-    EXPECT_TRUE(asked_again());
+    EXPECT_TRUE(polled_again());
     other.unresponsive = false;
-    EXPECT_TRUE(asked_again());
+    EXPECT_TRUE(polled_again());
     EXPECT_EQ(log.published()->state.feature_version(), 0U);
     other.feature_version = meta::kCurrentFeatureVersion + 1;
-    EXPECT_TRUE(until([&] { return log.published()->state.feature_version() == meta::kCurrentFeatureVersion; }));
-    keeper->stop();
+    EXPECT_TRUE(until(
+        [&] { return log.published()->state.feature_version() == meta::kCurrentFeatureVersion; }));
+    controller->stop();
 }
 
 }  // namespace

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes the metadata name the process that runs: promotions are made for a start, and any other
-// start ignores them. How to use: make(), begin() once the consensus runs, stop() after it ended.
-// Thread safety: all methods. Ownership: borrows the log until stop(). Errors: none; it tries again
-// until the metadata says so, and when an older process's word came later.
+// Registers the current process start in the metadata. A promotion names one process start, and any
+// other start ignores it.
+// How to use: call make(), then begin() once consensus runs, and stop() after consensus has
+// stopped.
+// Thread safety: all methods.
+// Ownership: borrows the log until stop().
+// Errors: none; it retries until the start is registered, and again if a delayed proposal of an
+// older process overwrites it.
 #pragma once
 
 #include <memory>
@@ -15,11 +19,11 @@ namespace qdrantd::cluster {
 class ProcessStartRegistrar : public std::enable_shared_from_this<ProcessStartRegistrar> {
   public:
     static std::shared_ptr<ProcessStartRegistrar> make(PeerId self, replication::ProcessStart start,
-                                             consensus::MetaLog& log, Duration interval) {
+                                                       consensus::MetaLog& log, Duration interval) {
         return std::make_shared<ProcessStartRegistrar>(self, start, log, interval);
     }
     ProcessStartRegistrar(PeerId self, replication::ProcessStart start, consensus::MetaLog& log,
-                Duration interval)
+                          Duration interval)
         : self_(self), start_(start), log_(log), interval_(interval) {}
 
     void begin() { reconcile(); }

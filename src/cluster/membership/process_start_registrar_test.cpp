@@ -10,10 +10,9 @@
 namespace qdrantd::cluster {
 namespace {
 
-constexpr PeerId kSelf(1);
 constexpr replication::ProcessStart kStart(70);
 
-/// Answers without applying until it is told to.
+/// Fails every proposal while `leaderless` is set.
 class LeaderlessLog final : public consensus::MetaLog {
   public:
     explicit LeaderlessLog(FakeLog& log) : log_(log) {}
@@ -22,7 +21,7 @@ class LeaderlessLog final : public consensus::MetaLog {
     }
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override {
         ++proposals;
-        if (leaderless_for) {
+        if (leaderless) {
             reply(Error{ErrorCode::kInternal, "no leader"});
         } else {
             log_.propose(std::move(change), deadline, std::move(reply));
@@ -31,30 +30,21 @@ class LeaderlessLog final : public consensus::MetaLog {
     void barrier(Deadline deadline, Reply<std::uint64_t> reply) override {
         log_.barrier(deadline, std::move(reply));
     }
-    std::atomic<bool> leaderless_for = true;
+    std::atomic<bool> leaderless = true;
     std::atomic<int> proposals = 0;
 
   private:
     FakeLog& log_;
 };
 
-template <typename Condition>
-bool eventually(Condition condition) {
-    const auto deadline = Deadline::after(std::chrono::seconds(20));
-    while (!condition()) {
-        if (deadline.passed()) return false;
-        std::this_thread::yield();
-    }
-    return true;
-}
-
-TEST(ProcessStartRegistrar, SaysItsStartUntilItIsAppliedAndAgainWhenAnOlderOneComesLater) {
-    auto agreed = std::make_shared<CommittedEntries>();
-    FakeLog applied(agreed);
+TEST(ProcessStartRegistrar, RetriesUntilRegisteredAndAfterBeingOverwritten) {
+    auto committed = std::make_shared<CommittedEntries>();
+    FakeLog applied(committed);
     LeaderlessLog log(applied);
-    const auto keeper = ProcessStartRegistrar::make(kSelf, kStart, log, std::chrono::milliseconds(1));
-    keeper->begin();
-    // A joining peer is no member yet, and says nothing.
+    const auto registrar =
+        ProcessStartRegistrar::make(kSelf, kStart, log, std::chrono::milliseconds(1));
+    registrar->begin();
+    // A joining peer is not a member yet and proposes nothing.
     const auto add = [&](meta::Change change) {
         EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
             applied.propose(std::move(change), Deadline::never(), std::move(reply));
@@ -64,15 +54,15 @@ TEST(ProcessStartRegistrar, SaysItsStartUntilItIsAppliedAndAgainWhenAnOlderOneCo
     add(meta::PutPeer{kSelf, "http://a/"});
     EXPECT_TRUE(eventually([&] { return log.proposals > 2; }));
     EXPECT_EQ(applied.published()->state.started(kSelf), replication::ProcessStart(0));
-    log.leaderless_for = false;
-    const auto told = [&] { return applied.published()->state.started(kSelf) == kStart; };
-    EXPECT_TRUE(eventually(told));
+    log.leaderless = false;
+    const auto is_registered = [&] { return applied.published()->state.started(kSelf) == kStart; };
+    EXPECT_TRUE(eventually(is_registered));
     add(meta::PeerStarted{kSelf, replication::ProcessStart(69)});
-    EXPECT_TRUE(eventually(told));
-    keeper->stop();
+    EXPECT_TRUE(eventually(is_registered));
+    registrar->stop();
     const int last = log.proposals;
     add(meta::PeerStarted{kSelf, replication::ProcessStart(68)});
-    EXPECT_FALSE(told());
+    EXPECT_FALSE(is_registered());
     EXPECT_EQ(log.proposals, last);
 }
 

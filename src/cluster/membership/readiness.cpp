@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/consensus/report.hpp>
 
 namespace qdrantd::cluster {
@@ -12,7 +12,7 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr Duration kReadinessTimeout = std::chrono::milliseconds(500);
-constexpr Duration kLookEvery = std::chrono::milliseconds(50);
+constexpr Duration kReadinessPollInterval = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -25,7 +25,8 @@ void Readiness::check_ready(Deadline deadline, Reply<bool> reply) {
     const auto pass = gate_.enter();
     if (!pass || removed()) return reply(false);
     if (ready_) return reply(true);
-    const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kReadinessTimeout).when()));
+    const auto until =
+        Deadline::at(std::min(deadline.when(), Deadline::after(kReadinessTimeout).when()));
     auto timed = TimedReply<bool>::make(std::move(reply), until, false);
     {
         const std::lock_guard lock(mutex_);
@@ -37,18 +38,19 @@ void Readiness::check_ready(Deadline deadline, Reply<bool> reply) {
 }
 
 void Readiness::begin(Deadline deadline) {
-    const auto now = deps_.consensus->published();
-    const bool alone = now->state.peers().size() < 2;
-    if ((deps_.joining && alone) || !deps_.opened()) return end(false);
+    const auto metadata = deps_.consensus->published();
+    const bool knows_no_peers = metadata->state.peers().size() < 2;
+    if ((deps_.joining && knows_no_peers) || !deps_.opened()) return end(false);
     if (caught_up_) return check_replicas(deadline);
-    compare(deadline, 0);
+    catch_up(deadline, 0);
 }
 
-/// Asks the others how far they are and follows, until nobody is further than `reached`.
-void Readiness::compare(Deadline deadline, std::uint64_t reached) {
+/// Fetches the commit indexes of the other peers and applies up to them, until none is beyond
+/// `reached`.
+void Readiness::catch_up(Deadline deadline, std::uint64_t reached) {
     std::vector<PeerId> others;
-    const auto now = deps_.consensus->published();
-    for (const auto& [peer, uri] : now->state.peers()) {
+    const auto metadata = deps_.consensus->published();
+    for (const auto& [peer, uri] : metadata->state.peers()) {
         if (peer != deps_.self) others.push_back(peer);
     }
     using Reports = std::vector<Result<consensus::PeerReport>>;
@@ -58,44 +60,46 @@ void Readiness::compare(Deadline deadline, std::uint64_t reached) {
             const auto pass = self->gate_.enter();
             if (!pass) return self->end(false);
             std::uint64_t furthest = 0;
-            bool taken = reports->empty();
-            bool refused = false;
-            const auto leading = consensus::role_name(raft::Role::kLeader);
+            bool accepted = reports->empty();
+            bool rejected = false;
+            const auto leader_role = consensus::role_name(raft::Role::kLeader);
             // The only member of a cluster is about to elect itself.
-            bool led = reports->empty() && self->deps_.consensus->status().lane ==
-                                               consensus::ConsensusStatus::ThreadState::kWorking;
+            bool has_leader =
+                reports->empty() && self->deps_.consensus->status().lane ==
+                                        consensus::ConsensusStatus::ThreadState::kWorking;
             for (const auto& report : *reports) {
                 if (report.ok()) furthest = std::max(furthest, report->commit);
-                taken = taken || report.ok();
-                led = led || (report.ok() && report->role == leading);
-                refused = refused ||
-                          (!report.ok() && report.error().code == ErrorCode::kPreconditionFailed);
+                accepted = accepted || report.ok();
+                has_leader = has_leader || (report.ok() && report->role == leader_role);
+                rejected = rejected ||
+                           (!report.ok() && report.error().code == ErrorCode::kPreconditionFailed);
             }
-            // The others do not take it for a member.
-            if (refused && !taken) return self->end(false);
-            // Others may not have found this peer yet where its address changed.
-            if (led && self->deps_.consensus->status().leader == PeerId())
-                return self->schedule_retry([self, deadline, reached] { self->compare(deadline, reached); },
-                                   deadline);
+            // The other peers do not regard this peer as a member.
+            if (rejected && !accepted) return self->end(false);
+            // The leader may not have reached this peer yet, for example after an address change.
+            if (has_leader && self->deps_.consensus->status().leader == PeerId())
+                return self->schedule_retry(
+                    [self, deadline, reached] { self->catch_up(deadline, reached); }, deadline);
             if (furthest <= reached) {
                 self->caught_up_ = true;
                 if (self->deps_.replicas) self->deps_.replicas->collect();
                 return self->check_replicas(deadline);
             }
             self->deps_.consensus->wait_applied(
-                furthest, deadline, [self, deadline, furthest](const Result<std::uint64_t>& at) {
+                furthest, deadline,
+                [self, deadline, furthest](const Result<std::uint64_t>& applied) {
                     const auto entered = self->gate_.enter();
-                    if (!entered || !at.ok()) return self->end(false);
-                    self->compare(deadline, furthest);
+                    if (!entered || !applied.ok()) return self->end(false);
+                    self->catch_up(deadline, furthest);
                 });
         });
-    // Half of the time, so that a silent peer leaves some to follow the others.
+    // Use half of the time, so that an unresponsive peer leaves some for catching up.
     const auto until = Deadline::after(deadline.left() / 2);
-    std::size_t place = 0;
+    std::size_t part_index = 0;
     for (const auto peer : others) {
         deps_.transport->request_report(
             peer, until,
-            [part = gather->part(place++)](Result<consensus::PeerReport> report) mutable {
+            [part = gather->part(part_index++)](Result<consensus::PeerReport> report) mutable {
                 part(Result<Result<consensus::PeerReport>>(std::move(report)));
             });
     }
@@ -111,14 +115,15 @@ void Readiness::check_replicas(Deadline deadline) {
     });
 }
 
-/// Takes the next look after a moment, if there is time for one.
-void Readiness::schedule_retry(std::function<void()> look, Deadline deadline) {
-    if (deadline.left() <= kLookEvery) return end(false);
-    Timer::instance().after(kLookEvery, [self = shared_from_this(), look = std::move(look)] {
-        const auto pass = self->gate_.enter();
-        if (!pass) return self->end(false);
-        look();
-    });
+/// Runs `check` after a pause, if the deadline allows it.
+void Readiness::schedule_retry(std::function<void()> check, Deadline deadline) {
+    if (deadline.left() <= kReadinessPollInterval) return end(false);
+    Timer::instance().after(kReadinessPollInterval,
+                            [self = shared_from_this(), check = std::move(check)] {
+                                const auto pass = self->gate_.enter();
+                                if (!pass) return self->end(false);
+                                check();
+                            });
 }
 
 void Readiness::end(bool ready) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// ClusterService of a process that stands alone: there is no cluster, and every change is refused
-// with kStandalone. Thread safety: all methods. Ownership: borrows the collections.
+// Implements ClusterService in standalone mode, where every change is rejected with kStandalone.
+// Thread safety: all methods.
+// Ownership: borrows the collections.
 #pragma once
 
 #include <qdrantd/cluster/services/cluster_service.hpp>
@@ -26,7 +27,7 @@ class StandaloneCluster final : public ClusterService {
         reject(reply);
     }
     void ready(Deadline, Reply<bool> reply) override { reply(collections_.ready()); }
-    /// A process alone answers a change only when it shows.
+    /// A standalone server acknowledges a change only after applying it, so no barrier is needed.
     void barrier(Deadline, Reply<std::uint64_t> reply) override { reply(std::uint64_t{0}); }
     [[nodiscard]] QuotaService* quotas() override { return quotas_; }
 

@@ -12,12 +12,13 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// A sample, and for each of its points a search among the others. So distances are those of any
-/// search, whatever the vectors are.
+/// Draws a sample and searches the other sampled points for each of its points. The distances are
+/// therefore those of an ordinary search, for every kind of vector.
 class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
   public:
-    MatrixRun(QueryContext place, model::MatrixRequest request, Reply<model::DistanceMatrix> reply)
-        : place_(std::move(place)), request_(std::move(request)), reply_(std::move(reply)) {}
+    MatrixRun(QueryContext context, model::MatrixRequest request,
+              Reply<model::DistanceMatrix> reply)
+        : context_(std::move(context)), request_(std::move(request)), reply_(std::move(reply)) {}
 
     void start() {
         model::QueryRequest sample;
@@ -27,15 +28,15 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
         sample.ranking = model::SampleOrder{Random::entropy()};
         sample.limit = request_.sample;
         sample.with_vector = {model::VectorSelector::Kind::kNames, {request_.using_vector}};
-        place_.target->query(std::move(sample), place_.stage("sample"),
-                             [self = shared_from_this()](Result<Hits> points) {
-                                 if (!points.ok()) return self->reply_(std::move(points).error());
-                                 self->compare(std::move(*points));
-                             });
+        context_.target->query(std::move(sample), context_.stage("sample"),
+                               [self = shared_from_this()](Result<Hits> points) {
+                                   if (!points.ok()) return self->reply_(std::move(points).error());
+                                   self->search_neighbours(std::move(*points));
+                               });
     }
 
   private:
-    void compare(Hits points) {
+    void search_neighbours(Hits points) {
         std::erase_if(points, [this](const auto& point) {
             return !point.vectors ||
                    model::find_vector(*point.vectors, request_.using_vector) == nullptr;
@@ -52,9 +53,9 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
         const auto self = shared_from_this();
         BoundedCalls<Hits>::run(
             points_.size(),
-            [self, options = place_.stage("neighbours")](std::size_t row, Reply<Hits> reply) {
-                self->place_.target->query(self->neighbours_of(row), self->others_than(row),
-                                           options, std::move(reply));
+            [self, options = context_.stage("neighbours")](std::size_t row, Reply<Hits> reply) {
+                self->context_.target->query(self->neighbours_of(row), self->others_than(row),
+                                             options, std::move(reply));
             },
             [self](Result<std::vector<Hits>> rows) {
                 if (!rows.ok()) return self->reply_(std::move(rows).error());
@@ -81,29 +82,29 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
     }
 
     void finish(const std::vector<Hits>& rows) {
-        std::unordered_map<model::PointKey, std::uint32_t> places;
+        std::unordered_map<model::PointKey, std::uint32_t> columns;
         for (std::uint32_t i = 0; i < matrix_.ids.size(); ++i)
-            places.emplace(model::point_key(points_[i]), i);
+            columns.emplace(model::point_key(points_[i]), i);
         for (std::uint32_t row = 0; row < rows.size(); ++row) {
             for (const auto& hit : rows[row])
-                matrix_.cells.push_back({row, places.at(model::point_key(hit)), hit.score});
+                matrix_.cells.push_back({row, columns.at(model::point_key(hit)), hit.score});
         }
         reply_(std::move(matrix_));
     }
 
-    const QueryContext place_;
+    const QueryContext context_;
     model::MatrixRequest request_;
     Reply<model::DistanceMatrix> reply_;
     Hits points_;
-    model::IdsByShardKey sample_;  // the same points
+    model::IdsByShardKey sample_;  // the ids of `points_`
     model::DistanceMatrix matrix_;
 };
 
 }  // namespace
 
-void run_matrix(const QueryContext& place, model::MatrixRequest request,
+void run_matrix(const QueryContext& context, model::MatrixRequest request,
                 Reply<model::DistanceMatrix> reply) {
-    std::make_shared<MatrixRun>(place, std::move(request), std::move(reply))->start();
+    std::make_shared<MatrixRun>(context, std::move(request), std::move(reply))->start();
 }
 
 }  // namespace qdrantd::cluster

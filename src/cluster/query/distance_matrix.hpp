@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Distances among the points of a random sample (spec search.md §6.2). How to use: run_matrix().
-// Thread safety: free function; the reply comes on any thread. Errors: those of queries.
+// Computes the distances among the points of a random sample.
+// Thread safety: free function; the reply is called on any thread.
+// Errors: those of queries.
 #pragma once
 
 #include "cluster/query/query_executor.hpp"
 
 namespace qdrantd::cluster {
 
-void run_matrix(const QueryContext& place, model::MatrixRequest request,
+void run_matrix(const QueryContext& context, model::MatrixRequest request,
                 Reply<model::DistanceMatrix> reply);
 
 }  // namespace qdrantd::cluster

@@ -5,8 +5,8 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/base/random.hpp>
+#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/query/groups.hpp>
 
 namespace qdrantd::cluster {
@@ -15,8 +15,9 @@ namespace {
 
 using Groups = std::vector<model::PointGroup>;
 
-/// How hits of several runs of the plan compare.
-query::GroupSearch::Order group_order(const model::CollectionParams& params, const query::Plan& plan) {
+/// Returns how the hits of several runs of the plan are ordered.
+query::GroupSearch::Order group_order(const model::CollectionParams& params,
+                                      const query::Plan& plan) {
     using Order = query::GroupSearch::Order;
     using By = collection::HitOrder::By;
     const auto* last = std::get_if<query::ShardQueryStep>(&plan.steps.back().work);
@@ -29,8 +30,8 @@ query::GroupSearch::Order group_order(const model::CollectionParams& params, con
     return by == By::kScoreDescending ? Order::kScoreDescending : Order::kDiscoveryOrder;
 }
 
-/// The point that a group is named after, in a collection of such things.
-std::optional<model::PointId> named_point(const model::GroupId& group) {
+/// Returns the id of the point in the lookup collection that corresponds to a group.
+std::optional<model::PointId> lookup_id_of(const model::GroupId& group) {
     if (const auto* number = std::get_if<std::int64_t>(&group)) {
         if (*number < 0) return std::nullopt;
         return model::PointId(static_cast<std::uint64_t>(*number));
@@ -43,25 +44,25 @@ std::optional<model::PointId> named_point(const model::GroupId& group) {
 
 class GroupRun : public std::enable_shared_from_this<GroupRun> {
   public:
-    GroupRun(GroupsContext place, model::GroupsQuery query, std::vector<model::PointKey> excluded_points,
-             Reply<Groups> reply)
-        : place_(std::move(place)),
+    GroupRun(GroupsContext context, model::GroupsQuery query,
+             std::vector<model::PointKey> excluded_points, Reply<Groups> reply)
+        : context_(std::move(context)),
           with_payload_(query.query.with_payload),
           with_vector_(query.query.with_vector),
           lookup_(query.lookup),
-          left_out_(std::move(excluded_points)),
+          excluded_points_(std::move(excluded_points)),
           search_(std::move(query)),
           reply_(std::move(reply)) {}
 
     void next() {
         auto query = search_.next();
-        if (!query) return show();
+        if (!query) return fetch_fields();
         auto excluded = search_.excluded();
-        excluded.insert(excluded.end(), left_out_.begin(), left_out_.end());
+        excluded.insert(excluded.end(), excluded_points_.begin(), excluded_points_.end());
         auto plan = query::make_plan(std::move(*query), std::move(excluded), seed_);
         if (!plan.ok()) return reply_(std::move(plan).error());
-        order_ = group_order(place_.query.target->config()->params, *plan);
-        run_plan(place_.query, std::move(*plan), [self = shared_from_this()](Result<Hits> hits) {
+        order_ = group_order(context_.query.target->config()->params, *plan);
+        run_plan(context_.query, std::move(*plan), [self = shared_from_this()](Result<Hits> hits) {
             if (!hits.ok()) return self->reply_(std::move(hits).error());
             self->search_.take(std::move(*hits));
             self->next();
@@ -69,35 +70,36 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
     }
 
   private:
-    /// Payloads and vectors of all hits, each point once.
-    void show() {
+    /// Fetches the payloads and vectors of all hits, once per point.
+    void fetch_fields() {
         groups_ = search_.take_groups(order_);
         Hits hits;
-        std::unordered_set<model::PointKey> known;
+        std::unordered_set<model::PointKey> seen;
         for (const auto& group : groups_) {
             for (const auto& hit : group.hits) {
-                if (known.insert(model::point_key(hit)).second) hits.push_back(hit);
+                if (seen.insert(model::point_key(hit)).second) hits.push_back(hit);
             }
         }
-        attach_payloads_and_vectors(place_.query, with_payload_, with_vector_, std::move(hits),
-                    [self = shared_from_this()](Result<Hits> shown) {
-                        if (!shown.ok()) return self->reply_(std::move(shown).error());
-                        self->fill(*shown);
-                        self->look_up();
-                    });
+        attach_payloads_and_vectors(context_.query, with_payload_, with_vector_, std::move(hits),
+                                    [self = shared_from_this()](Result<Hits> fetched) {
+                                        if (!fetched.ok())
+                                            return self->reply_(std::move(fetched).error());
+                                        self->fill(*fetched);
+                                        self->look_up();
+                                    });
     }
 
-    void fill(const Hits& shown) {
+    void fill(const Hits& fetched) {
         std::unordered_map<model::PointKey, const model::ScoredPoint*> by_key;
-        for (const auto& hit : shown)
+        for (const auto& hit : fetched)
             by_key.emplace(model::point_key(hit), &hit);
         for (auto& group : groups_) {
             std::erase_if(group.hits,
                           [&](const auto& hit) { return !by_key.contains(model::point_key(hit)); });
             for (auto& hit : group.hits) {
-                const auto& with = *by_key.at(model::point_key(hit));
-                hit.payload_json = with.payload_json;
-                hit.vectors = with.vectors;
+                const auto& source = *by_key.at(model::point_key(hit));
+                hit.payload_json = source.payload_json;
+                hit.vectors = source.vectors;
             }
         }
         std::erase_if(groups_, [](const auto& group) { return group.hits.empty(); });
@@ -107,11 +109,11 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
         if (!lookup_) return reply_(std::move(groups_));
         model::RetrieveRequest request{{}, lookup_->with_payload, lookup_->with_vector};
         for (const auto& group : groups_) {
-            if (const auto id = named_point(group.id)) request.ids.push_back(*id);
+            if (const auto id = lookup_id_of(group.id)) request.ids.push_back(*id);
         }
         if (request.ids.empty()) return reply_(std::move(groups_));
-        place_.lookup.target->retrieve(
-            std::move(request), place_.lookup.stage("lookup"),
+        context_.lookup.target->retrieve(
+            std::move(request), context_.lookup.stage("lookup"),
             [self = shared_from_this()](Result<std::vector<model::Record>> records) {
                 if (!records.ok()) return self->reply_(std::move(records).error());
                 self->attach(*records);
@@ -124,7 +126,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
         for (const auto& record : records)
             by_id[record.id].push_back(&record);
         for (auto& group : groups_) {
-            const auto id = named_point(group.id);
+            const auto id = lookup_id_of(group.id);
             const auto found = id ? by_id.find(*id) : by_id.end();
             if (found == by_id.end()) continue;
             if (const auto* record = record_for(group, found->second)) group.lookup = *record;
@@ -140,16 +142,16 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
         for (const auto* record : records) {
             if (record->shard_key == key) return record;
         }
-        const bool other_tenant = key && place_.lookup.options.shard_key.empty() &&
-                                  place_.lookup.target->has_shard_key(*key);
+        const bool other_tenant = key && context_.lookup.options.shard_key.empty() &&
+                                  context_.lookup.target->has_shard_key(*key);
         return other_tenant ? nullptr : records.front();
     }
 
-    const GroupsContext place_;
+    const GroupsContext context_;
     const model::PayloadSelector with_payload_;
     const model::VectorSelector with_vector_;
     const std::optional<model::GroupsQuery::Lookup> lookup_;
-    const std::vector<model::PointKey> left_out_;
+    const std::vector<model::PointKey> excluded_points_;
     const std::uint64_t seed_ = Random::entropy();  // one sample for all rounds
     query::GroupSearch search_;
     query::GroupSearch::Order order_ = query::GroupSearch::Order::kDiscoveryOrder;
@@ -159,9 +161,10 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
 
 }  // namespace
 
-void run_groups(const GroupsContext& place, model::GroupsQuery query,
+void run_groups(const GroupsContext& context, model::GroupsQuery query,
                 std::vector<model::PointKey> excluded_points, Reply<Groups> reply) {
-    std::make_shared<GroupRun>(place, std::move(query), std::move(excluded_points), std::move(reply))
+    std::make_shared<GroupRun>(context, std::move(query), std::move(excluded_points),
+                               std::move(reply))
         ->next();
 }
 

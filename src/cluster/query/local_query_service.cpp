@@ -8,9 +8,9 @@
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
 
-#include "cluster/requests/bounded_calls.hpp"
-#include "cluster/query/group_query.hpp"
 #include "cluster/query/distance_matrix.hpp"
+#include "cluster/query/group_query.hpp"
+#include "cluster/requests/bounded_calls.hpp"
 #include "cluster/requests/read_options.hpp"
 #include "cluster/requests/strict_mode_checker.hpp"
 
@@ -18,21 +18,21 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// The places where the queries have objects instead of vectors.
-InferenceClient::Places pending_in(std::vector<model::Query>& queries) {
-    InferenceClient::Places places;
-    const query::InputVisitor visit = [&places](const auto& /*stage*/, model::VectorInput& input) {
+/// Returns the inputs of the queries that still hold inference objects.
+InferenceClient::PendingValues pending_query_vectors(std::vector<model::Query>& queries) {
+    InferenceClient::PendingValues pending;
+    const query::InputVisitor visit = [&pending](const auto& /*stage*/, model::VectorInput& input) {
         auto* value = std::get_if<model::VectorValue>(&input);
         if (value != nullptr && std::holds_alternative<model::PendingVector>(*value))
-            places.push_back(value);
+            pending.push_back(value);
         return Status();
     };
     for (auto& query : queries)
-        ignore_result(query::for_each_input(query.root, visit), "looking does not fail");
-    return places;
+        ignore_result(query::for_each_input(query.root, visit), "the visitor does not fail");
+    return pending;
 }
 
-/// Word statistics of a corpus need a vector that uses them, or a text.
+/// An IDF corpus requires a text query or a sparse vector with the IDF modifier.
 Status check_corpus(const model::CollectionParams& params, const model::QueryRequest& request) {
     if (!request.params.idf_corpus || std::holds_alternative<model::TextScore>(request.ranking))
         return {};
@@ -49,70 +49,74 @@ Status validate_request(const model::CollectionParams& params, const model::Quer
     return check_corpus(params, request);
 }
 
-/// Every question that the plan has for the shards.
+/// Validates every request that the plan sends to the shards.
 Status validate_plan(const model::CollectionParams& params, const query::Plan& plan) {
     for (const auto& step : plan.steps) {
-        if (const auto* ask = std::get_if<query::ShardQueryStep>(&step.work))
-            QD_TRY(validate_request(params, ask->request));
-        if (const auto* pick = std::get_if<query::MmrStep>(&step.work))
-            QD_TRY(validate_request(params, pick->candidates));
+        if (const auto* shard_query = std::get_if<query::ShardQueryStep>(&step.work))
+            QD_TRY(validate_request(params, shard_query->request));
+        if (const auto* mmr = std::get_if<query::MmrStep>(&step.work))
+            QD_TRY(validate_request(params, mmr->candidates));
     }
     return model::validate_vector_selector(params, plan.with_vector);
 }
 
-Result<std::vector<query::Plan>> make_plans(const model::CollectionParams& params, ResolvedQueries ready) {
-    // Asking the system each time takes as long as a small search.
+Result<std::vector<query::Plan>> make_plans(const model::CollectionParams& params,
+                                            ResolvedQueries resolved) {
+    // Reading system entropy for every request would take as long as a small search.
     static thread_local Random random(Random::entropy());
     const auto seed = random.next();
     std::vector<query::Plan> plans;
-    plans.reserve(ready.queries.size());
-    for (std::size_t i = 0; i < ready.queries.size(); ++i) {
-        QD_ASSIGN(auto plan, query::make_plan(std::move(ready.queries[i]),
-                                              std::move(ready.excluded_points[i]), seed + i));
+    plans.reserve(resolved.queries.size());
+    for (std::size_t i = 0; i < resolved.queries.size(); ++i) {
+        QD_ASSIGN(auto plan, query::make_plan(std::move(resolved.queries[i]),
+                                              std::move(resolved.excluded_points[i]), seed + i));
         QD_TRY(validate_plan(params, plan));
         plans.push_back(std::move(plan));
     }
     return plans;
 }
 
-/// Before anything is asked or told for the request, whose queries may name other collections.
+/// Queries may name other collections. Access to them is checked before anything is read or
+/// revealed.
 Status check_rights(const access::Caller& caller, const std::vector<model::Query>& queries) {
-    const auto may = [&caller](const model::QueryStage& stage) -> Status {
+    const auto may_read = [&caller](const model::QueryStage& stage) -> Status {
         if (!stage.lookup_from) return {};
         return access::check(caller, access::Permission::kRead, stage.lookup_from->collection);
     };
-    for (const auto& one : queries)
-        QD_TRY(query::for_each_stage(one.root, may));
+    for (const auto& request : queries)
+        QD_TRY(query::for_each_stage(request.root, may_read));
     return {};
 }
 
 }  // namespace
 
 template <typename T>
-Result<CollectionRegistry::CollectionPtr> LocalQueryService::admit(const std::string& name, const T& request,
-                                                         ReadContext& context) const {
+Result<CollectionRegistry::CollectionPtr> LocalQueryService::admit(const std::string& name,
+                                                                   const T& request,
+                                                                   ReadContext& context) const {
     QD_ASSIGN(auto target, deps_.registry->find(name));
     QD_TRY(StrictModeChecker(*target).check(request, context.timeout_sec));
     if (context.deadline.is_never()) context.deadline = Deadline::after(deps_.read_timeout);
     return target;
 }
 
-QueryContext LocalQueryService::place(const CollectionRegistry::CollectionPtr& target,
-                                    const ReadContext& context) const {
+QueryContext LocalQueryService::query_context_of(const CollectionRegistry::CollectionPtr& target,
+                                                 const ReadContext& context) const {
     return {target, read_options(*target, context), deps_.workers, context.report};
 }
 
 void LocalQueryService::prepare(const std::string& name, std::vector<model::Query> queries,
                                 const ReadContext& context, Reply<ResolvedQueries> reply) const {
-    // Held until models have filled the places in it.
-    const auto held = std::make_shared<std::vector<model::Query>>(std::move(queries));
-    InferenceClient::Request wanted{pending_in(*held), model::InferencePurpose::kSearch, context.deadline,
-                              context.models};
+    // The queries must stay at one address until inference has filled in their vectors.
+    const auto shared_queries = std::make_shared<std::vector<model::Query>>(std::move(queries));
+    InferenceClient::Request inference{pending_query_vectors(*shared_queries),
+                                       model::InferencePurpose::kSearch, context.deadline,
+                                       context.models};
     deps_.inference->fill(
-        std::move(wanted), [held, name, context, registry = deps_.registry,
-                            reply = std::move(reply)](const Status& filled) mutable {
+        std::move(inference), [shared_queries, name, context, registry = deps_.registry,
+                               reply = std::move(reply)](const Status& filled) mutable {
             if (!filled.ok()) return reply(filled.error());
-            look_up_vectors(*registry, name, std::move(*held), context, std::move(reply));
+            look_up_vectors(*registry, name, std::move(*shared_queries), context, std::move(reply));
         });
 }
 
@@ -124,21 +128,23 @@ void LocalQueryService::query(const std::string& collection, std::vector<model::
     auto target = admit(collection, queries, context);
     if (!target.ok()) return reply(std::move(target).error());
     prepare(collection, std::move(queries), context,
-            [place = place(*target, context), keys = context.keys,
-             reply = std::move(reply)](Result<ResolvedQueries> ready) mutable {
-                if (!ready.ok()) return reply(std::move(ready).error());
-                auto made = make_plans(place.target->config()->params, std::move(*ready));
-                if (!made.ok()) return reply(std::move(made).error());
-                const auto plans = std::make_shared<std::vector<query::Plan>>(std::move(*made));
-                // Several are better searched at once.
-                place.options.may_run_inline = plans->size() == 1 && plans->front().steps.size() == 1;
+            [query_context = query_context_of(*target, context), keys = context.keys,
+             reply = std::move(reply)](Result<ResolvedQueries> resolved) mutable {
+                if (!resolved.ok()) return reply(std::move(resolved).error());
+                auto planned =
+                    make_plans(query_context.target->config()->params, std::move(*resolved));
+                if (!planned.ok()) return reply(std::move(planned).error());
+                const auto plans = std::make_shared<std::vector<query::Plan>>(std::move(*planned));
+                // Several searches are better run in parallel on the pool.
+                query_context.options.may_run_inline =
+                    plans->size() == 1 && plans->front().steps.size() == 1;
                 BoundedCalls<Hits>::run(
                     plans->size(),
-                    [place, keys, plans](std::size_t index, Reply<Hits> part) {
-                        auto own = place;
-                        own.options.shard_key = keys_at(keys, index);
-                        own.query = index;
-                        run_plan(own, std::move((*plans)[index]), std::move(part));
+                    [query_context, keys, plans](std::size_t index, Reply<Hits> part) {
+                        auto per_query = query_context;
+                        per_query.options.shard_key = keys_at(keys, index);
+                        per_query.query = index;
+                        run_plan(per_query, std::move((*plans)[index]), std::move(part));
                     },
                     std::move(reply));
             });
@@ -147,33 +153,35 @@ void LocalQueryService::query(const std::string& collection, std::vector<model::
 void LocalQueryService::groups(const std::string& collection, model::GroupsQuery query,
                                ReadContext context, Reply<std::vector<model::PointGroup>> reply) {
     reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
-    std::vector<model::Query> one{query.query};
-    auto allowed = check_rights(*context.caller, one);
+    std::vector<model::Query> single{query.query};
+    auto allowed = check_rights(*context.caller, single);
     if (allowed.ok() && query.lookup)
-        allowed = access::check(*context.caller, access::Permission::kRead, query.lookup->collection);
+        allowed =
+            access::check(*context.caller, access::Permission::kRead, query.lookup->collection);
     if (!allowed.ok()) return reply(std::move(allowed).error());
     auto target = admit(collection, query, context);
     if (!target.ok()) return reply(std::move(target).error());
-    GroupsContext place{this->place(*target, context), {}};
+    GroupsContext groups_context{query_context_of(*target, context), {}};
     if (query.lookup) {
         auto lookup = find_for_lookup(*deps_.registry, *context.caller, query.lookup->collection);
         if (!lookup.ok()) return reply(std::move(lookup).error());
         const auto config = (*lookup)->config();
         auto valid = model::validate_vector_selector(config->params, query.lookup->with_vector);
         if (!valid.ok()) return reply(std::move(valid).error());
-        place.lookup = this->place(*lookup, context);
-        if (!config->params.custom_sharding) place.lookup.options.shard_key = {};
+        groups_context.lookup = query_context_of(*lookup, context);
+        if (!config->params.custom_sharding) groups_context.lookup.options.shard_key = {};
     }
-    prepare(collection, std::move(one), context,
-            [place = std::move(place), query = std::move(query),
-             reply = std::move(reply)](Result<ResolvedQueries> ready) mutable {
-                if (!ready.ok()) return reply(std::move(ready).error());
-                const auto params = place.query.target->config()->params;
-                query.query = ready->queries.front();
-                auto excluded_points = ready->excluded_points.front();
-                const auto plans = make_plans(params, std::move(*ready));
+    prepare(collection, std::move(single), context,
+            [groups_context = std::move(groups_context), query = std::move(query),
+             reply = std::move(reply)](Result<ResolvedQueries> resolved) mutable {
+                if (!resolved.ok()) return reply(std::move(resolved).error());
+                const auto params = groups_context.query.target->config()->params;
+                query.query = resolved->queries.front();
+                auto excluded_points = resolved->excluded_points.front();
+                const auto plans = make_plans(params, std::move(*resolved));
                 if (!plans.ok()) return reply(plans.error());
-                run_groups(place, std::move(query), std::move(excluded_points), std::move(reply));
+                run_groups(groups_context, std::move(query), std::move(excluded_points),
+                           std::move(reply));
             });
 }
 
@@ -185,7 +193,7 @@ void LocalQueryService::matrix(const std::string& collection, model::MatrixReque
     auto valid = model::validate_vector_selector(
         (*target)->config()->params, {model::VectorSelector::Kind::kNames, {request.using_vector}});
     if (!valid.ok()) return reply(std::move(valid).error());
-    run_matrix(place(*target, context), std::move(request), std::move(reply));
+    run_matrix(query_context_of(*target, context), std::move(request), std::move(reply));
 }
 
 void LocalQueryService::facet(const std::string& collection, model::FacetRequest request,

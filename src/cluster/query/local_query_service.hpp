@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// QueryService over the collections of this process. Thread safety: all methods. Ownership: borrows
-// its parts.
+// Implements QueryService over the collections of this process.
+// Thread safety: all methods.
+// Ownership: borrows the dependencies.
 #pragma once
 
 #include <qdrantd/cluster/services/query_service.hpp>
 
-#include "cluster/requests/inference_client.hpp"
-#include "cluster/query/query_lookups.hpp"
 #include "cluster/query/query_executor.hpp"
+#include "cluster/query/query_lookups.hpp"
+#include "cluster/requests/inference_client.hpp"
 
 namespace qdrantd::cluster {
 
@@ -15,11 +16,11 @@ class LocalQueryService final : public QueryService {
   public:
     struct Dependencies {
         const CollectionRegistry* registry = nullptr;
-        Executor* workers = nullptr;  // for what takes time and asks no shard
+        Executor* workers = nullptr;  // runs CPU-heavy steps that involve no shard
         InferenceClient* inference = nullptr;
-        Duration read_timeout{};  // where the request says none
+        Duration read_timeout{};  // for requests without a timeout
     };
-    explicit LocalQueryService(const Dependencies& parts) : deps_(parts) {}
+    explicit LocalQueryService(const Dependencies& deps) : deps_(deps) {}
 
     void query(const std::string& collection, std::vector<model::Query> queries,
                ReadContext context,
@@ -32,13 +33,13 @@ class LocalQueryService final : public QueryService {
                Reply<std::vector<model::FacetHit>> reply) override;
 
   private:
-    /// The collection, once strict mode allows the request there; the context then has a deadline.
+    /// Returns the collection if strict mode allows the request, and gives `context` a deadline.
     template <typename T>
     Result<CollectionRegistry::CollectionPtr> admit(const std::string& name, const T& request,
-                                          ReadContext& context) const;
-    [[nodiscard]] QueryContext place(const CollectionRegistry::CollectionPtr& target,
-                                   const ReadContext& context) const;
-    /// Makes queries ready to be planned: no vector is missing.
+                                                    ReadContext& context) const;
+    [[nodiscard]] QueryContext query_context_of(const CollectionRegistry::CollectionPtr& target,
+                                                const ReadContext& context) const;
+    /// Resolves inference objects and point ids to vectors, so that the queries can be planned.
     void prepare(const std::string& name, std::vector<model::Query> queries,
                  const ReadContext& context, Reply<ResolvedQueries> reply) const;
 

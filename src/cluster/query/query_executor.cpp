@@ -11,8 +11,8 @@
 #include <qdrantd/query/formula.hpp>
 #include <qdrantd/query/fusion.hpp>
 
-#include "cluster/requests/bounded_calls.hpp"
 #include "cluster/query/query_steps.hpp"
+#include "cluster/requests/bounded_calls.hpp"
 
 namespace qdrantd::cluster {
 
@@ -22,12 +22,13 @@ using PointRecords = std::vector<model::Record>;
 
 /// Reads exactly these points, each under its own shard key. Those that no longer exist are left
 /// out. The ids of `selectors` are not used.
-void retrieve_points(const QueryContext& place, std::string_view stage, model::IdsByShardKey points,
-                     model::RetrieveRequest selectors, Reply<PointRecords> reply) {
+void retrieve_points(const QueryContext& context, std::string_view stage,
+                     model::IdsByShardKey points, model::RetrieveRequest selectors,
+                     Reply<PointRecords> reply) {
     using Part = std::pair<std::optional<model::ShardKey>, std::vector<model::PointId>>;
     const auto parts = std::make_shared<std::vector<Part>>(std::make_move_iterator(points.begin()),
                                                            std::make_move_iterator(points.end()));
-    auto retrieve = [target = place.target, options = place.stage(stage), parts,
+    auto retrieve = [target = context.target, options = context.stage(stage), parts,
                      selectors = std::move(selectors)](std::size_t index,
                                                        Reply<PointRecords> part) {
         auto& [key, ids] = (*parts)[index];
@@ -50,37 +51,39 @@ void retrieve_points(const QueryContext& place, std::string_view stage, model::I
 /// Whether the scores of the step's hits are distances, of which smaller ones are better.
 bool yields_distances(const model::CollectionParams& params, const query::Step& step) {
     const model::QueryRequest* request = nullptr;
-    if (const auto* ask = std::get_if<query::ShardQueryStep>(&step.work)) request = &ask->request;
-    if (const auto* pick = std::get_if<query::MmrStep>(&step.work)) request = &pick->candidates;
+    if (const auto* shard_query = std::get_if<query::ShardQueryStep>(&step.work))
+        request = &shard_query->request;
+    if (const auto* mmr = std::get_if<query::MmrStep>(&step.work)) request = &mmr->candidates;
     return request != nullptr &&
            collection::hit_order(params, *request).by == collection::HitOrder::By::kScoreAscending;
 }
 
-/// One plan on its way. A step begins once all its sources have ended, a few steps at a time.
+/// One running plan. A step starts once all its sources have finished, and a few steps run at a
+/// time.
 class PlanRun : public std::enable_shared_from_this<PlanRun> {
   public:
-    PlanRun(QueryContext place, query::Plan plan, Reply<Hits> reply)
-        : place_(std::move(place)),
+    PlanRun(QueryContext context, query::Plan plan, Reply<Hits> reply)
+        : context_(std::move(context)),
           plan_(std::move(plan)),
           leaf_scope_{std::nullopt, std::move(plan_.excluded)},
           reply_(std::move(reply)) {
         progress_.resize(plan_.steps.size());
-        const auto config = place_.target->config();
+        const auto config = context_.target->config();
         for (std::size_t i = 0; i < plan_.steps.size(); ++i) {
             const auto& sources = plan_.steps[i].sources;
-            progress_[i].open_sources = sources.size();
+            progress_[i].pending_sources = sources.size();
             progress_[i].distances = yields_distances(config->params, plan_.steps[i]);
             for (const auto source : sources)
-                progress_[source].user = i;
+                progress_[source].consumer = i;
             if (sources.empty()) ready_.push_back(i);
         }
     }
 
-    /// By one thread at a time: a step may end before this returns from it.
+    /// Only one thread starts steps at a time, because a step may finish before begin() returns.
     void start_more() {
         std::unique_lock lock(mutex_);
-        if (beginning_) return;
-        beginning_ = true;
+        if (starting_) return;
+        starting_ = true;
         while (!error_ && !ready_.empty() && running_ < kConcurrentCallsMax) {
             const auto step = ready_.front();
             ready_.pop_front();
@@ -92,21 +95,21 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
             begin(step, std::move(sources));
             lock.lock();
         }
-        beginning_ = false;
-        if (running_ > 0 || !reply_ || !(error_ || ended_ == progress_.size())) return;
+        starting_ = false;
+        if (running_ > 0 || !reply_ || !(error_ || finished_ == progress_.size())) return;
         auto reply = std::exchange(reply_, {});
         lock.unlock();
         if (error_) return reply(std::move(*error_));
         if (plan_.shards_fetch_fields()) return reply(std::move(progress_.back().hits));
-        attach_payloads_and_vectors(place_, plan_.with_payload, plan_.with_vector, std::move(progress_.back().hits),
-                    std::move(reply));
+        attach_payloads_and_vectors(context_, plan_.with_payload, plan_.with_vector,
+                                    std::move(progress_.back().hits), std::move(reply));
     }
 
   private:
     struct Progress {
-        std::size_t open_sources = 0;
-        std::optional<std::size_t> user;  // the step that has this one as a source
-        bool distances = false;           // see yields_distances()
+        std::size_t pending_sources = 0;
+        std::optional<std::size_t> consumer;  // the step that has this one as a source
+        bool distances = false;               // see yields_distances()
         Hits hits;
     };
     using Sources = std::vector<Hits>;
@@ -118,10 +121,10 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
 
     void run(std::size_t index, const query::Step& step, query::ShardQueryStep& work,
              const Sources& sources) {
-        ask(index, step, std::move(work.request), sources);
+        query_shards(index, step, std::move(work.request), sources);
     }
 
-    /// As the report of the request names it.
+    /// The name of the step in the request's report.
     [[nodiscard]] std::string_view name_of(std::size_t index) const {
         return index + 1 == plan_.steps.size() ? "query" : "prefetch";
     }
@@ -129,16 +132,18 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
     void run(std::size_t index, const query::Step& step, query::MmrStep& work,
              const Sources& sources) {
         const auto self = shared_from_this();
-        auto work_out = [self, index, &step](Result<Hits> candidates) {
+        auto on_fetched = [self, index, &step](Result<Hits> candidates) {
             if (!candidates.ok()) return self->end(index, std::move(candidates));
             self->post(index, [self, &step, hits = std::move(*candidates)]() mutable {
-                const auto config = self->place_.target->config();
-                auto picked =
-                    diversify(step, config->params, std::move(hits), self->place_.options.deadline);
-                return picked.ok() ? Result<Hits>(apply_threshold_and_page(step, std::move(*picked))) : picked;
+                const auto config = self->context_.target->config();
+                auto picked = diversify(step, config->params, std::move(hits),
+                                        self->context_.options.deadline);
+                return picked.ok()
+                           ? Result<Hits>(apply_threshold_and_page(step, std::move(*picked)))
+                           : picked;
             });
         };
-        ask(index, step, work.candidates, sources, std::move(work_out));
+        query_shards(index, step, work.candidates, sources, std::move(on_fetched));
     }
 
     void run(std::size_t index, const query::Step& step, query::FusionStep& work, Sources sources) {
@@ -148,7 +153,8 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         post(index,
              [&step, &work, sources = std::move(sources),
               distances = std::move(distances)]() mutable -> Result<Hits> {
-                 return apply_threshold_and_page(step, query::fuse(std::move(sources), work.fusion, distances));
+                 return apply_threshold_and_page(
+                     step, query::fuse(std::move(sources), work.fusion, distances));
              });
     }
 
@@ -158,8 +164,9 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         });
     }
 
-    void run(std::size_t index, const query::Step& step, query::FormulaStep& work, Sources sources) {
-        const auto config = place_.target->config();
+    void run(std::size_t index, const query::Step& step, query::FormulaStep& work,
+             Sources sources) {
+        const auto config = context_.target->config();
         const auto inputs = query::formula_inputs(*work.formula);
         model::RetrieveRequest request;
         auto candidates = union_of(sources);
@@ -173,23 +180,23 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         if (!names.empty())
             request.with_vector = {model::VectorSelector::Kind::kNames, std::move(names)};
         const auto self = shared_from_this();
-        auto work_out = [self, index, &step, &work, sources = std::move(sources)](
-                            Result<std::vector<model::Record>> records) mutable {
+        auto on_fetched = [self, index, &step, &work, sources = std::move(sources)](
+                              Result<std::vector<model::Record>> records) mutable {
             if (!records.ok()) return self->end(index, std::move(records).error());
             self->post(index,
                        [self, &step, &work, sources = std::move(sources),
                         points = std::move(*records)]() -> Result<Hits> {
                            QD_ASSIGN(auto hits,
-                                     evaluate(*work.formula, self->place_.target->schema(), sources,
-                                              points, self->place_.options.deadline));
+                                     evaluate(*work.formula, self->context_.target->schema(),
+                                              sources, points, self->context_.options.deadline));
                            return apply_threshold_and_page(step, std::move(hits));
                        });
         };
         const bool reads = request.with_payload.kind != model::PayloadSelector::Kind::kNone ||
                            request.with_vector.kind != model::VectorSelector::Kind::kNone;
         if (reads) {
-            retrieve_points(place_, "formula", std::move(candidates), std::move(request),
-                            std::move(work_out));
+            retrieve_points(context_, "formula", std::move(candidates), std::move(request),
+                            std::move(on_fetched));
             return;
         }
         PointRecords records;
@@ -197,36 +204,37 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
             for (const auto& id : ids)
                 records.push_back({id, {}, {}, {}, key});
         }
-        work_out(std::move(records));
+        on_fetched(std::move(records));
     }
 
-    void ask(std::size_t index, const query::Step& step, model::QueryRequest request,
-             const Sources& sources) {
-        ask(index, step, std::move(request), sources,
-            [self = shared_from_this(), index](Result<Hits> hits) {
-                self->end(index, std::move(hits));
-            });
+    void query_shards(std::size_t index, const query::Step& step, model::QueryRequest request,
+                      const Sources& sources) {
+        query_shards(index, step, std::move(request), sources,
+                     [self = shared_from_this(), index](Result<Hits> hits) {
+                         self->end(index, std::move(hits));
+                     });
     }
 
-    /// With sources: for their points, whose filter was applied where they were found.
-    void ask(std::size_t index, const query::Step& step, model::QueryRequest request,
-             const Sources& sources, Reply<Hits> reply) {
+    /// A step with sources searches only their points, which have already been filtered.
+    void query_shards(std::size_t index, const query::Step& step, model::QueryRequest request,
+                      const Sources& sources, Reply<Hits> reply) {
         collection::PointScope candidates;
         if (!step.sources.empty()) {
             candidates.only = union_of(sources);
             if (candidates.only->empty()) return reply(Hits());
         }
-        place_.target->query(std::move(request), step.sources.empty() ? leaf_scope_ : candidates,
-                             place_.stage(name_of(index)), std::move(reply));
+        context_.target->query(std::move(request), step.sources.empty() ? leaf_scope_ : candidates,
+                               context_.stage(name_of(index)), std::move(reply));
     }
 
-    /// `work` gives the hits of the step.
+    /// Runs `work`, which returns the hits of the step, on the workers.
     template <typename Work>
     void post(std::size_t index, Work work) {
         const auto self = shared_from_this();
-        const auto stage = place_.report ? place_.report->stage("merge", place_.query) : nullptr;
+        const auto stage =
+            context_.report ? context_.report->stage("merge", context_.query) : nullptr;
         const auto posted =
-            place_.workers->post([self, index, stage, work = std::move(work)]() mutable {
+            context_.workers->post([self, index, stage, work = std::move(work)]() mutable {
                 auto hits = work();
                 if (stage) stage->end();
                 self->end(index, std::move(hits));
@@ -238,12 +246,12 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         {
             const std::lock_guard lock(mutex_);
             --running_;
-            ++ended_;
+            ++finished_;
             auto& progress = progress_[index];
             if (hits.ok()) {
                 progress.hits = std::move(*hits);
-                if (progress.user && --progress_[*progress.user].open_sources == 0)
-                    ready_.push_back(*progress.user);
+                if (progress.consumer && --progress_[*progress.consumer].pending_sources == 0)
+                    ready_.push_back(*progress.consumer);
             } else if (!error_) {
                 error_ = std::move(hits).error();
             }
@@ -251,60 +259,63 @@ class PlanRun : public std::enable_shared_from_this<PlanRun> {
         start_more();
     }
 
-    const QueryContext place_;
+    const QueryContext context_;
     query::Plan plan_;
-    const collection::PointScope leaf_scope_;  // of the steps without sources
+    const collection::PointScope leaf_scope_;  // for the steps without sources
     std::mutex mutex_;
-    Reply<Hits> reply_;               // empty once given
-    std::vector<Progress> progress_;  // of each step
-    std::deque<std::size_t> ready_;   // steps whose sources have ended
+    Reply<Hits> reply_;               // empty after the reply
+    std::vector<Progress> progress_;  // one per step
+    std::deque<std::size_t> ready_;   // steps whose sources have finished
     std::size_t running_ = 0;
-    std::size_t ended_ = 0;
-    bool beginning_ = false;
+    std::size_t finished_ = 0;
+    bool starting_ = false;
     std::optional<Error> error_;
 };
 
-/// Leaves out the hits that have no record. REQUIRES: each point is in `hits` once.
+/// Omits the hits that have no record.
+/// REQUIRES: each point occurs once in `hits`.
 Hits with_records(Hits hits, PointRecords records) {
     std::unordered_map<model::PointKey, model::Record*> by_key;
     by_key.reserve(records.size());
     for (auto& record : records)
         by_key.emplace(model::point_key(record), &record);
-    Hits shown;
-    shown.reserve(hits.size());
+    Hits result;
+    result.reserve(hits.size());
     for (auto& hit : hits) {
         const auto found = by_key.find(model::point_key(hit));
         if (found == by_key.end()) continue;
         hit.payload_json = std::move(found->second->payload_json);
         hit.vectors = std::move(found->second->vectors);
-        shown.push_back(std::move(hit));
+        result.push_back(std::move(hit));
     }
-    return shown;
+    return result;
 }
 
 }  // namespace
 
-void run_plan(const QueryContext& place, query::Plan plan, Reply<Hits> reply) {
+void run_plan(const QueryContext& context, query::Plan plan, Reply<Hits> reply) {
     if (plan.steps.size() == 1 && plan.shards_fetch_fields()) {
         auto& request = std::get<query::ShardQueryStep>(plan.steps.front().work).request;
-        place.target->query(std::move(request), {std::nullopt, std::move(plan.excluded)},
-                            place.stage("query"), std::move(reply));
+        context.target->query(std::move(request), {std::nullopt, std::move(plan.excluded)},
+                              context.stage("query"), std::move(reply));
         return;
     }
-    std::make_shared<PlanRun>(place, std::move(plan), std::move(reply))->start_more();
+    std::make_shared<PlanRun>(context, std::move(plan), std::move(reply))->start_more();
 }
 
-void attach_payloads_and_vectors(const QueryContext& place, const model::PayloadSelector& with_payload,
-                 const model::VectorSelector& with_vector, Hits hits, Reply<Hits> reply) {
-    const bool bare = with_payload.kind == model::PayloadSelector::Kind::kNone &&
-                      with_vector.kind == model::VectorSelector::Kind::kNone;
-    if (bare || hits.empty()) return reply(std::move(hits));
+void attach_payloads_and_vectors(const QueryContext& context,
+                                 const model::PayloadSelector& with_payload,
+                                 const model::VectorSelector& with_vector, Hits hits,
+                                 Reply<Hits> reply) {
+    const bool needs_no_fields = with_payload.kind == model::PayloadSelector::Kind::kNone &&
+                                 with_vector.kind == model::VectorSelector::Kind::kNone;
+    if (needs_no_fields || hits.empty()) return reply(std::move(hits));
     std::vector<model::PointKey> points;
     points.reserve(hits.size());
     for (const auto& hit : hits)
         points.push_back(model::point_key(hit));
     retrieve_points(
-        place, "points", model::ids_by_shard_key(std::move(points)),
+        context, "points", model::ids_by_shard_key(std::move(points)),
         {{}, with_payload, with_vector},
         [hits = std::move(hits), reply = std::move(reply)](Result<PointRecords> records) mutable {
             if (!records.ok()) return reply(std::move(records).error());

@@ -26,47 +26,48 @@ struct Example {
     std::vector<model::PointKey> points;       // several if the id exists under several shard keys
 };
 
-/// One question to one collection.
+/// One retrieve request to one collection.
 struct Lookup {
     CollectionRegistry::CollectionPtr target;
     collection::ReadOptions options;
     std::string vector;
-    std::vector<model::PointId> ids;  // unique once asked
+    std::vector<model::PointId> ids;  // deduplicated before the request
     std::unordered_map<model::PointId, Example> found;
     bool is_searched = false;  // `target` is the searched collection, under any of its names
 };
 
-/// Where the vectors of a stage's ids are.
+/// The location of the vectors that a stage's point ids refer to.
 struct Source {
     std::string collection;
     std::string vector;
     model::ShardKeySelector keys;
 };
 
-std::string word_of(const Source& source) {
-    std::string word = fmt::format("{}\n{}\n", source.collection, source.vector);
+std::string lookup_key_of(const Source& source) {
+    std::string lookup_key = fmt::format("{}\n{}\n", source.collection, source.vector);
     for (const auto& key : source.keys.keys)
-        word += model::to_string(key) + ",";
-    if (source.keys.fallback) word += "/" + model::to_string(*source.keys.fallback);
-    return word;
+        lookup_key += model::to_string(key) + ",";
+    if (source.keys.fallback) lookup_key += "/" + model::to_string(*source.keys.fallback);
+    return lookup_key;
 }
 
 Error missing_vector(const std::string& name) {
     return {ErrorCode::kNotFound, fmt::format("Vector with name \"{}\" for point not found", name)};
 }
 
-/// Older endpoints do without such examples.
+/// The legacy endpoints skip examples that lack the vector.
 bool may_lack_vectors(const model::Query& query, const model::QueryStage& stage) {
     return query.lenient_examples && (std::holds_alternative<model::RecommendInput>(*stage.query) ||
                                       std::holds_alternative<model::DiscoverInput>(*stage.query));
 }
 
 /// Each mention of a point id becomes a copy of its vector, so a small request could otherwise take
-/// any amount of memory. The copies count towards the limit of the response. `room` may be null.
-Status reserve_example(ResponseReservation* room, const model::VectorInput& input) {
+/// any amount of memory. The copies count towards the limit of the response. `reservation` may be
+/// null.
+Status reserve_example(ResponseReservation* reservation, const model::VectorInput& input) {
     const auto* vector = std::get_if<model::VectorValue>(&input);
-    if (room == nullptr || vector == nullptr) return {};
-    auto reserved = room->take(shard::vector_bytes(*vector));
+    if (reservation == nullptr || vector == nullptr) return {};
+    auto reserved = reservation->take(shard::vector_bytes(*vector));
     if (reserved.ok() || reserved.error().code != ErrorCode::kBadRequest) return reserved;
     return Error{ErrorCode::kBadRequest,
                  "the vectors of the points that the request refers to take too much memory; use "
@@ -75,20 +76,21 @@ Status reserve_example(ResponseReservation* room, const model::VectorInput& inpu
 
 class LookupRun : public std::enable_shared_from_this<LookupRun> {
   public:
-    LookupRun(const CollectionRegistry& registry, std::string name, std::vector<model::Query> queries,
-              const ReadContext& context, Reply<ResolvedQueries> reply)
+    LookupRun(const CollectionRegistry& registry, std::string name,
+              std::vector<model::Query> queries, const ReadContext& context,
+              Reply<ResolvedQueries> reply)
         : registry_(registry), name_(std::move(name)), context_(context), reply_(std::move(reply)) {
-        looked_up_.queries = std::move(queries);
-        looked_up_.excluded_points.resize(looked_up_.queries.size());
+        resolved_.queries = std::move(queries);
+        resolved_.excluded_points.resize(resolved_.queries.size());
     }
 
     void start() {
-        for (std::size_t i = 0; i < looked_up_.queries.size(); ++i) {
+        for (std::size_t i = 0; i < resolved_.queries.size(); ++i) {
             auto collected = collect(i);
             if (!collected.ok()) return reply_(std::move(collected).error());
         }
-        if (lookups_.empty()) return reply_(std::move(looked_up_));
-        for (auto& [word, lookup] : lookups_) {
+        if (lookups_.empty()) return reply_(std::move(resolved_));
+        for (auto& [lookup_key, lookup] : lookups_) {
             make_unique(lookup.ids);
             order_.push_back(&lookup);
         }
@@ -113,24 +115,25 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
 
     [[nodiscard]] Source source_of(std::size_t index, const model::QueryStage& stage) const {
         if (!stage.lookup_from) return {name_, stage.using_vector, keys_at(context_.keys, index)};
-        // Older endpoints look at the unnamed vector of other collections.
-        const bool lenient = looked_up_.queries[index].lenient_examples;
+        // The legacy endpoints default to the unnamed vector of another collection.
+        const bool lenient = resolved_.queries[index].lenient_examples;
         const auto& from = *stage.lookup_from;
         return {from.collection, from.vector.value_or(lenient ? "" : stage.using_vector),
                 from.shard_key};
     }
 
     Status collect(std::size_t index) {
-        auto& root = looked_up_.queries[index].root;
-        // Collections must be there even where no id is looked up in them.
-        const auto is_there = [this](const model::QueryStage& stage) -> Status {
+        auto& root = resolved_.queries[index].root;
+        // A collection must exist even if no id is looked up in it.
+        const auto check_exists = [this](const model::QueryStage& stage) -> Status {
             if (!stage.lookup_from) return {};
             auto found =
                 find_for_lookup(registry_, *context_.caller, stage.lookup_from->collection);
             return found.ok() ? Status() : std::move(found).error();
         };
-        QD_TRY(query::for_each_stage(root, is_there));
-        const auto note = [&](const model::QueryStage& stage, model::VectorInput& input) -> Status {
+        QD_TRY(query::for_each_stage(root, check_exists));
+        const auto add_id = [&](const model::QueryStage& stage,
+                                model::VectorInput& input) -> Status {
             const auto* id = std::get_if<model::PointId>(&input);
             if (id == nullptr) return {};
             QD_ASSIGN(auto* lookup,
@@ -138,17 +141,17 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             lookup->ids.push_back(*id);
             return {};
         };
-        return query::for_each_input(root, note);
+        return query::for_each_input(root, add_id);
     }
 
     Result<Lookup*> lookup_in(const Source& source, bool by_lookup_from) {
-        auto& lookup = lookups_[word_of(source)];
+        auto& lookup = lookups_[lookup_key_of(source)];
         if (lookup.target) return &lookup;
         QD_ASSIGN(lookup.target, registry_.find(source.collection));
-        auto known =
+        auto valid =
             model::validate_vector_selector(lookup.target->config()->params,
                                             {model::VectorSelector::Kind::kNames, {source.vector}});
-        if (!known.ok()) return by_lookup_from ? missing_vector(source.vector) : known.error();
+        if (!valid.ok()) return by_lookup_from ? missing_vector(source.vector) : valid.error();
         lookup.is_searched = registry_.resolve(source.collection) == registry_.resolve(name_);
         lookup.options = read_options(*lookup.target, context_, "examples");
         lookup.options.shard_key = source.keys;
@@ -168,19 +171,20 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
                 if (vector != nullptr && !found.vector) found.vector = *vector;
             }
         }
-        for (std::size_t i = 0; i < looked_up_.queries.size(); ++i) {
+        for (std::size_t i = 0; i < resolved_.queries.size(); ++i) {
             auto replaced = replace(i);
             if (!replaced.ok()) return reply_(std::move(replaced).error());
         }
-        reply_(std::move(looked_up_));
+        reply_(std::move(resolved_));
     }
 
     Status replace(std::size_t index) {
-        auto& asked = looked_up_.queries[index];
-        const auto put = [&](const model::QueryStage& stage, model::VectorInput& input) -> Status {
+        auto& request = resolved_.queries[index];
+        const auto substitute = [&](const model::QueryStage& stage,
+                                    model::VectorInput& input) -> Status {
             const auto* id = std::get_if<model::PointId>(&input);
             if (id == nullptr) return {};
-            const auto& lookup = lookups_.at(word_of(source_of(index, stage)));
+            const auto& lookup = lookups_.at(lookup_key_of(source_of(index, stage)));
             const auto found = lookup.found.find(*id);
             if (found == lookup.found.end()) {
                 return Error{ErrorCode::kNotFound,
@@ -188,24 +192,25 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             }
             const auto& example = found->second;
             if (lookup.is_searched) {
-                auto& excluded_points = looked_up_.excluded_points[index];
-                excluded_points.insert(excluded_points.end(), example.points.begin(), example.points.end());
+                auto& excluded_points = resolved_.excluded_points[index];
+                excluded_points.insert(excluded_points.end(), example.points.begin(),
+                                       example.points.end());
             }
             if (example.vector) {
                 input = *example.vector;
                 return {};
             }
-            if (may_lack_vectors(asked, stage)) return {};
+            if (may_lack_vectors(request, stage)) return {};
             return missing_vector(lookup.vector);
         };
-        const auto put_within_limit = [&](const model::QueryStage& stage,
-                                          model::VectorInput& input) -> Status {
+        const auto substitute_within_limit = [&](const model::QueryStage& stage,
+                                                 model::VectorInput& input) -> Status {
             if (!std::holds_alternative<model::PointId>(input)) return {};
-            QD_TRY(put(stage, input));
+            QD_TRY(substitute(stage, input));
             return reserve_example(context_.room.get(), input);
         };
-        QD_TRY(query::for_each_input(asked.root, put_within_limit));
-        if (asked.lenient_examples) query::drop_unresolved_ids(asked.root);
+        QD_TRY(query::for_each_input(request.root, substitute_within_limit));
+        if (request.lenient_examples) query::drop_unresolved_ids(request.root);
         return {};
     }
 
@@ -213,16 +218,16 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
     const std::string name_;
     const ReadContext context_;
     Reply<ResolvedQueries> reply_;
-    ResolvedQueries looked_up_;
+    ResolvedQueries resolved_;
     std::map<std::string, Lookup> lookups_;
-    std::vector<Lookup*> order_;  // of lookups_
+    std::vector<Lookup*> order_;  // points into `lookups_`
 };
 
 }  // namespace
 
 Result<CollectionRegistry::CollectionPtr> find_for_lookup(const CollectionRegistry& registry,
-                                                const access::Caller& caller,
-                                                const std::string& name) {
+                                                          const access::Caller& caller,
+                                                          const std::string& name) {
     QD_TRY(access::check(caller, access::Permission::kRead, name));
     auto found = registry.find(name);
     if (!found.ok() && found.error().code == ErrorCode::kNotFound)

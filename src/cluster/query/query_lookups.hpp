@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The vectors that queries mean by the ids of points (spec search.md §2.1): reads each of them once
-// for all queries of a request, in the collection that is searched or in another one. How to use:
-// look_up_vectors(). Thread safety: free function; the reply comes on any thread. Errors: kNotFound
-// for a collection, a point, or a point without the vector; those of reads.
+// Resolves the point ids in queries to vectors. Each vector is read once for all queries of a
+// request, from the searched collection or from another one.
+// Thread safety: free functions; the reply is called on any thread.
+// Errors: kNotFound for a missing collection, point or vector; those of reads.
 #pragma once
 
 #include <string>
@@ -15,19 +15,20 @@
 
 namespace qdrantd::cluster {
 
-/// The collection of that name for something that is looked up there. kForbidden where the caller
-/// may not read it, whether it is there or not.
+/// Returns the collection that a lookup refers to. Fails with kForbidden if the caller may not read
+/// it, whether or not it exists.
 Result<CollectionRegistry::CollectionPtr> find_for_lookup(const CollectionRegistry& registry,
-                                                const access::Caller& caller,
-                                                const std::string& name);
+                                                          const access::Caller& caller,
+                                                          const std::string& name);
 
 struct ResolvedQueries {
-    std::vector<model::Query> queries;  // without ids
-    /// Of each query: points that it names and therefore does not find.
+    std::vector<model::Query> queries;  // with vectors in place of point ids
+    /// For each query, the points that it uses as examples and must not return.
     std::vector<std::vector<model::PointKey>> excluded_points;
 };
 
-/// `name`: of the searched collection, as the request has it. REQUIRES: `context` has a deadline.
+/// `name` is the searched collection as the request names it.
+/// REQUIRES: `context` has a deadline.
 void look_up_vectors(const CollectionRegistry& registry, const std::string& name,
                      std::vector<model::Query> queries, const ReadContext& context,
                      Reply<ResolvedQueries> reply);

@@ -5,14 +5,14 @@
 #include <map>
 #include <tuple>
 
-#include <qdrantd/query/mmr.hpp>
 #include <qdrantd/query/formula.hpp>
+#include <qdrantd/query/mmr.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-Status in_time(const Deadline& deadline) {
+Status check_query_deadline(const Deadline& deadline) {
     if (!deadline.passed()) return {};
     return Error{ErrorCode::kTimeout, "Timeout error: Operation 'Query' timed out"};
 }
@@ -22,21 +22,21 @@ model::Distance distance_of(const model::CollectionParams& params, const std::st
     return found == params.vectors.by_name.end() ? model::Distance::kDot : found->second.distance;
 }
 
-/// Of each point of the sources: the first hit of it, and its score in each source.
+/// For each point of the sources, its first hit and its score in each source.
 struct Candidates {
-    struct One {
+    struct Entry {
         const model::ScoredPoint* hit = nullptr;
         std::vector<std::optional<float>> scores;
     };
-    std::unordered_map<model::PointKey, One> by_key;
+    std::unordered_map<model::PointKey, Entry> by_key;
 
     explicit Candidates(const std::vector<Hits>& sources) {
         for (std::size_t source = 0; source < sources.size(); ++source) {
             for (const auto& hit : sources[source]) {
-                auto& one = by_key[model::point_key(hit)];
-                if (one.hit == nullptr) one = {&hit, {}};
-                one.scores.resize(sources.size());
-                if (!one.scores[source]) one.scores[source] = hit.score;
+                auto& entry = by_key[model::point_key(hit)];
+                if (entry.hit == nullptr) entry = {&hit, {}};
+                entry.scores.resize(sources.size());
+                if (!entry.scores[source]) entry.scores[source] = hit.score;
             }
         }
     }
@@ -55,8 +55,8 @@ model::IdsByShardKey union_of(const std::vector<Hits>& sources) {
 
 Hits apply_threshold_and_page(const query::Step& step, Hits hits) {
     if (step.score_threshold) {
-        std::erase_if(hits, [least = *step.score_threshold](const auto& hit) {
-            return !(hit.score >= least);
+        std::erase_if(hits, [threshold = *step.score_threshold](const auto& hit) {
+            return !(hit.score >= threshold);
         });
     }
     if (step.offset >= hits.size()) return {};
@@ -95,17 +95,18 @@ Result<Hits> diversify(const query::Step& step, const model::CollectionParams& p
         return !hit.vectors || model::find_vector(*hit.vectors, name) == nullptr;
     });
     for (auto& hit : candidates) {
-        QD_TRY(in_time(deadline));
+        QD_TRY(check_query_deadline(deadline));
         QD_TRY(vectors.add(*model::find_vector(*hit.vectors, name)));
         hit.vectors.reset();
     }
-    QD_ASSIGN(const auto picked, query::select_mmr(vectors, work.diversity,
-                                                     query::saturating_sum(step.offset, step.limit),
-                                                     [deadline] { return in_time(deadline); }));
+    QD_ASSIGN(
+        const auto picked,
+        query::select_mmr(vectors, work.diversity, query::saturating_sum(step.offset, step.limit),
+                          [deadline] { return check_query_deadline(deadline); }));
     Hits hits;
     hits.reserve(picked.size());
-    for (const auto place : picked)
-        hits.push_back(std::move(candidates[place]));
+    for (const auto index : picked)
+        hits.push_back(std::move(candidates[index]));
     return hits;
 }
 
@@ -129,7 +130,7 @@ Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& 
                   evaluator.score({record.id, payload, &has_vector}, candidate.scores));
         ranked.emplace_back(score, candidate.hit);
     }
-    QD_TRY(in_time(deadline));
+    QD_TRY(check_query_deadline(deadline));
     std::sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) {
         return std::tie(a.first, a.second->id, a.second->shard_key) >
                std::tie(b.first, b.second->id, b.second->shard_key);

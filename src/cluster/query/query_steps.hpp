@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a query that ask no shard: what each makes of its sources' hits. Thread safety: free
-// functions. Errors: those of the query module; kTimeout past the deadline.
+// The steps of a query that compute on the hits of their sources without contacting a shard.
+// Thread safety: free functions.
+// Errors: those of the query module; kTimeout after the deadline.
 #pragma once
 
 #include <optional>
@@ -13,20 +14,21 @@
 
 namespace qdrantd::cluster {
 
-/// The points of several sources, each once.
+/// Returns the points of several sources, without duplicates.
 model::IdsByShardKey union_of(const std::vector<Hits>& sources);
 
-/// What the step keeps of its result, which is sorted: scores of the threshold and above, then a
-/// page.
+/// Keeps the sorted hits that reach the step's score threshold, and then applies its offset and
+/// limit.
 Hits apply_threshold_and_page(const query::Step& step, Hits hits);
 
 Hits draw(const query::SampleStep& work, std::vector<Hits> sources);
 
-/// `candidates`: with the vector that the search uses. They lose it here.
+/// Applies MMR. `candidates` must carry the vector that the search uses, which the result omits.
 Result<Hits> diversify(const query::Step& step, const model::CollectionParams& params,
                        Hits candidates, Deadline deadline);
 
-/// `records`: of the sources' points, with what the formula reads.
+/// Scores points with a formula. `records` has the points of the sources, with the fields that the
+/// formula reads.
 Result<Hits> evaluate(const model::Formula& formula, const model::FieldSchemas& schema,
                       const std::vector<Hits>& sources, const std::vector<model::Record>& records,
                       Deadline deadline);

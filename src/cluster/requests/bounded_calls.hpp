@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asynchronous calls of one request, a few at a time, so that a long one takes its turn with
-// others. How to use: BoundedCalls<T>::run(). After the first error no more are begun; it is the
-// answer once those under way have ended. Thread safety: calls begin and answer on any threads.
-// Ownership: kept alive by its calls.
+// Runs the asynchronous calls of one request with bounded concurrency, so that a large request does
+// not starve others. After the first error no more calls start, and that error is the reply once
+// the running calls have finished.
+// How to use: call BoundedCalls<T>::run().
+// Thread safety: calls start and reply on any thread.
+// Ownership: kept alive by its pending calls.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +19,7 @@
 
 namespace qdrantd::cluster {
 
-/// What one request has under way at once.
+/// The most calls that one request has in flight.
 inline constexpr std::size_t kConcurrentCallsMax = 8;
 
 template <typename T>
@@ -25,7 +27,7 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
   public:
     using Call = std::function<void(std::size_t index, Reply<T>)>;
 
-    /// One result for each index below `count`, in their order.
+    /// Replies with one result for each index below `count`, in order.
     static void run(std::size_t count, Call call, Reply<std::vector<T>> reply) {
         if (count == 0) return reply(std::vector<T>{});
         auto calls = std::shared_ptr<BoundedCalls>(
@@ -37,8 +39,8 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
     BoundedCalls(std::size_t count, Call call, Reply<std::vector<T>> reply)
         : call_(std::move(call)), reply_(std::move(reply)), results_(count) {}
 
-    /// By one thread at a time: a call may answer before it returns, and must not begin the next
-    /// one on top of itself.
+    /// Only one thread starts calls at a time. A call may reply before it returns, and starting the
+    /// next call from that reply would recurse.
     void start_more() {
         std::unique_lock lock(mutex_);
         if (starting_) return;
@@ -73,19 +75,19 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
         start_more();
     }
 
-    /// Nobody else touches the state any more.
+    /// Runs without the lock, because no call is left to touch the state.
     void finish(Reply<std::vector<T>> reply) {
         if (error_) return reply(std::move(*error_));
         std::vector<T> all;
         all.reserve(results_.size());
-        for (auto& one : results_)
-            all.push_back(std::move(*one));
+        for (auto& result : results_)
+            all.push_back(std::move(*result));
         reply(std::move(all));
     }
 
     const Call call_;
     std::mutex mutex_;
-    Reply<std::vector<T>> reply_;  // empty once given
+    Reply<std::vector<T>> reply_;  // empty after the reply
     std::size_t started_ = 0;
     std::size_t running_ = 0;
     bool starting_ = false;

@@ -8,51 +8,51 @@ namespace {
 
 using Numbers = std::vector<std::size_t>;
 
-TEST(BoundedCalls, AnswersComeInTheOrderOfTheCalls) {
-    std::vector<std::pair<std::size_t, Reply<std::size_t>>> open;
-    std::optional<Result<Numbers>> on_result;
+TEST(BoundedCalls, ReturnsResultsInCallOrder) {
+    std::vector<std::pair<std::size_t, Reply<std::size_t>>> pending;
+    std::optional<Result<Numbers>> outcome;
     BoundedCalls<std::size_t>::run(
         20,
         [&](std::size_t index, Reply<std::size_t> reply) {
-            open.emplace_back(index, std::move(reply));
+            pending.emplace_back(index, std::move(reply));
         },
-        [&](Result<Numbers> numbers) { on_result = std::move(numbers); });
-    std::size_t answered = 0;
-    while (!open.empty()) {
-        EXPECT_LE(open.size(), kConcurrentCallsMax);
-        auto last = std::move(open.back());
-        open.pop_back();
+        [&](Result<Numbers> numbers) { outcome = std::move(numbers); });
+    std::size_t replied = 0;
+    while (!pending.empty()) {
+        EXPECT_LE(pending.size(), kConcurrentCallsMax);
+        auto last = std::move(pending.back());
+        pending.pop_back();
         last.second(last.first * 2);
-        ++answered;
+        ++replied;
     }
-    EXPECT_EQ(answered, 20U);
-    ASSERT_TRUE(on_result && on_result->ok());
+    EXPECT_EQ(replied, 20U);
+    ASSERT_TRUE(outcome && outcome->ok());
     for (std::size_t i = 0; i < 20; ++i)
-        EXPECT_EQ((**on_result)[i], i * 2);
+        EXPECT_EQ((**outcome)[i], i * 2);
 }
 
-TEST(BoundedCalls, ManyThatAnswerAtOnceDoNotPileUp) {
-    std::optional<std::size_t> sum;
+TEST(BoundedCalls, SynchronousRepliesDoNotRecurse) {
+    std::optional<std::size_t> result_count;
     BoundedCalls<std::size_t>::run(
         1'000'000, [](std::size_t, Reply<std::size_t> reply) { reply(1); },
-        [&](const Result<Numbers>& numbers) { sum = numbers->size(); });
-    EXPECT_EQ(sum, 1'000'000U);
+        [&](const Result<Numbers>& numbers) { result_count = numbers->size(); });
+    EXPECT_EQ(result_count, 1'000'000U);
 }
 
-TEST(BoundedCalls, TheFirstErrorEndsTheRest) {
-    std::size_t begun = 0;
-    std::optional<Result<Numbers>> on_result;
+TEST(BoundedCalls, StopsAtFirstError) {
+    std::size_t started = 0;
+    std::optional<Result<Numbers>> outcome;
     BoundedCalls<std::size_t>::run(
         100,
         [&](std::size_t index, Reply<std::size_t> reply) {
-            ++begun;
+            ++started;
             if (index == 3) return reply(Error{ErrorCode::kTimeout, "late"});
             reply(index);
         },
-        [&](Result<Numbers> numbers) { on_result = std::move(numbers); });
-    EXPECT_EQ(begun, 4U);
-    ASSERT_TRUE(on_result && !on_result->ok());
-    EXPECT_EQ(on_result->error().message, "late");
+        [&](Result<Numbers> numbers) { outcome = std::move(numbers); });
+    EXPECT_EQ(started, 4U);
+    ASSERT_TRUE(outcome && !outcome->ok());
+    EXPECT_EQ(outcome->error().message, "late");
 }
 
 }  // namespace

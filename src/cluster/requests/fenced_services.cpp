@@ -16,11 +16,11 @@ constexpr int kFencedReadAttemptsMax = 3;
 
 bool has_lookup_from(const model::QueryStage& stage) {
     bool found = false;
-    const auto note = [&found](const model::QueryStage& one) {
-        found = found || one.lookup_from.has_value();
+    const auto visit = [&found](const model::QueryStage& nested) {
+        found = found || nested.lookup_from.has_value();
         return Status();
     };
-    ignore_result(query::for_each_stage(stage, note), "the visitor does not fail");
+    ignore_result(query::for_each_stage(stage, visit), "the visitor does not fail");
     return found;
 }
 
@@ -30,7 +30,7 @@ bool reads_other_collections(const Request& /*request*/) {
 }
 bool reads_other_collections(const std::vector<model::Query>& queries) {
     return std::any_of(queries.begin(), queries.end(),
-                       [](const model::Query& one) { return has_lookup_from(one.root); });
+                       [](const model::Query& request) { return has_lookup_from(request.root); });
 }
 bool reads_other_collections(const model::GroupsQuery& groups) {
     return groups.lookup.has_value() || has_lookup_from(groups.query.root);
@@ -75,8 +75,8 @@ class FencedRead : public std::enable_shared_from_this<FencedRead<Service, Reque
     /// A read that asks for `consistency` is rejected rather than held until a quorum is back.
     [[nodiscard]] Deadline fence_deadline() const {
         if (context_.stale_allowed) return context_.deadline;
-        return Deadline::at(
-            std::min(context_.deadline.when(), Deadline::after(replication::kLeaseDuration).when()));
+        return Deadline::at(std::min(context_.deadline.when(),
+                                     Deadline::after(replication::kLeaseDuration).when()));
     }
     [[nodiscard]] bool is_rerouted() const {
         return deps_.reconciler->sharding_changed_at() > index_;
@@ -163,14 +163,14 @@ void fenced_write(const FencedServices::Dependencies& deps,
         });
 }
 
-std::shared_ptr<MetadataFence> make_fence(const ReplicaControlLoop& lane, const LeaseClient& lease,
-                                          const Reconciler& reconciler, consensus::MetaLog& log,
-                                          Executor& executor) {
+std::shared_ptr<MetadataFence> make_fence(const ReplicaControlLoop& control_loop,
+                                          const LeaseClient& lease, const Reconciler& reconciler,
+                                          consensus::MetaLog& log, Executor& executor) {
     MetadataFence::Dependencies deps;
     deps.has_lease = [&lease, &reconciler] {
         return lease.may_serve(reconciler.applied(), SystemClock::boot_now());
     };
-    deps.without_quorum = std::bind_front(&ReplicaControlLoop::cut_off, &lane);
+    deps.without_quorum = std::bind_front(&ReplicaControlLoop::cut_off, &control_loop);
     deps.routes_current = std::bind_front(&Reconciler::routes_current, &reconciler);
     deps.barrier = std::bind_front(&consensus::MetaLog::barrier, &log);
     deps.executor = &executor;
@@ -179,11 +179,12 @@ std::shared_ptr<MetadataFence> make_fence(const ReplicaControlLoop& lane, const 
 
 }  // namespace
 
-FencedServices::FencedServices(PointService& points, QueryService& queries, ReplicaControlLoop& lane,
-                               const LeaseClient& lease, const Reconciler& reconciler,
-                               consensus::MetaLog& log, Executor& executor, Duration read_timeout)
-    : control_loop_(lane),
-      fence_(make_fence(lane, lease, reconciler, log, executor)),
+FencedServices::FencedServices(PointService& points, QueryService& queries,
+                               ReplicaControlLoop& control_loop, const LeaseClient& lease,
+                               const Reconciler& reconciler, consensus::MetaLog& log,
+                               Executor& executor, Duration read_timeout)
+    : control_loop_(control_loop),
+      fence_(make_fence(control_loop, lease, reconciler, log, executor)),
       deps_{&points, &queries, fence_.get(), &lease, &reconciler, read_timeout} {}
 
 void FencedServices::register_handlers(CallTable& table) {

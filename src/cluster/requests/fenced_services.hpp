@@ -9,8 +9,8 @@
 #include <memory>
 
 #include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/replicas/protocol/lease_client.hpp>
 #include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
+#include <qdrantd/cluster/replicas/protocol/lease_client.hpp>
 #include <qdrantd/cluster/routing/metadata_fence.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
@@ -28,10 +28,10 @@ class FencedServices final : public PointService, public QueryService {
         MetadataFence* fence = nullptr;
         const LeaseClient* lease = nullptr;
         const Reconciler* reconciler = nullptr;
-        Duration read_timeout{};  // of reads that have no deadline
+        Duration read_timeout{};  // for reads without a deadline
     };
     /// `executor` resumes the requests that waited at the fence.
-    FencedServices(PointService& points, QueryService& queries, ReplicaControlLoop& lane,
+    FencedServices(PointService& points, QueryService& queries, ReplicaControlLoop& control_loop,
                    const LeaseClient& lease, const Reconciler& reconciler, consensus::MetaLog& log,
                    Executor& executor, Duration read_timeout);
 
@@ -39,7 +39,7 @@ class FencedServices final : public PointService, public QueryService {
     PointService& points() { return *this; }
     QueryService& queries() { return *this; }
     MetadataFence& fence() { return *fence_; }
-    /// For those who acknowledge metadata changes.
+    /// For the components that acknowledge metadata changes.
     PeerCatchUp::LeaseRemaining lease_remaining();
 
     void update(const std::string& collection, std::vector<model::UpdateOperation> operations,

@@ -10,9 +10,9 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::size_t kEmbeddersMax = 64;  // kept for requests with the same options
+constexpr std::size_t kEmbeddersMax = 64;  // cached for requests with the same options
 constexpr unsigned kInferenceRedirectsMax = 5;
-constexpr std::size_t kErrorTextMax = 1024;  // bytes of what the service says
+constexpr std::size_t kErrorTextMax = 1024;  // bytes of the service's error message
 
 struct ObjectHash {
     std::size_t operator()(const model::InferenceObject* object) const {
@@ -26,44 +26,46 @@ struct SameObject {
     }
 };
 
-Error service_error(const net::HttpResponse& answer) {
-    auto text = answer.body.substr(0, kErrorTextMax);
-    if (text.empty()) text = fmt::format("the inference service answered {}", answer.status);
-    if (answer.status == 429) {
+Error service_error(const net::HttpResponse& response) {
+    auto text = response.body.substr(0, kErrorTextMax);
+    if (text.empty()) text = fmt::format("the inference service answered {}", response.status);
+    if (response.status == 429) {
         Error error{ErrorCode::kRateLimited, std::move(text)};
-        if (answer.retry_after.count() > 0)
-            error.retry_after_sec = static_cast<std::uint32_t>(answer.retry_after.count());
+        if (response.retry_after.count() > 0)
+            error.retry_after_sec = static_cast<std::uint32_t>(response.retry_after.count());
         return error;
     }
     // As in Qdrant, a client error is blamed on the input unless it concerns authentication.
-    if (answer.status / 100 == 4 && answer.status != 401 && answer.status != 403)
+    if (response.status / 100 == 4 && response.status != 401 && response.status != 403)
         return {ErrorCode::kBadInput, std::move(text)};
-    if (answer.status / 100 == 3)
+    if (response.status / 100 == 3)
         text =
-            "the redirect leaves its origin or does not end; set inference.address to the final "
-            "URL";
+            "the redirect leads to another origin or does not end; set inference.address to the "
+            "final URL";
     return {ErrorCode::kInternal,
-            fmt::format("the inference service answered {}: {}", answer.status, text)};
+            fmt::format("the inference service answered {}: {}", response.status, text)};
 }
 
-Error late() { return {ErrorCode::kTimeout, "Timeout error: Operation 'Inference' timed out"}; }
+Error inference_timeout_error() {
+    return {ErrorCode::kTimeout, "Timeout error: Operation 'Inference' timed out"};
+}
 
 }  // namespace
 
-/// Each distinct object of one request, and the places that wait for it.
+/// The distinct objects of one request, each with the values that wait for its vector.
 struct InferenceClient::Work {
-    struct One {
+    struct Item {
         model::PendingVector object;
-        Places places;
+        PendingValues values;
     };
     Request request;
     Reply<void> reply;
-    std::vector<One> built_in;
-    std::vector<One> remote;
+    std::vector<Item> built_in;
+    std::vector<Item> remote;
 
-    static void put(const One& one, const model::VectorValue& vector) {
-        for (auto* place : one.places)
-            *place = vector;
+    static void put(const Item& item, const model::VectorValue& vector) {
+        for (auto* value : item.values)
+            *value = vector;
     }
 };
 
@@ -80,18 +82,18 @@ void InferenceClient::stop() {
 }
 
 void InferenceClient::fill(Request request, Reply<void> reply) {
-    if (request.places.empty()) return reply({});
+    if (request.values.empty()) return reply({});
     auto work = std::make_shared<Work>();
     std::unordered_map<const model::InferenceObject*, std::pair<bool, std::size_t>, ObjectHash,
                        SameObject>
-        known;
-    for (auto* place : request.places) {
-        const auto& object = std::get<model::PendingVector>(*place);
-        const bool here = text::is_bm25_model(object->model);
-        auto& list = here ? work->built_in : work->remote;
-        const auto [found, fresh] = known.try_emplace(object.get(), here, list.size());
-        if (fresh) list.push_back({object, {}});
-        list[found->second.second].places.push_back(place);
+        seen;
+    for (auto* value : request.values) {
+        const auto& object = std::get<model::PendingVector>(*value);
+        const bool is_built_in = text::is_bm25_model(object->model);
+        auto& list = is_built_in ? work->built_in : work->remote;
+        const auto [found, inserted] = seen.try_emplace(object.get(), is_built_in, list.size());
+        if (inserted) list.push_back({object, {}});
+        list[found->second.second].values.push_back(value);
     }
     if (!work->remote.empty() && !callers_) {
         return reply(Error{ErrorCode::kInternal,
@@ -100,7 +102,7 @@ void InferenceClient::fill(Request request, Reply<void> reply) {
     }
     work->request = std::move(request);
     work->reply = std::move(reply);
-    // Texts may be long, and the caller must not wait for them.
+    // Texts may be long, so they are not embedded on the caller's thread.
     const auto posted = workers_.post([this, work] { embed_locally(work); });
     if (!posted.ok()) work->reply(posted.error());
 }
@@ -113,43 +115,43 @@ void InferenceClient::embed_locally(const std::shared_ptr<Work>& work) {
 }
 
 Status InferenceClient::embed_texts(Work& work) {
-    for (const auto& one : work.built_in) {
-        if (work.request.deadline.passed()) return late();
-        const auto& object = *one.object;
+    for (const auto& item : work.built_in) {
+        if (work.request.deadline.passed()) return inference_timeout_error();
+        const auto& object = *item.object;
         if (object.kind != model::InferenceObject::Kind::kText)
             return Error{ErrorCode::kBadInput, "Only text input is supported for qdrant/bm25."};
         QD_ASSIGN(const auto embedder, embedder_of(object.options_json));
         auto weights = work.request.use == model::InferencePurpose::kSearch
                            ? embedder->query(object.text)
                            : embedder->document(object.text);
-        Work::put(one, model::SparseVector{std::move(weights.indices), std::move(weights.values)});
+        Work::put(item, model::SparseVector{std::move(weights.indices), std::move(weights.values)});
     }
     return {};
 }
 
 Result<InferenceClient::Embedder> InferenceClient::embedder_of(const std::string& options_json) {
     {
-        const auto known = embedders_.lock();
-        const auto found = known->find(options_json);
-        if (found != known->end()) return found->second;
+        const auto cache = embedders_.lock();
+        const auto found = cache->find(options_json);
+        if (found != cache->end()) return found->second;
     }
     QD_ASSIGN(auto options, model::parse_bm25_options(options_json));
-    QD_ASSIGN(auto made, text::Bm25Embedder::make(std::move(options)));
-    auto embedder = std::make_shared<const text::Bm25Embedder>(std::move(made));
-    const auto known = embedders_.lock();
-    if (known->size() >= kEmbeddersMax) known->clear();
-    known->emplace(options_json, embedder);
+    QD_ASSIGN(auto created, text::Bm25Embedder::make(std::move(options)));
+    auto embedder = std::make_shared<const text::Bm25Embedder>(std::move(created));
+    const auto cache = embedders_.lock();
+    if (cache->size() >= kEmbeddersMax) cache->clear();
+    cache->emplace(options_json, embedder);
     return embedder;
 }
 
 Status InferenceClient::call_service(Work& work) const {
     const auto& request = work.request;
-    const auto left = std::min<Duration>(options_.timeout, request.deadline.left());
-    if (left <= Duration::zero()) return late();
+    const auto timeout = std::min<Duration>(options_.timeout, request.deadline.left());
+    if (timeout <= Duration::zero()) return inference_timeout_error();
     net::HttpRequestOptions options;
     options.trust = options_.trust;
     options.redirects_max = kInferenceRedirectsMax;
-    options.timeout = std::chrono::ceil<std::chrono::milliseconds>(left);
+    options.timeout = std::chrono::ceil<std::chrono::milliseconds>(timeout);
     options.check_cancelled = [this]() -> Status {
         if (!stopping_) return {};
         return Error{ErrorCode::kUnavailable, "the server is stopping"};
@@ -161,20 +163,20 @@ Status InferenceClient::call_service(Work& work) const {
         if (!request.models->token.empty()) token = request.models->token;
     }
     std::vector<model::PendingVector> objects;
-    for (const auto& one : work.remote)
-        objects.push_back(one.object);
+    for (const auto& item : work.remote)
+        objects.push_back(item.object);
     const auto body = model::inference_request_json(objects, request.use, token);
-    QD_ASSIGN(const auto answer, session_.send({"POST", options_.address, body}, options));
-    if (answer.status < 200 || answer.status > 299) return service_error(answer);
-    QD_ASSIGN(const auto made, model::parse_inference_response(answer.body));
-    if (made.vectors.size() != objects.size()) {
+    QD_ASSIGN(const auto response, session_.send({"POST", options_.address, body}, options));
+    if (response.status < 200 || response.status > 299) return service_error(response);
+    QD_ASSIGN(const auto parsed, model::parse_inference_response(response.body));
+    if (parsed.vectors.size() != objects.size()) {
         return Error{ErrorCode::kInternal,
-                     fmt::format("the inference service made {} vectors of {} objects",
-                                 made.vectors.size(), objects.size())};
+                     fmt::format("the inference service returned {} vectors for {} objects",
+                                 parsed.vectors.size(), objects.size())};
     }
     for (std::size_t i = 0; i < objects.size(); ++i)
-        Work::put(work.remote[i], made.vectors[i]);
-    if (request.models) request.models->tokens = made.tokens;
+        Work::put(work.remote[i], parsed.vectors[i]);
+    if (request.models) request.models->tokens = parsed.tokens;
     return {};
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Turns objects in requests into vectors before anything else is done with them (spec search.md
-// §3.4, §5): texts for the built-in model `qdrant/bm25` here, all others by the configured service,
-// each distinct object once. How to use: fill() the places that hold objects. Thread safety: all
-// methods; replies come on any thread. Ownership: borrows the workers; owns the threads that wait
-// for the service. Errors: kBadInput for what a model refuses; kInternal without a service or a
-// usable answer of it; kRateLimited; kTimeout.
+// Replaces the inference objects in a request with vectors before the request is processed. Texts
+// for the built-in model `qdrant/bm25` are embedded locally, and all other objects by the
+// configured service. Each distinct object is embedded once.
+// How to use: call fill() with pointers to the values that hold objects.
+// Thread safety: all methods; replies are called on any thread.
+// Ownership: borrows the workers, and owns the threads that wait for the service.
+// Errors: kBadInput if a model rejects its input; kInternal if there is no service or its response
+// is unusable; kRateLimited; kTimeout.
 #pragma once
 
 #include <atomic>
@@ -14,10 +16,10 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/cluster/node.hpp>
-#include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/cluster/node.hpp>
+#include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/model/query/inference_json.hpp>
 #include <qdrantd/net/http_session.hpp>
 
@@ -28,17 +30,17 @@ class InferenceClient {
     InferenceClient(InferenceOptions options, Executor& workers);
     ~InferenceClient() { stop(); }
 
-    /// Where a request has objects.
-    using Places = std::vector<model::VectorValue*>;
+    /// The values of a request that hold inference objects.
+    using PendingValues = std::vector<model::VectorValue*>;
     struct Request {
-        Places places;  // live until the reply; each holds a PendingVector
+        PendingValues values;  // each holds a PendingVector and must live until the reply
         model::InferencePurpose use = model::InferencePurpose::kSearch;
         Deadline deadline = Deadline::never();
         std::shared_ptr<InferenceContext> models;  // may be null
     };
-    /// Replies at once where there is nothing to do.
+    /// Replies immediately if there is nothing to embed.
     void fill(Request request, Reply<void> reply);
-    /// Ends what is under way. May be called more than once.
+    /// Cancels running requests. May be called more than once.
     void stop();
 
   private:
@@ -54,8 +56,8 @@ class InferenceClient {
     Executor& workers_;
     const net::HttpSession session_;
     std::atomic<bool> stopping_ = false;
-    Guarded<std::map<std::string, Embedder>> embedders_;  // by their options
-    std::optional<ThreadPool> callers_;                   // where there is a service
+    Guarded<std::map<std::string, Embedder>> embedders_;  // cached by their options
+    std::optional<ThreadPool> callers_;                   // set if a service is configured
 };
 
 }  // namespace qdrantd::cluster

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/requests/local_point_service.hpp"
 
-#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/base/concurrency/large_reply.hpp>
-#include <qdrantd/base/memory/process_memory.hpp>
 #include <qdrantd/base/concurrency/trampoline.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
+#include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/shard/update_size.hpp>
 
@@ -16,29 +16,30 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// How long a write waits for its application where the request does not say (data.md §1.5).
+/// How long a write waits to be applied if the request has no timeout.
 constexpr auto kWriteWait = std::chrono::seconds(60);
 
 using Results = std::vector<model::UpdateResult>;
 
-/// Runs the operations of one request one after the other, ending with the first failure.
+/// Runs the operations of one request in order, and stops at the first failure.
 class Sequence : public std::enable_shared_from_this<Sequence> {
   public:
-    Sequence(CollectionRegistry::CollectionPtr target, std::vector<model::UpdateOperation> operations,
-             std::vector<model::ShardKeySelector> keys, collection::WriteOptions how,
+    Sequence(CollectionRegistry::CollectionPtr target,
+             std::vector<model::UpdateOperation> operations,
+             std::vector<model::ShardKeySelector> keys, collection::WriteOptions write_options,
              Reply<Results> reply)
         : target_(std::move(target)),
           operations_(std::move(operations)),
           keys_(std::move(keys)),
-          how_(how),
+          write_options_(write_options),
           reply_(std::move(reply)) {}
 
     void fail(Error error) { reply_(std::move(error)); }
 
-    /// Asks first how much the collection holds.
+    /// Checks the size limits of strict mode before it starts.
     void start_within(const model::StrictMode& limits) {
-        target_->sizes(how_.deadline, [self = shared_from_this(),
-                                       limits](const Result<model::StoredSizes>& sizes) {
+        target_->sizes(write_options_.deadline, [self = shared_from_this(),
+                                                 limits](const Result<model::StoredSizes>& sizes) {
             if (!sizes.ok()) return self->reply_(sizes.error());
             auto stored = *sizes;
             stored.resident_percent = resident_memory_percent();
@@ -67,7 +68,8 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
             if (!valid.ok()) return reply_(std::move(valid).error());
             parts_ = split_large_update(std::move(operations_[index]));
         }
-        target_->update(std::move(parts_[part_results_.size()]), keys_at(keys_, index), how_,
+        target_->update(std::move(parts_[part_results_.size()]), keys_at(keys_, index),
+                        write_options_,
                         [self = shared_from_this()](Result<model::UpdateResult> result) {
                             if (!result.ok()) return self->reply_(std::move(result).error());
                             self->record(*result);
@@ -85,7 +87,7 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
     CollectionRegistry::CollectionPtr target_;
     std::vector<model::UpdateOperation> operations_;
     const std::vector<model::ShardKeySelector> keys_;
-    const collection::WriteOptions how_;
+    const collection::WriteOptions write_options_;
     Reply<Results> reply_;
     Results results_;
     std::vector<model::UpdateOperation> parts_;  // of the current operation
@@ -93,29 +95,30 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
     Trampoline trampoline_;
 };
 
-/// The places where the operations have objects instead of vectors.
-InferenceClient::Places pending_in(std::vector<model::UpdateOperation>& operations) {
-    InferenceClient::Places places;
-    const auto look = [&places](auto& points) {
+/// Returns the vector values of the operations that still hold inference objects.
+InferenceClient::PendingValues pending_point_vectors(
+    std::vector<model::UpdateOperation>& operations) {
+    InferenceClient::PendingValues pending;
+    const auto collect = [&pending](auto& points) {
         for (auto& point : points) {
             for (auto& vector : point.vectors) {
                 if (std::holds_alternative<model::PendingVector>(vector.value))
-                    places.push_back(&vector.value);
+                    pending.push_back(&vector.value);
             }
         }
     };
     for (auto& operation : operations) {
-        if (auto* upsert = std::get_if<model::UpsertPoints>(&operation)) look(upsert->points);
-        if (auto* update = std::get_if<model::UpdateVectors>(&operation)) look(update->points);
+        if (auto* upsert = std::get_if<model::UpsertPoints>(&operation)) collect(upsert->points);
+        if (auto* update = std::get_if<model::UpdateVectors>(&operation)) collect(update->points);
     }
-    return places;
+    return pending;
 }
 
-/// The collection of that name, if `check` allows the request there. Null once `reply` has been
-/// given the refusal.
+/// Returns the collection if `check` allows the request. Otherwise replies with the error and
+/// returns null.
 template <typename T, typename Check>
-CollectionRegistry::CollectionPtr admit(const CollectionRegistry& registry, const std::string& name, Reply<T>& reply,
-                              Check check) {
+CollectionRegistry::CollectionPtr admit(const CollectionRegistry& registry, const std::string& name,
+                                        Reply<T>& reply, Check check) {
     auto target = registry.find(name);
     if (!target.ok()) {
         reply(std::move(target).error());
@@ -134,15 +137,15 @@ Status check_update(const collection::Collection& target,
                     const WriteContext& context) {
     const StrictModeChecker strict(target);
     const auto config = target.config();
-    // Those behind it are looked at in their turn: what is in front of a mistake is done (spec
-    // data.md §3.11).
+    // Later operations are validated when their turn comes, because Qdrant applies the operations
+    // that precede an invalid one.
     if (!operations.empty()) QD_TRY(model::validate_update(config->params, operations.front()));
     for (const auto& operation : operations)
         QD_TRY(strict.check(operation));
     return strict.check_timeout(context.timeout_sec);
 }
 
-/// The filter of a deletion whose caller wants to know how its points are found.
+/// Returns the filter of a deletion for which the caller wants an explanation.
 std::optional<model::Filter> explained_filter(const std::vector<model::UpdateOperation>& operations,
                                               const WriteContext& context) {
     if (!context.report || !context.report->detailed() || operations.size() != 1)
@@ -165,23 +168,26 @@ collection::ReadOptions LocalPointService::options_of(const collection::Collecti
 void LocalPointService::update(const std::string& collection,
                                std::vector<model::UpdateOperation> operations, WriteContext context,
                                Reply<Results> reply) {
-    const auto held = std::make_shared<std::vector<model::UpdateOperation>>(std::move(operations));
-    auto places = pending_in(*held);
-    if (places.empty()) return apply(collection, std::move(*held), context, std::move(reply));
-    // Before models are asked, which may cost.
+    const auto shared_operations =
+        std::make_shared<std::vector<model::UpdateOperation>>(std::move(operations));
+    auto pending = pending_point_vectors(*shared_operations);
+    if (pending.empty())
+        return apply(collection, std::move(*shared_operations), context, std::move(reply));
+    // Check before inference, which may cost money.
     const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
         const StrictModeChecker strict(found);
-        for (const auto& operation : *held)
+        for (const auto& operation : *shared_operations)
             QD_TRY(strict.check(operation));
         return strict.check_timeout(context.timeout_sec);
     });
     if (!target) return;
     if (context.deadline.is_never()) context.deadline = Deadline::after(kWriteWait);
     inference_.fill(
-        {std::move(places), model::InferencePurpose::kUpdate, context.deadline, context.models},
-        [this, held, collection, context, reply = std::move(reply)](const Status& filled) mutable {
+        {std::move(pending), model::InferencePurpose::kUpdate, context.deadline, context.models},
+        [this, shared_operations, collection, context,
+         reply = std::move(reply)](const Status& filled) mutable {
             if (!filled.ok()) return reply(filled.error());
-            apply(collection, std::move(*held), context, std::move(reply));
+            apply(collection, std::move(*shared_operations), context, std::move(reply));
         });
 }
 
@@ -192,10 +198,11 @@ void LocalPointService::apply(const std::string& collection,
         return check_update(found, operations, context);
     });
     if (!target) return;
-    collection::WriteOptions how;
-    how.wait = context.wait;
-    how.deadline = context.deadline.is_never() ? Deadline::after(kWriteWait) : context.deadline;
-    how.timed = context.timeout_sec.has_value();
+    collection::WriteOptions write_options;
+    write_options.wait = context.wait;
+    write_options.deadline =
+        context.deadline.is_never() ? Deadline::after(kWriteWait) : context.deadline;
+    write_options.timed = context.timeout_sec.has_value();
     if (context.report) {
         const bool indexed = !target->schema().empty();
         for (const auto& operation : operations)
@@ -205,28 +212,29 @@ void LocalPointService::apply(const std::string& collection,
     auto explained = explained_filter(operations, context);
     const auto first_keys = keys_at(context.keys, 0);
     if (limiter_) {
-        if (auto room = limiter_->check_capacity(); !room.ok()) return reply(std::move(room).error());
-        reply = [turns = limiter_, reply = std::move(reply)](Result<Results> results) mutable {
+        if (auto capacity = limiter_->check_capacity(); !capacity.ok())
+            return reply(std::move(capacity).error());
+        reply = [limiter = limiter_, reply = std::move(reply)](Result<Results> results) mutable {
             reply(std::move(results));
-            turns->leave();
+            limiter->leave();
         };
     }
-    auto sequence = std::make_shared<Sequence>(target, std::move(operations),
-                                               std::move(context.keys), how, std::move(reply));
+    auto sequence = std::make_shared<Sequence>(
+        target, std::move(operations), std::move(context.keys), write_options, std::move(reply));
     const auto expire = [sequence](Error error) { sequence->fail(std::move(error)); };
     if (explained) {
         collection::ReadOptions read;
-        read.deadline = how.deadline;
+        read.deadline = write_options.deadline;
         read.include_deferred = true;
         read.shard_key = first_keys;
         read.report = context.report->stage("delete");
         auto begin = [target, sequence, explained = std::move(explained), read] {
-            // Nothing hangs on this answer but what is told of it.
+            // The count only fills the report, so its result is ignored.
             target->count(
                 {explained, true}, read,
                 [sequence](const Result<std::uint64_t>& /*points*/) { sequence->next(); });
         };
-        return limiter_ ? limiter_->run(how.deadline, std::move(begin), expire) : begin();
+        return limiter_ ? limiter_->run(write_options.deadline, std::move(begin), expire) : begin();
     }
     auto begin = [sequence, limits] {
         if (limits != nullptr) {
@@ -235,7 +243,7 @@ void LocalPointService::apply(const std::string& collection,
             sequence->next();
         }
     };
-    return limiter_ ? limiter_->run(how.deadline, std::move(begin), expire) : begin();
+    return limiter_ ? limiter_->run(write_options.deadline, std::move(begin), expire) : begin();
 }
 
 void LocalPointService::retrieve(const std::string& collection, model::RetrieveRequest request,

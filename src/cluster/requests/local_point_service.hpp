@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// PointService over the collections of this process.
-// Thread safety: all methods. Ownership: borrows the registry, the models and the workers.
+// Implements PointService over the collections of this process.
+// Thread safety: all methods.
+// Ownership: borrows the registry, the inference client and the workers.
 #pragma once
 
 #include <qdrantd/cluster/calls/collection_registry.hpp>
@@ -13,9 +14,9 @@ namespace qdrantd::cluster {
 
 class LocalPointService final : public PointService {
   public:
-    /// `updates_max`: carried out at one time; 0: no limit.
-    LocalPointService(const CollectionRegistry& registry, InferenceClient& inference, Executor& workers,
-                      Duration read_timeout, std::size_t updates_max = 0)
+    /// `updates_max` limits the number of concurrent updates; 0 means no limit.
+    LocalPointService(const CollectionRegistry& registry, InferenceClient& inference,
+                      Executor& workers, Duration read_timeout, std::size_t updates_max = 0)
         : registry_(registry),
           inference_(inference),
           workers_(workers),
@@ -34,7 +35,7 @@ class LocalPointService final : public PointService {
                   Reply<model::UpdateResult> reply) override;
 
   private:
-    /// update() of vectors that are there.
+    /// The part of update() that follows inference.
     void apply(const std::string& collection, std::vector<model::UpdateOperation> operations,
                WriteContext context, Reply<std::vector<model::UpdateResult>> reply);
     [[nodiscard]] collection::ReadOptions options_of(const collection::Collection& target,
@@ -45,7 +46,7 @@ class LocalPointService final : public PointService {
     InferenceClient& inference_;
     Executor& workers_;
     const Duration read_timeout_;
-    const std::shared_ptr<UpdateLimiter> limiter_;  // shared with answers; null: no limit
+    const std::shared_ptr<UpdateLimiter> limiter_;  // shared with replies; null: no limit
 };
 
 }  // namespace qdrantd::cluster

@@ -9,7 +9,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Longer than any read waits.
+/// No read waits this long, and the cap keeps the conversion from overflowing.
 constexpr std::uint64_t kDelayMaxMs = 24UL * 60 * 60 * 1000;
 
 }  // namespace

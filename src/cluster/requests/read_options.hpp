@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a collection is asked for a read of the facade. Thread safety: free function.
+// Converts the context of a service call into the read options of a collection.
+// Thread safety: free function.
 #pragma once
 
 #include <string_view>
@@ -9,8 +10,9 @@
 
 namespace qdrantd::cluster {
 
-/// REQUIRES: the context has a deadline. The shard keys are those of its first request. `stage`: a
-/// new one of that name in the request's report, if there is one; empty: none.
+/// Uses the shard keys of the context's first request. If the context has a report and `stage` is
+/// not empty, adds a stage of that name to the report.
+/// REQUIRES: the context has a deadline.
 collection::ReadOptions read_options(const collection::Collection& target,
                                      const ReadContext& context, std::string_view stage = {});
 

@@ -18,7 +18,8 @@ bool searches_vectors(const model::QueryInput& query) {
            std::holds_alternative<model::FeedbackInput>(query);
 }
 
-Status check_formula_fields(const model::StrictModeContext& context, const model::Formula& formula) {
+Status check_formula_fields(const model::StrictModeContext& context,
+                            const model::Formula& formula) {
     const auto inputs = query::formula_inputs(formula);
     for (const auto& field : inputs.fields)
         QD_TRY(model::check_field_use(context, *field.key, field.use));
@@ -34,7 +35,7 @@ Status check_stage(const model::StrictModeContext& context, const model::QuerySt
     request.filter = stage.filter;
     request.params = stage.params;
     request.limit = limit;
-    // Over prefetches it compares the few points that they found.
+    // A stage with prefetches only rescores their few results, which is not a vector search.
     if (stage.query && searches_vectors(*stage.query) && stage.prefetch.empty())
         request.nearest.emplace();
     QD_TRY(model::check_query_stage(context, request));
@@ -52,17 +53,17 @@ StrictModeChecker::StrictModeChecker(const collection::Collection& collection)
     schema_ = collection.schema();
 }
 
-Status StrictModeChecker::check(const model::QueryStage& root, std::uint64_t times) const {
+Status StrictModeChecker::check(const model::QueryStage& root, std::uint64_t multiplier) const {
     const auto context = this->context();
     return query::for_each_stage(root, [&](const model::QueryStage& stage) {
         const auto limit =
-            &stage == &root ? query::saturating_product(root.limit, times) : stage.limit;
+            &stage == &root ? query::saturating_product(root.limit, multiplier) : stage.limit;
         return check_stage(context, stage, limit);
     });
 }
 
 Status StrictModeChecker::check(const std::vector<model::Query>& queries,
-                            std::optional<std::uint64_t> timeout_sec) const {
+                                std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(model::check_batch_size(*limits_, queries.size()));
     for (const auto& query : queries)
@@ -71,7 +72,7 @@ Status StrictModeChecker::check(const std::vector<model::Query>& queries,
 }
 
 Status StrictModeChecker::check(const model::GroupsQuery& query,
-                            std::optional<std::uint64_t> timeout_sec) const {
+                                std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(check(query.query.root, query.group_size));
     QD_TRY(model::check_field_use(context(), query.group_by, model::FieldUsage::kGroups));
@@ -79,7 +80,7 @@ Status StrictModeChecker::check(const model::GroupsQuery& query,
 }
 
 Status StrictModeChecker::check(const model::MatrixRequest& request,
-                            std::optional<std::uint64_t> timeout_sec) const {
+                                std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     model::QueryStage sample;
     sample.filter = request.filter;
@@ -89,7 +90,7 @@ Status StrictModeChecker::check(const model::MatrixRequest& request,
 }
 
 Status StrictModeChecker::check(const model::FacetRequest& request,
-                            std::optional<std::uint64_t> timeout_sec) const {
+                                std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     model::QueryStage values;
     values.filter = request.filter;
@@ -100,14 +101,14 @@ Status StrictModeChecker::check(const model::FacetRequest& request,
 }
 
 Status StrictModeChecker::check(const model::ScrollRequest& request,
-                            std::optional<std::uint64_t> timeout_sec) const {
+                                std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(model::check_scroll(context(), request));
     return model::check_timeout(*limits_, timeout_sec);
 }
 
 Status StrictModeChecker::check(const model::CountRequest& request,
-                            std::optional<std::uint64_t> timeout_sec) const {
+                                std::optional<std::uint64_t> timeout_sec) const {
     if (!limits_) return {};
     QD_TRY(model::check_count(context(), request));
     return model::check_timeout(*limits_, timeout_sec);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The strict mode of one collection as it stands when a request comes (spec operations.md §5.1):
-// fixes limits, configuration and indexes for the checks of that request. Costs one shared lock
-// while strict mode is off. Thread safety: one thread. Ownership: borrows the collection.
-// Errors: kBadRequest with the texts of model/strict_mode.hpp.
+// Checks one request against the strict mode of a collection, using the limits, configuration and
+// indexes as of the request's arrival. Costs one shared lock while strict mode is disabled.
+// Thread safety: one thread.
+// Ownership: borrows the collection.
+// Errors: kBadRequest, with the texts of model/strict_mode.hpp.
 #pragma once
 
 #include <memory>
@@ -18,7 +19,7 @@ class StrictModeChecker {
   public:
     explicit StrictModeChecker(const collection::Collection& collection);
 
-    /// Every stage of them.
+    /// Checks every stage of every query.
     [[nodiscard]] Status check(const std::vector<model::Query>& queries,
                                std::optional<std::uint64_t> timeout_sec) const;
     [[nodiscard]] Status check(const model::GroupsQuery& query,
@@ -33,16 +34,16 @@ class StrictModeChecker {
                                std::optional<std::uint64_t> timeout_sec) const;
     [[nodiscard]] Status check(const model::UpdateOperation& operation) const;
     [[nodiscard]] Status check_timeout(std::optional<std::uint64_t> timeout_sec) const;
-    /// The limits where one of the operations grows what they bound, else null.
+    /// Returns the limits if any of the operations is subject to a size limit, and null otherwise.
     [[nodiscard]] std::shared_ptr<const model::StrictMode> growth_limits(
         const std::vector<model::UpdateOperation>& operations) const;
 
   private:
-    /// `times`: as many points are asked for as the root's limit says.
-    [[nodiscard]] Status check(const model::QueryStage& root, std::uint64_t times) const;
+    /// The request fetches `multiplier` times the limit of `root`.
+    [[nodiscard]] Status check(const model::QueryStage& root, std::uint64_t multiplier) const;
     [[nodiscard]] model::StrictModeContext context() const { return {*limits_, *config_, schema_}; }
 
-    const std::shared_ptr<const model::StrictMode> limits_;  // null while off
+    const std::shared_ptr<const model::StrictMode> limits_;  // null if disabled
     std::shared_ptr<const model::CollectionConfig> config_;
     collection::FieldSchemas schema_;
 };

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Limits how many client updates this peer runs at once (performance.update_rate_limit). The others
-// wait in order of arrival until their deadlines. How to use: check_capacity(), run(), and leave() once
-// the update has been answered, whether it began or expired. Thread safety: all methods; callbacks
-// run on any thread that enters or leaves, or on the timer's. Ownership: must be owned by a
-// shared_ptr; waiting updates are dropped with it. Errors: kUnavailable when too many updates wait,
-// kTimeout for an update whose deadline passes while it waits.
+// wait in order of arrival until their deadlines.
+// How to use: call check_capacity(), then run(), and leave() after the update's response, whether
+// it started or expired.
+// Thread safety: all methods. Callbacks run on any thread that enters or leaves, or on the timer's.
+// Ownership: must be owned by a shared_ptr; waiting updates are dropped with it.
+// Errors: kUnavailable if too many updates wait; kTimeout for an update whose deadline passes while
+// it waits.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +15,10 @@
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/result.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/result.hpp>
 
 namespace qdrantd::cluster {
 
@@ -25,13 +27,15 @@ class UpdateLimiter : public std::enable_shared_from_this<UpdateLimiter> {
     static constexpr std::size_t kWaitingMax = 10000;
     using Expire = UniqueFunction<void(Error)>;
 
-    /// `most`: at least 1.
-    explicit UpdateLimiter(std::size_t most) : concurrency_max_(most) {}
+    /// REQUIRES: `concurrency_max` is at least 1.
+    explicit UpdateLimiter(std::size_t concurrency_max) : concurrency_max_(concurrency_max) {}
 
     Status check_capacity() {
         const std::lock_guard lock(mutex_);
         if (waiting_.size() < kWaitingMax) return {};
-        return Error{ErrorCode::kUnavailable, "too many updates wait for their turns", 1};
+        return Error{
+            ErrorCode::kUnavailable,
+            "too many updates are waiting for `performance.update_rate_limit`; retry later", 1};
     }
     /// Calls exactly one of `begin` and `expire`.
     void run(Deadline deadline, Task begin, Expire expire) {
@@ -76,8 +80,8 @@ class UpdateLimiter : public std::enable_shared_from_this<UpdateLimiter> {
                   1});
     }
 
-    /// By one thread at a time: an update may end before its beginning returns, and must not begin
-    /// the next one on top of itself.
+    /// Only one thread starts updates at a time. An update may finish before `begin` returns, and
+    /// starting the next one from there would recurse.
     void start_more() {
         std::unique_lock lock(mutex_);
         if (starting_) return;
@@ -95,7 +99,7 @@ class UpdateLimiter : public std::enable_shared_from_this<UpdateLimiter> {
     }
 
     const std::size_t concurrency_max_;
-    std::mutex mutex_;                          // guards what follows
+    std::mutex mutex_;                          // guards the members below
     std::map<std::uint64_t, Waiting> waiting_;  // in order of arrival
     std::uint64_t next_number_ = 0;
     std::size_t running_ = 0;

@@ -45,9 +45,9 @@ std::vector<model::UpdateOperation> split_large_update(model::UpdateOperation op
         if (auto* update = std::get_if<model::UpdateVectors>(&operation))
             return split_points(std::move(*update));
     }
-    std::vector<model::UpdateOperation> whole;
-    whole.push_back(std::move(operation));
-    return whole;
+    std::vector<model::UpdateOperation> unsplit;
+    unsplit.push_back(std::move(operation));
+    return unsplit;
 }
 
 }  // namespace qdrantd::cluster

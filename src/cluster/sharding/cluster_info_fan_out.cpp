@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The copies of a collection on all peers, each asked for its own: telemetry of the cluster.
+// Collects the statistics of a collection's replicas from all peers, for cluster telemetry.
 #include <set>
 
 #include <qdrantd/base/concurrency/gather.hpp>
@@ -15,120 +15,123 @@ std::string_view status_of(const shard::ShardInfo& info) {
     return info.optimizing ? "yellow" : "green";
 }
 
-struct Asked {
-    std::optional<ReplicaStats> numbers;
+struct LocalReplicaStats {
+    std::optional<ReplicaStats> stats;
     std::vector<shard::CatchUpProgress> catching_up_replicas;
 };
 
-/// `names`: vectors of a whole point; how many lack some is not counted.
-void ask_numbers(const std::shared_ptr<collection::ShardClient>& copy, std::size_t names,
-                 Deadline deadline, Reply<Asked> reply) {
-    copy->info({deadline}, [copy, names, deadline,
-                            reply = std::move(reply)](Result<shard::ShardInfo> info) mutable {
-        if (!info.ok()) return reply(Asked());
-        ReplicaStats numbers;
-        numbers.points = info->points;
-        numbers.vectors = info->points * names;
-        numbers.optimized = info->indexed_vectors;
-        numbers.status = status_of(*info);
-        copy->sizes({deadline}, [numbers, catching_up_replicas = std::move(info->catching_up_replicas), reply = std::move(reply)](
-                                    const Result<model::StoredSizes>& sizes) mutable {
-            if (sizes.ok()) {
-                numbers.vector_bytes = sizes->vector_bytes;
-                numbers.payload_bytes = sizes->payload_bytes;
-            }
-            reply(Asked{std::move(numbers), std::move(catching_up_replicas)});
-        });
+/// Estimates the number of vectors by assuming that every point has all `vector_names` of them.
+void collect_stats(const std::shared_ptr<collection::ShardClient>& replica,
+                   std::size_t vector_names, Deadline deadline, Reply<LocalReplicaStats> reply) {
+    replica->info({deadline}, [replica, vector_names, deadline,
+                               reply = std::move(reply)](Result<shard::ShardInfo> info) mutable {
+        if (!info.ok()) return reply(LocalReplicaStats());
+        ReplicaStats stats;
+        stats.points = info->points;
+        stats.vectors = info->points * vector_names;
+        stats.optimized = info->indexed_vectors;
+        stats.status = status_of(*info);
+        replica->sizes(
+            {deadline},
+            [stats, catching_up_replicas = std::move(info->catching_up_replicas),
+             reply = std::move(reply)](const Result<model::StoredSizes>& sizes) mutable {
+                if (sizes.ok()) {
+                    stats.vector_bytes = sizes->vector_bytes;
+                    stats.payload_bytes = sizes->payload_bytes;
+                }
+                reply(LocalReplicaStats{std::move(stats), std::move(catching_up_replicas)});
+            });
     });
 }
 
 }  // namespace
 
-void CollectionCluster::report_local_replicas(const CollectionIncarnation& life, Deadline deadline,
-                             Reply<ReplicaStatsReport> reply) const {
-    const auto now = deps_.log->published();
-    const auto target = deps_.registry->find(life.uid, life.incarnation);
-    meta::CollectionPtr found;
-    for (const auto& [name, record] : now->state.collections()) {
-        if (record->uid == life.uid && record->incarnation == life.incarnation) found = record;
+void CollectionCluster::report_local_replicas(const CollectionIncarnation& id, Deadline deadline,
+                                              Reply<ReplicaStatsReport> reply) const {
+    const auto metadata = deps_.log->published();
+    const auto target = deps_.registry->find(id.uid, id.incarnation);
+    meta::CollectionPtr current;
+    for (const auto& [name, record] : metadata->state.collections()) {
+        if (record->uid == id.uid && record->incarnation == id.incarnation) current = record;
     }
     std::vector<ShardId> shards;
-    std::size_t names = 0;
+    std::size_t vector_names = 0;
     if (target) {
-        names = target->config()->params.vectors.by_name.size();
-        const auto here = target->local_shards();
-        shards.assign(here.begin(), here.end());
+        vector_names = target->config()->params.vectors.by_name.size();
+        const auto local_ids = target->local_shards();
+        shards.assign(local_ids.begin(), local_ids.end());
     }
-    auto gather = Gather<Asked>::make(
-        shards.size(),
-        [this, found, shards, reply = std::move(reply)](Result<std::vector<Asked>> asked) mutable {
-            if (!asked.ok()) return reply(std::move(asked).error());
-            ReplicaStatsReport told;
+    auto gather = Gather<LocalReplicaStats>::make(
+        shards.size(), [this, current, shards, reply = std::move(reply)](
+                           Result<std::vector<LocalReplicaStats>> collected) mutable {
+            if (!collected.ok()) return reply(std::move(collected).error());
+            ReplicaStatsReport report;
             CollectionClusterInfo info;
             for (std::size_t i = 0; i < shards.size(); ++i) {
-                auto& [numbers, catching_up_replicas] = (*asked)[i];
-                auto& copy = info.local.emplace_back();
-                copy.shard = shards[i];
-                copy.catching_up_replicas = std::move(catching_up_replicas);
-                if (!numbers) continue;
-                copy.points = numbers->points;
-                told.replicas.emplace_back(shards[i], *std::move(numbers));
+                auto& [stats, catching_up_replicas] = (*collected)[i];
+                auto& replica = info.local.emplace_back();
+                replica.shard = shards[i];
+                replica.catching_up_replicas = std::move(catching_up_replicas);
+                if (!stats) continue;
+                replica.points = stats->points;
+                report.replicas.emplace_back(shards[i], *std::move(stats));
             }
-            if (found) {
-                info.transfers = found->transfers;
-                comment(*found, info);
+            if (current) {
+                info.transfers = current->transfers;
+                add_transfer_comments(*current, info);
             }
             for (std::size_t i = 0; i < info.comments.size(); ++i)
-                told.comments.emplace_back(info.transfers[i].key, std::move(info.comments[i]));
-            reply(std::move(told));
+                report.comments.emplace_back(info.transfers[i].key, std::move(info.comments[i]));
+            reply(std::move(report));
         });
     for (std::size_t i = 0; i < shards.size(); ++i) {
-        if (const auto copy = target->here(shards[i])) {
-            ask_numbers(copy, names, deadline, gather->part(i));
+        if (const auto replica = target->here(shards[i])) {
+            collect_stats(replica, vector_names, deadline, gather->part(i));
         } else {
-            gather->part(i)(Asked());
+            gather->part(i)(LocalReplicaStats());
         }
     }
 }
 
 void CollectionCluster::info_from_all_peers(const std::string& name, Deadline deadline,
-                                        Reply<CollectionClusterInfo> reply) const {
+                                            Reply<CollectionClusterInfo> reply) const {
     const auto found = find(name);
     if (!found.ok()) return reply(found.error());
-    const CollectionIncarnation life{found->record->uid, found->record->incarnation};
+    const CollectionIncarnation id{found->record->uid, found->record->incarnation};
     info(name, deadline,
-         [this, life, deadline,
-          reply = std::move(reply)](Result<CollectionClusterInfo> own) mutable {
-             if (!own.ok()) return reply(std::move(own));
-             own->comments.clear();  // told again with the others
-             std::set<PeerId> asked{deps_.self};
-             for (const auto& copy : own->remote)
-                 asked.insert(copy.peer);
-             const std::vector<PeerId> peers(asked.begin(), asked.end());
+         [this, id, deadline,
+          reply = std::move(reply)](Result<CollectionClusterInfo> local_info) mutable {
+             if (!local_info.ok()) return reply(std::move(local_info));
+             local_info->comments.clear();  // the reports below include them
+             std::set<PeerId> peer_set{deps_.self};
+             for (const auto& replica : local_info->remote)
+                 peer_set.insert(replica.peer);
+             const std::vector<PeerId> peers(peer_set.begin(), peer_set.end());
              auto gather = Gather<ReplicaStatsReport>::make(
-                 peers.size(), [peers, info = *std::move(own), reply = std::move(reply)](
-                                   Result<std::vector<ReplicaStatsReport>> all) mutable {
-                     if (!all.ok()) return reply(std::move(all).error());
+                 peers.size(), [peers, info = *std::move(local_info), reply = std::move(reply)](
+                                   Result<std::vector<ReplicaStatsReport>> reports) mutable {
+                     if (!reports.ok()) return reply(std::move(reports).error());
                      for (std::size_t i = 0; i < peers.size(); ++i)
-                         merge_replica_stats(info, peers[i], (*all)[i]);
+                         merge_replica_stats(info, peers[i], (*reports)[i]);
                      reply(std::move(info));
                  });
-             std::size_t number = 0;
+             std::size_t part_index = 0;
              for (const auto peer : peers) {
-                 // One that does not answer is shown without numbers.
-                 auto part = [part = gather->part(number++)](Result<ReplicaStatsReport> told) mutable {
-                     part(told.ok() ? *std::move(told) : ReplicaStatsReport());
+                 // The replicas of a peer that does not respond are listed without statistics.
+                 auto part = [part = gather->part(part_index++)](
+                                 Result<ReplicaStatsReport> report) mutable {
+                     part(report.ok() ? *std::move(report) : ReplicaStatsReport());
                  };
                  if (peer == deps_.self) {
-                     report_local_replicas(life, deadline, std::move(part));
+                     report_local_replicas(id, deadline, std::move(part));
                  } else if (deps_.calls == nullptr) {
                      part(ReplicaStatsReport());
                  } else {
                      deps_.calls->call(
-                         peer, CallKind::kReplicaStats, encode(life), deadline,
-                         [part = std::move(part)](const Result<std::string>& answer) mutable {
-                             part(answer.ok() ? decode_replica_stats_report(*answer)
-                                              : Result<ReplicaStatsReport>(answer.error()));
+                         peer, CallKind::kReplicaStats, encode(id), deadline,
+                         [part = std::move(part)](const Result<std::string>& response) mutable {
+                             part(response.ok() ? decode_replica_stats_report(*response)
+                                                : Result<ReplicaStatsReport>(response.error()));
                          });
                  }
              }

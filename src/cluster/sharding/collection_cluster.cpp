@@ -6,11 +6,12 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
-#include <qdrantd/base/concurrency/gather.hpp>
-#include <qdrantd/base/log.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/model/wire.hpp>
 
 #include "cluster/sharding/resharding_steps.hpp"
@@ -20,14 +21,10 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::uint32_t kShardsOfKeyMax = 1024;
-constexpr Duration kLookAtSteps = std::chrono::milliseconds(50);
+constexpr Duration kStepPollInterval = std::chrono::milliseconds(50);
 
-Error missing(std::string_view name) {
-    return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
-}
-
-Error not_served(std::string_view what) {
-    return {ErrorCode::kUnsupported, fmt::format("{} is not supported by this version", what)};
+Error unsupported_error(std::string_view feature) {
+    return {ErrorCode::kUnsupported, fmt::format("{} is not supported by this version", feature)};
 }
 
 std::string without_slash(std::string uri) {
@@ -55,7 +52,7 @@ Result<meta::ShardStage> initial_stage(const std::optional<std::string>& state) 
         fmt::format("Initial state cannot be {}, only Active or Partial are allowed", *state)};
 }
 
-/// What is asked of a transfer of a whole shard.
+/// Validates the request for a transfer of a whole shard.
 Status check_transfer(const meta::TransferKey& key, std::optional<meta::TransferMethod> method) {
     if (key.to_shard) {
         return Error{ErrorCode::kBadRequest,
@@ -74,100 +71,108 @@ using replication::ReplicaRecord;
 using replication::ReplicaState;
 
 template <typename... Args>
-Error refused(fmt::format_string<Args...> text, Args&&... args) {
+Error bad_request(fmt::format_string<Args...> text, Args&&... args) {
     return {ErrorCode::kBadRequest, fmt::format(text, std::forward<Args>(args)...)};
 }
 
-/// The first life of a copy ends when it leaves the set, so in the first one it was never filled.
-bool was_filled(const ReplicaRecord& copy) {
-    return copy.in_sync || copy.incarnation > replication::Incarnation(1);
+/// A replica's incarnation increases when it leaves the in-sync set, so a replica that is out of
+/// sync in its first incarnation was never filled.
+bool was_filled(const ReplicaRecord& replica) {
+    return replica.in_sync || replica.incarnation > replication::Incarnation(1);
 }
 
-template <typename Wanted>
-std::string peers_of(const replication::ReplicaSet& set, Wanted wanted) {
+template <typename Predicate>
+std::string peers_of(const replication::ReplicaSet& set, Predicate matches) {
     std::string peers;
-    for (const auto& copy : set.replicas) {
-        if (copy.state == ReplicaState::kDropped || !wanted(copy)) continue;
-        peers += fmt::format("{}{}", peers.empty() ? "" : ", ", copy.peer.value);
+    for (const auto& replica : set.replicas) {
+        if (replica.state == ReplicaState::kDropped || !matches(replica)) continue;
+        peers += fmt::format("{}{}", peers.empty() ? "" : ", ", replica.peer.value);
     }
     return peers;
 }
 
 const meta::ShardPlacement* find_shard(const meta::CollectionRecord& record, ShardId shard) {
-    const auto placed = std::find_if(record.shards.begin(), record.shards.end(),
-                                     [&](const auto& one) { return one.shard == shard; });
+    const auto placed =
+        std::find_if(record.shards.begin(), record.shards.end(),
+                     [&](const auto& candidate) { return candidate.shard == shard; });
     return placed == record.shards.end() ? nullptr : &*placed;
 }
 
-/// A member that is there, and holds all that it acknowledged, must stay.
+/// Another in-sync replica must remain that responds and is not fenced.
 Status check_drop(const meta::CollectionRecord& record, const DropShardReplica& operation,
-                  const ReplicaReportMap& heard) {
+                  const ReplicaReportMap& reports_by_peer) {
     const auto* placed = find_shard(record, operation.shard);
     if (placed == nullptr || !placed->set.in_sync(operation.peer)) return {};
-    for (const auto& copy : placed->set.replicas) {
-        const auto at = heard.find(copy.peer);
-        if (copy.in_sync && copy.peer != operation.peer && at != heard.end() && !at->second.fenced)
+    for (const auto& replica : placed->set.replicas) {
+        const auto reported = reports_by_peer.find(replica.peer);
+        if (replica.in_sync && replica.peer != operation.peer &&
+            reported != reports_by_peer.end() && !reported->second.fenced)
             return {};
     }
-    return refused("Shard {} must have at least one active replica after removing {}",
-                   operation.shard.value, operation.peer.value);
+    return bad_request("Shard {} must have at least one active replica after removing {}",
+                       operation.shard.value, operation.peer.value);
 }
 
-/// Among copies that miss something the one with the longest log misses least.
-Status check_longest(const ForcePromoteReplica& operation, const ReplicaReportMap& heard) {
-    const auto own = heard.find(operation.peer);
-    if (own == heard.end()) return refused("Peer {} cannot be reached", operation.peer.value);
-    const auto longest = std::max_element(heard.begin(), heard.end(), [](auto& a, auto& b) {
-        return a.second.appended < b.second.appended;
-    });
-    if (longest->second.appended <= own->second.appended) return {};
-    return refused(
-        "The replica of shard {} on peer {} has less than the one on peer {}, whose log ends at "
-        "{}.{} and not at {}.{}: promote that one",
+/// Among replicas that are out of sync, the one with the longest log loses the fewest writes.
+Status check_longest(const ForcePromoteReplica& operation,
+                     const ReplicaReportMap& reports_by_peer) {
+    const auto promoted = reports_by_peer.find(operation.peer);
+    if (promoted == reports_by_peer.end())
+        return bad_request("Peer {} cannot be reached", operation.peer.value);
+    const auto longest =
+        std::max_element(reports_by_peer.begin(), reports_by_peer.end(),
+                         [](auto& a, auto& b) { return a.second.appended < b.second.appended; });
+    if (longest->second.appended <= promoted->second.appended) return {};
+    return bad_request(
+        "The replica of shard {} on peer {} is behind the one on peer {}, whose log ends at {}.{} "
+        "and not at {}.{}: promote that one",
         operation.shard.value, operation.peer.value, longest->first.value,
         longest->second.appended.epoch.value, longest->second.appended.seq.value,
-        own->second.appended.epoch.value, own->second.appended.seq.value);
+        promoted->second.appended.epoch.value, promoted->second.appended.seq.value);
 }
 
-/// Lets a copy outside the set reign because its members are lost: the one way to lose an
-/// acknowledged write while a disk survives, so the refusal names the loss until it is accepted.
-/// `unresponsive`: peers that cannot be reached.
+/// Promotes an out-of-sync replica because the in-sync ones are lost. This is the only way to lose
+/// an acknowledged write while a disk survives, so the request is rejected with a description of
+/// the loss until the caller accepts it.
 Result<meta::Change> plan_forced_promotion(const std::string& name,
                                            const meta::CollectionRecord& record,
-                                           const meta::State& state, const std::set<PeerId>& unresponsive,
-                                           const std::optional<ReplicaReportMap>& heard,
+                                           const meta::State& state,
+                                           const std::set<PeerId>& unresponsive,
+                                           const std::optional<ReplicaReportMap>& reports_by_peer,
                                            const ForcePromoteReplica& operation) {
     const auto [shard, peer, accepted] = operation;
-    if (!state.peers().contains(peer)) return refused("Peer {} does not exist", peer.value);
+    if (!state.peers().contains(peer)) return bad_request("Peer {} does not exist", peer.value);
     const auto* placed = find_shard(record, operation.shard);
-    if (placed == nullptr) return refused("Shard {} of {} does not exist", shard.value, name);
+    if (placed == nullptr) return bad_request("Shard {} of {} does not exist", shard.value, name);
     const auto& set = placed->set;
-    const auto* copy = set.find(peer);
-    if (copy == nullptr || copy->state == ReplicaState::kDropped)
-        return refused("Peer {} has no replica of shard {}", peer.value, shard.value);
-    if (copy->in_sync) {
-        return refused(
+    const auto* replica = set.find(peer);
+    if (replica == nullptr || replica->state == ReplicaState::kDropped)
+        return bad_request("Peer {} has no replica of shard {}", peer.value, shard.value);
+    if (replica->in_sync) {
+        return bad_request(
             "The replica of shard {} on peer {} is in sync and needs no forced promotion",
             shard.value, peer.value);
     }
-    if (unresponsive.contains(peer)) return refused("Peer {} cannot be reached", peer.value);
-    const auto better = peers_of(set, [&](const ReplicaRecord& one) {
-        return !was_filled(*copy) && was_filled(one) && !unresponsive.contains(one.peer);
+    if (unresponsive.contains(peer)) return bad_request("Peer {} cannot be reached", peer.value);
+    const auto better = peers_of(set, [&](const ReplicaRecord& candidate) {
+        return !was_filled(*replica) && was_filled(candidate) &&
+               !unresponsive.contains(candidate.peer);
     });
     if (!better.empty()) {
-        return refused(
+        return bad_request(
             "The replica of shard {} on peer {} was never filled, but one on peer {} was",
             shard.value, peer.value, better);
     }
-    if (heard) QD_TRY(check_longest(operation, *heard));
+    if (reports_by_peer) QD_TRY(check_longest(operation, *reports_by_peer));
     if (!accepted) {
-        const auto members = peers_of(set, [](const ReplicaRecord& one) { return one.in_sync; });
-        return refused(
-            "The replica of shard {} on peer {} is not in sync{}: to promote it loses every "
-            "acknowledged write that it misses, and what only peers {} have. Repeat the request "
-            "with `accept_data_loss: true` to do it",
-            shard.value, peer.value, was_filled(*copy) ? "" : " and was never filled",
-            members.empty() ? "that are gone" : members);
+        const auto members =
+            peers_of(set, [](const ReplicaRecord& candidate) { return candidate.in_sync; });
+        return bad_request(
+            "The replica of shard {} on peer {} is not in sync{}: promoting it loses every "
+            "acknowledged write that it lacks and that only peers {} have. Repeat the request with "
+            "`accept_data_loss: true` to promote it anyway",
+            shard.value, peer.value, was_filled(*replica) ? "" : " and was never filled",
+            members.empty() ? "that are lost" : members);
     }
     meta::ReplicaChange change{name, record.incarnation, shard, {}};
     change.change.kind = replication::ChangeKind::kForcePromote;
@@ -185,7 +190,28 @@ Result<meta::Change> plan_forced_promotion(const std::string& name,
 
 }  // namespace
 
-std::set<PeerId> unresponsive_peers(const meta::State& state, const consensus::Transport* transport) {
+void switch_transfer_method(consensus::MetaLog& log, const GlobalShardId& shard, PeerId to,
+                            meta::TransferMethod method) {
+    using Method = meta::TransferMethod;
+    constexpr auto kRestartTransferTimeout = std::chrono::seconds(5);
+    const auto metadata = log.published();
+    for (const auto& [name, record] : metadata->state.collections()) {
+        if (record->uid != shard.uid || record->incarnation != shard.incarnation) continue;
+        for (const auto& transfer : record->transfers) {
+            const auto& key = transfer.key;
+            if (key.shard != shard.shard || key.to != to || transfer.method != Method::kWalDelta ||
+                method == Method::kWalDelta)
+                continue;
+            log.propose(meta::RestartTransfer{name, record->incarnation, key, method},
+                        Deadline::after(kRestartTransferTimeout), [](const Result<bool>& done) {
+                            ignore_result(done, "retried at the next resync request");
+                        });
+        }
+    }
+}
+
+std::set<PeerId> unresponsive_peers(const meta::State& state,
+                                    const consensus::Transport* transport) {
     std::set<PeerId> unresponsive;
     if (transport == nullptr) return unresponsive;
     std::set<std::string> failing;
@@ -198,46 +224,47 @@ std::set<PeerId> unresponsive_peers(const meta::State& state, const consensus::T
 }
 
 std::string_view replica_state_name(const meta::CollectionRecord& record,
-                             const meta::ShardPlacement& placement,
-                             const replication::ReplicaRecord& copy) {
+                                    const meta::ShardPlacement& placement,
+                                    const replication::ReplicaRecord& replica) {
     using meta::ShardStage;
-    if (copy.in_sync && copy.state == ReplicaState::kActive) {
+    if (replica.in_sync && replica.state == ReplicaState::kActive) {
         if (const auto state = resharding_state(record, placement); !state.empty()) return state;
         if (placement.stage == ShardStage::kActive) return "Active";
         if (placement.stage == ShardStage::kActiveRead) return "ActiveRead";
         return placement.stage == ShardStage::kAbandoned ? "Dead" : "Partial";
     }
-    if (copy.state == replication::ReplicaState::kDead) return "Dead";
-    if (copy.state == replication::ReplicaState::kListener) return "Listener";
+    if (replica.state == replication::ReplicaState::kDead) return "Dead";
+    if (replica.state == replication::ReplicaState::kListener) return "Listener";
     const auto listed = std::find_if(
         record.transfers.begin(), record.transfers.end(), [&](const meta::Transfer& transfer) {
             const auto& key = transfer.key;
-            return key.shard == placement.shard && key.to == copy.peer && !key.to_shard;
+            return key.shard == placement.shard && key.to == replica.peer && !key.to_shard;
         });
     if (listed == record.transfers.end())
-        return copy.incarnation == replication::Incarnation(1) ? "Initializing" : "Partial";
+        return replica.incarnation == replication::Incarnation(1) ? "Initializing" : "Partial";
     const bool by_records = listed->method == meta::TransferMethod::kStreamRecords;
     return by_records || listed->filled ? "Partial" : "Recovery";
 }
 
-std::string transfer_comment(const TransferStage& stage, bool to_here, std::uint64_t points,
+std::string transfer_comment(const TransferStage& stage, bool incoming, std::uint64_t points,
                              TimePoint now) {
     using Kind = TransferStage::Kind;
     const auto seconds = std::chrono::duration<double>(now - stage.since).count();
     const auto text = [&](std::string_view name) {
         return fmt::format("{} ({:.2f}s)", name, seconds);
     };
-    if (to_here) return text(stage.kind == Kind::kSent ? "restoring" : "downloading");
+    if (incoming) return text(stage.kind == Kind::kSent ? "restoring" : "downloading");
     if (stage.kind == Kind::kPreparing) return text("creating snapshot");
     if (stage.kind == Kind::kSent) return text("recovering");
     auto comment = text("transferring");
     if (stage.all == 0) return comment;
-    // Of what is sent as files, records are estimated by bytes.
+    // For a file transfer, the number of records is estimated from the bytes.
     const auto done = std::min(stage.done, stage.all);
-    const auto share = static_cast<double>(done) / static_cast<double>(stage.all);
-    comment += fmt::format(" | Transferring records ({}/{})",
-                           static_cast<std::uint64_t>(share * static_cast<double>(points)), points);
-    if (done > 0) comment += fmt::format(", ETA: {:.2f}s", seconds * (1 - share) / share);
+    const auto fraction = static_cast<double>(done) / static_cast<double>(stage.all);
+    comment +=
+        fmt::format(" | Transferring records ({}/{})",
+                    static_cast<std::uint64_t>(fraction * static_cast<double>(points)), points);
+    if (done > 0) comment += fmt::format(", ETA: {:.2f}s", seconds * (1 - fraction) / fraction);
     return comment;
 }
 
@@ -251,31 +278,32 @@ std::string_view transfer_stage(const meta::Transfer& transfer, const replicatio
 
 std::string CollectionCluster::timed_comment(const GlobalShardId& shard, PeerId to,
                                              std::string_view stage, TimePoint now) const {
-    constexpr auto kForgottenAfter = std::chrono::minutes(2);
+    constexpr auto kStageExpiry = std::chrono::minutes(2);
     const auto seen = seen_stages_.lock();
-    std::erase_if(*seen, [&](const auto& one) { return now - one.second.last > kForgottenAfter; });
-    auto& known = (*seen)[{shard, to}];
-    if (known.name != stage) known = {stage, now, now};
-    known.last = now;
-    const auto elapsed = std::max(now - known.first, Duration::zero());
+    std::erase_if(*seen, [&](const auto& entry) { return now - entry.second.last > kStageExpiry; });
+    auto& seen_stage = (*seen)[{shard, to}];
+    if (seen_stage.name != stage) seen_stage = {stage, now, now};
+    seen_stage.last = now;
+    const auto elapsed = std::max(now - seen_stage.first, Duration::zero());
     return fmt::format("{} ({:.2f}s)", stage, std::chrono::duration<double>(elapsed).count());
 }
 
 namespace {
 
-/// Of a copy that follows the log: one that needs no files, or has them.
-std::optional<TransferStage> stage_of_fed(const ShardReplicaInfo& source, PeerId to) {
-    for (const auto& copy : source.catching_up_replicas) {
-        if (copy.peer == to)
-            return TransferStage{TransferStage::Kind::kSending, copy.since, copy.done, copy.all};
+/// Returns the stage of a replica that is catching up from the log.
+std::optional<TransferStage> catch_up_stage(const ShardReplicaInfo& source, PeerId to) {
+    for (const auto& replica : source.catching_up_replicas) {
+        if (replica.peer == to)
+            return TransferStage{TransferStage::Kind::kSending, replica.since, replica.done,
+                                 replica.all};
     }
     return std::nullopt;
 }
 
 }  // namespace
 
-void CollectionCluster::comment(const meta::CollectionRecord& record,
-                                CollectionClusterInfo& info) const {
+void CollectionCluster::add_transfer_comments(const meta::CollectionRecord& record,
+                                              CollectionClusterInfo& info) const {
     if (!deps_.stage_of || !deps_.points_stage_of) return;
     const auto now = SystemClock::instance().now();
     for (const auto& transfer : info.transfers) {
@@ -283,14 +311,15 @@ void CollectionCluster::comment(const meta::CollectionRecord& record,
         const GlobalShardId shard{record.uid, record.incarnation, key.shard};
         auto stage = key.to_shard ? deps_.points_stage_of(shard, *key.to_shard)
                                   : deps_.stage_of(shard, key.to);
-        const auto copy =
-            std::find_if(info.local.begin(), info.local.end(),
-                         [&](const ShardReplicaInfo& one) { return one.shard == key.shard; });
-        auto points = copy == info.local.end() ? 0 : copy->points;
+        const auto replica = std::find_if(
+            info.local.begin(), info.local.end(),
+            [&](const ShardReplicaInfo& candidate) { return candidate.shard == key.shard; });
+        auto points = replica == info.local.end() ? 0 : replica->points;
         // The target is restoring the files until it reports that it has been filled.
-        const bool files_go = stage && (stage->kind != TransferStage::Kind::kSent || !transfer.filled);
-        if (!files_go && !key.to_shard && copy != info.local.end()) {
-            if (key.to != deps_.self) stage = stage_of_fed(*copy, key.to);
+        const bool transferring_files =
+            stage && (stage->kind != TransferStage::Kind::kSent || !transfer.filled);
+        if (!transferring_files && !key.to_shard && replica != info.local.end()) {
+            if (key.to != deps_.self) stage = catch_up_stage(*replica, key.to);
             // The log shows no progress while a snapshot transfer waits for its files.
             const bool by_snapshot = transfer.method == meta::TransferMethod::kSnapshot;
             if (stage && by_snapshot && stage->done == 0 && key.from == deps_.self) stage.reset();
@@ -303,47 +332,51 @@ void CollectionCluster::comment(const meta::CollectionRecord& record,
             continue;
         }
         if (key.to_shard && stage) points = stage->all;
-        const bool to_here = key.to == deps_.self && !key.to_shard;
-        info.comments.push_back(stage ? transfer_comment(*stage, to_here, points, now)
+        const bool incoming = key.to == deps_.self && !key.to_shard;
+        info.comments.push_back(stage ? transfer_comment(*stage, incoming, points, now)
                                       : std::string());
     }
 }
 
-Result<CollectionCluster::ResolvedCollection> CollectionCluster::find(const std::string& name) const {
+Result<CollectionCluster::ResolvedCollection> CollectionCluster::find(
+    const std::string& name) const {
     ResolvedCollection found{deps_.registry->resolve(name), nullptr, deps_.log->published()};
-    found.record = found.now->state.collection(found.name);
-    if (!found.record) return missing(name);
+    found.record = found.metadata->state.collection(found.name);
+    if (!found.record) return collection_not_found(name);
     return found;
 }
 
 namespace {
 
-/// How long a count waits for what this copy has not applied yet.
-constexpr auto kSettled = std::chrono::seconds(1);
+/// How long a count waits for the local replica to apply pending entries.
+constexpr auto kInfoBarrierTimeout = std::chrono::seconds(1);
 
-/// A copy as a read would see it, or else as it is there. Nothing of a shard that cannot be loaded.
-void collect_local_inventory(const std::shared_ptr<collection::ShardClient>& copy, Deadline deadline,
-               Reply<shard::ShardInfo> reply) {
-    collection::ReadOptions settled;
-    settled.deadline = Deadline::after(std::min<Duration>(kSettled, deadline.left()));
-    settled.stale_allowed = false;
-    copy->info(settled, [copy, deadline,
-                         reply = std::move(reply)](Result<shard::ShardInfo> now) mutable {
-        if (now.ok()) return reply(std::move(now));
-        copy->info({deadline}, [reply = std::move(reply)](Result<shard::ShardInfo> there) mutable {
-            reply(there.ok() ? *std::move(there) : shard::ShardInfo());
-        });
+/// Replies with the replica's info after a read barrier, or else with possibly stale info. A shard
+/// that fails to open yields an empty info.
+void read_replica_info(const std::shared_ptr<collection::ShardClient>& replica, Deadline deadline,
+                       Reply<shard::ShardInfo> reply) {
+    collection::ReadOptions consistent;
+    consistent.deadline = Deadline::after(std::min<Duration>(kInfoBarrierTimeout, deadline.left()));
+    consistent.stale_allowed = false;
+    replica->info(consistent, [replica, deadline,
+                               reply = std::move(reply)](Result<shard::ShardInfo> current) mutable {
+        if (current.ok()) return reply(std::move(current));
+        replica->info({deadline},
+                      [reply = std::move(reply)](Result<shard::ShardInfo> stale) mutable {
+                          reply(stale.ok() ? *std::move(stale) : shard::ShardInfo());
+                      });
     });
 }
 
-/// While a copy here takes writes alone, the others lack them, whatever the metadata says.
-void show_stand_ins(collection::Collection& collection, CollectionClusterInfo& info) {
-    for (auto& copy : info.local) {
-        const auto here = collection.replica(copy.shard);
-        copy.degraded_primary = here ? here->degraded_mode() : std::nullopt;
-        if (!copy.degraded_primary) continue;
+/// While a local replica is a degraded primary, the other replicas lack its writes, whatever the
+/// metadata says.
+void add_degraded_primaries(collection::Collection& collection, CollectionClusterInfo& info) {
+    for (auto& replica : info.local) {
+        const auto local = collection.replica(replica.shard);
+        replica.degraded_primary = local ? local->degraded_mode() : std::nullopt;
+        if (!replica.degraded_primary) continue;
         for (auto& other : info.remote) {
-            if (other.shard == copy.shard) other.state = "Dead";
+            if (other.shard == replica.shard) other.state = "Dead";
         }
     }
 }
@@ -354,18 +387,18 @@ void CollectionCluster::info(const std::string& name, Deadline deadline,
                              Reply<CollectionClusterInfo> reply) const {
     const auto found = find(name);
     const auto target = deps_.registry->find(name);
-    if (!found.ok() || !target.ok()) return reply(missing(name));
+    if (!found.ok() || !target.ok()) return reply(collection_not_found(name));
     const auto& record = *found->record;
     CollectionClusterInfo info;
     info.peer = deps_.self;
     info.shard_count = record.shards.size();
     if (deps_.failed_transfers_of) info.failed_transfers = deps_.failed_transfers_of(record.uid);
     for (const auto& placement : record.shards) {
-        for (const auto& copy : placement.set.replicas) {
-            if (copy.state == replication::ReplicaState::kDropped) continue;
-            auto& list = copy.peer == deps_.self ? info.local : info.remote;
-            list.push_back(
-                {placement.shard, placement.key, copy.peer, replica_state_name(record, placement, copy)});
+        for (const auto& replica : placement.set.replicas) {
+            if (replica.state == replication::ReplicaState::kDropped) continue;
+            auto& list = replica.peer == deps_.self ? info.local : info.remote;
+            list.push_back({placement.shard, placement.key, replica.peer,
+                            replica_state_name(record, placement, replica)});
         }
     }
     info.transfers = record.transfers;
@@ -373,34 +406,34 @@ void CollectionCluster::info(const std::string& name, Deadline deadline,
     std::stable_sort(info.transfers.begin(), info.transfers.end(),
                      [](const auto& a, const auto& b) { return a.key.shard < b.key.shard; });
     const auto count = info.local.size();
-    std::vector<std::shared_ptr<collection::ShardClient>> here;
-    for (const auto& copy : info.local)
-        here.push_back((*target)->here(copy.shard));
+    std::vector<std::shared_ptr<collection::ShardClient>> local_clients;
+    for (const auto& replica : info.local)
+        local_clients.push_back((*target)->here(replica.shard));
     auto gather = Gather<shard::ShardInfo>::make(
         count, [this, info = std::move(info), record = found->record, target = *target,
-                reply = std::move(reply)](Result<std::vector<shard::ShardInfo>> looks) mutable {
-            if (!looks.ok()) return reply(std::move(looks).error());
-            for (std::size_t i = 0; i < looks->size(); ++i) {
-                info.local[i].points = (*looks)[i].points;
-                info.local[i].waiting = (*looks)[i].queue_length;
-                info.local[i].applied = (*looks)[i].applied;
-                info.local[i].deferred = (*looks)[i].deferred_points;
-                info.local[i].catching_up_replicas = std::move((*looks)[i].catching_up_replicas);
-                info.local[i].vectors = std::move((*looks)[i].vectors);
-                info.local[i].disk_bytes = (*looks)[i].disk_bytes;
-                info.local[i].optimizing = (*looks)[i].optimizing;
+                reply = std::move(reply)](Result<std::vector<shard::ShardInfo>> infos) mutable {
+            if (!infos.ok()) return reply(std::move(infos).error());
+            for (std::size_t i = 0; i < infos->size(); ++i) {
+                info.local[i].points = (*infos)[i].points;
+                info.local[i].waiting = (*infos)[i].queue_length;
+                info.local[i].applied = (*infos)[i].applied;
+                info.local[i].deferred = (*infos)[i].deferred_points;
+                info.local[i].catching_up_replicas = std::move((*infos)[i].catching_up_replicas);
+                info.local[i].vectors = std::move((*infos)[i].vectors);
+                info.local[i].disk_bytes = (*infos)[i].disk_bytes;
+                info.local[i].optimizing = (*infos)[i].optimizing;
             }
-            show_stand_ins(*target, info);
-            comment(*record, info);
+            add_degraded_primaries(*target, info);
+            add_transfer_comments(*record, info);
             reply(std::move(info));
         });
     for (std::size_t i = 0; i < count; ++i) {
         auto part = gather->part(i);
-        if (!here[i]) {
+        if (!local_clients[i]) {
             part(shard::ShardInfo());
             continue;
         }
-        collect_local_inventory(here[i], deadline, std::move(part));
+        read_replica_info(local_clients[i], deadline, std::move(part));
     }
 }
 
@@ -419,9 +452,9 @@ void CollectionCluster::keys(const std::string& name,
     reply(std::move(keys));
 }
 
-Result<meta::Change> CollectionCluster::plan_create_shard_key(const ResolvedCollection& target,
-                                                 const CreateShardingKey& operation) const {
-    const auto& state = target.now->state;
+Result<meta::Change> CollectionCluster::plan_create_shard_key(
+    const ResolvedCollection& target, const CreateShardingKey& operation) const {
+    const auto& state = target.metadata->state;
     const auto& params = target.record->config.params;
     if (operation.placement) QD_TRY(check_placement(state, *operation.placement));
     QD_ASSIGN(const auto stage, initial_stage(operation.initial_state));
@@ -442,9 +475,9 @@ Result<meta::Change> CollectionCluster::plan_create_shard_key(const ResolvedColl
     return meta::Change(std::move(change));
 }
 
-Result<meta::Change> CollectionCluster::plan_replicate_points(const ResolvedCollection& target,
-                                                    const ReplicatePoints& operation) const {
-    if (!deps_.transfers_enabled) return not_served("`replicate_points`");
+Result<meta::Change> CollectionCluster::plan_replicate_points(
+    const ResolvedCollection& target, const ReplicatePoints& operation) const {
+    if (!deps_.transfers_enabled) return unsupported_error("`replicate_points`");
     const auto shards_of = [&](const model::ShardKey& key) {
         std::vector<const meta::ShardPlacement*> found;
         for (const auto& placement : target.record->shards) {
@@ -456,11 +489,11 @@ Result<meta::Change> CollectionCluster::plan_replicate_points(const ResolvedColl
     const auto targets = shards_of(operation.to);
     for (const auto* key : {&operation.from, &operation.to}) {
         if (shards_of(*key).empty())
-            return refused("Shard key {} not found", model::to_string(*key));
+            return bad_request("Shard key {} not found", model::to_string(*key));
     }
     if (sources.size() != 1) {
-        return refused("Points are replicated from shard keys with one shard only, {} has {}",
-                       model::to_string(operation.from), sources.size());
+        return bad_request("Points are replicated from shard keys with one shard only, {} has {}",
+                           model::to_string(operation.from), sources.size());
     }
     std::vector<PeerId> holders;
     for (const auto* placement : targets) {
@@ -468,8 +501,8 @@ Result<meta::Change> CollectionCluster::plan_replicate_points(const ResolvedColl
             holders.push_back(peer);
     }
     if (targets.size() != 1 || holders.size() != 1) {
-        return refused("Points are replicated to shard keys with one replica only, {} has {}",
-                       model::to_string(operation.to), holders.size());
+        return bad_request("Points are replicated to shard keys with one replica only, {} has {}",
+                           model::to_string(operation.to), holders.size());
     }
     meta::Transfer transfer;
     transfer.key = {sources.front()->shard, targets.front()->shard, sources.front()->set.primary,
@@ -483,52 +516,56 @@ Result<meta::Change> CollectionCluster::plan_replicate_points(const ResolvedColl
         meta::StartTransfer{target.name, target.record->incarnation, std::move(transfer)});
 }
 
-void CollectionCluster::collect_replica_reports(const std::string& name,
-                                    const CollectionClusterOperation& operation, Deadline deadline,
-                                    UniqueFunction<void(CollectedReports)> then) const {
+void CollectionCluster::collect_replica_reports(
+    const std::string& name, const CollectionClusterOperation& operation, Deadline deadline,
+    UniqueFunction<void(CollectedReports)> on_collected) const {
     std::optional<ShardId> shard;
     if (const auto* drop = std::get_if<DropShardReplica>(&operation)) shard = drop->shard;
     if (const auto* force = std::get_if<ForcePromoteReplica>(&operation)) shard = force->shard;
     const auto target = find(name);
     const auto* placed = shard && target.ok() ? find_shard(*target->record, *shard) : nullptr;
-    if (deps_.reports == nullptr || placed == nullptr) return then(std::nullopt);
+    if (deps_.reports == nullptr || placed == nullptr) return on_collected(std::nullopt);
     const auto& record = *target->record;
     deps_.reports->ask(
         {record.uid, record.incarnation, *shard}, placed->peers(), deadline,
-        [then = std::move(then)](Result<ReplicaReportMap> reports) mutable {
-            then(reports.ok() ? CollectedReports(std::move(*reports)) : CollectedReports(ReplicaReportMap()));
+        [on_collected = std::move(on_collected)](Result<ReplicaReportMap> reports) mutable {
+            on_collected(reports.ok() ? CollectedReports(std::move(*reports))
+                                      : CollectedReports(ReplicaReportMap()));
         });
 }
 
 Result<meta::Change> CollectionCluster::plan(const ResolvedCollection& target,
                                              const CollectionClusterOperation& operation,
-                                             const CollectedReports& heard) const {
+                                             const CollectedReports& reports_by_peer) const {
     const auto& name = target.name;
     const auto incarnation = target.record->incarnation;
-    if (const auto* key = std::get_if<CreateShardingKey>(&operation)) return plan_create_shard_key(target, *key);
+    if (const auto* key = std::get_if<CreateShardingKey>(&operation))
+        return plan_create_shard_key(target, *key);
     if (const auto* key = std::get_if<DropShardingKey>(&operation))
         return meta::Change(meta::RemoveShardKey{name, incarnation, key->key});
     if (const auto* drop = std::get_if<DropShardReplica>(&operation)) {
         // After `--reinit` replicas are still listed for peers that are no longer members.
-        const auto& known = target.now->state;
-        if (!known.peers().contains(drop->peer) && !known.has_replicas(drop->peer)) {
+        const auto& cluster_state = target.metadata->state;
+        if (!cluster_state.peers().contains(drop->peer) &&
+            !cluster_state.has_replicas(drop->peer)) {
             return Error{ErrorCode::kBadRequest,
                          fmt::format("Peer {} does not exist", drop->peer.value)};
         }
-        if (heard) QD_TRY(check_drop(*target.record, *drop, *heard));
+        if (reports_by_peer) QD_TRY(check_drop(*target.record, *drop, *reports_by_peer));
         return meta::Change(meta::DropReplica{name, incarnation, drop->shard, drop->peer});
     }
     if (const auto* abort = std::get_if<AbortShardTransfer>(&operation))
         return meta::Change(meta::AbortTransfer{name, incarnation, abort->key});
-    if (const auto* again = std::get_if<RestartShardTransfer>(&operation)) {
-        QD_TRY(check_transfer(again->key, again->method));
-        return meta::Change(meta::RestartTransfer{name, incarnation, again->key, again->method});
+    if (const auto* restart = std::get_if<RestartShardTransfer>(&operation)) {
+        QD_TRY(check_transfer(restart->key, restart->method));
+        return meta::Change(
+            meta::RestartTransfer{name, incarnation, restart->key, restart->method});
     }
     if (const auto* move = std::get_if<TransferShard>(&operation)) {
         QD_TRY(check_transfer(move->key, move->method));
         if (!deps_.transfers_enabled)
-            return not_served(move->keep_source ? "`replicate_shard`" : "`move_shard`");
-        QD_TRY(check_may_host_replicas(target.now->state, move->key.to));
+            return unsupported_error(move->keep_source ? "`replicate_shard`" : "`move_shard`");
+        QD_TRY(check_may_host_replicas(target.metadata->state, move->key.to));
         meta::Transfer transfer;
         transfer.key = move->key;
         transfer.keep_source = move->keep_source;
@@ -538,15 +575,17 @@ Result<meta::Change> CollectionCluster::plan(const ResolvedCollection& target,
     if (const auto* points = std::get_if<ReplicatePoints>(&operation))
         return plan_replicate_points(target, *points);
     if (const auto* force = std::get_if<ForcePromoteReplica>(&operation)) {
-        const auto& state = target.now->state;
+        const auto& state = target.metadata->state;
         return plan_forced_promotion(name, *target.record, state,
-                                     unresponsive_peers(state, deps_.transport), heard, *force);
+                                     unresponsive_peers(state, deps_.transport), reports_by_peer,
+                                     *force);
     }
-    if (!deps_.resharding_enabled) return refused("resharding is only supported in Qdrant Cloud");
-    if (!deps_.transfers_enabled) return not_served("resharding");
+    if (!deps_.resharding_enabled)
+        return bad_request("resharding is only supported in Qdrant Cloud");
+    if (!deps_.transfers_enabled) return unsupported_error("resharding");
     if (const auto* start = std::get_if<ReshardCollection>(&operation))
-        return plan_resharding(target.now->state, deps_.self, name, *start,
-                               unresponsive_peers(target.now->state, deps_.transport));
+        return plan_resharding(target.metadata->state, deps_.self, name, *start,
+                               unresponsive_peers(target.metadata->state, deps_.transport));
     return plan_step(name, *target.record, std::get<ReshardingStep>(operation));
 }
 
@@ -558,29 +597,33 @@ void CollectionCluster::change(const std::string& name, CollectionClusterOperati
     }
     deps_.strand->run_async<bool>(
         deadline, std::move(reply),
-        [this, name, operation = std::move(operation), deadline](Reply<bool> answer) {
-            collect_replica_reports(name, operation, deadline,
-                        [this, name, operation, deadline,
-                         answer = std::move(answer)](const CollectedReports& heard) mutable {
-                            propose(name, operation, heard, deadline, std::move(answer));
-                        });
+        [this, name, operation = std::move(operation), deadline](Reply<bool> on_done) {
+            collect_replica_reports(
+                name, operation, deadline,
+                [this, name, operation, deadline,
+                 on_done = std::move(on_done)](const CollectedReports& reports_by_peer) mutable {
+                    propose(name, operation, reports_by_peer, deadline, std::move(on_done));
+                });
         });
 }
 
 void CollectionCluster::propose_later(const std::string& name,
                                       const CollectionClusterOperation& operation,
                                       Deadline deadline, Reply<bool> reply) {
-    auto held = std::make_shared<Reply<bool>>(std::move(reply));
-    Timer::instance().after(kLookAtSteps, [this, gate = gate_, name, operation, deadline, held] {
-        const auto pass = gate->enter();
-        if (!pass) return (*held)(Error{ErrorCode::kUnavailable, "the server is stopping"});
-        propose(name, operation, {}, deadline, std::move(*held));
-    });
+    auto shared_reply = std::make_shared<Reply<bool>>(std::move(reply));
+    Timer::instance().after(
+        kStepPollInterval, [this, gate = gate_, name, operation, deadline, shared_reply] {
+            const auto pass = gate->enter();
+            if (!pass)
+                return (*shared_reply)(Error{ErrorCode::kUnavailable, "the server is stopping"});
+            propose(name, operation, {}, deadline, std::move(*shared_reply));
+        });
 }
 
 void CollectionCluster::propose(const std::string& name,
-                                const CollectionClusterOperation& operation, const CollectedReports& heard,
-                                Deadline deadline, Reply<bool> reply) {
+                                const CollectionClusterOperation& operation,
+                                const CollectedReports& reports_by_peer, Deadline deadline,
+                                Reply<bool> reply) {
     const auto target = find(name);
     if (!target.ok()) return reply(target.error());
     if (deps_.resharding_enabled) {
@@ -589,29 +632,31 @@ void CollectionCluster::propose(const std::string& name,
         if (*progress == StepProgress::kDone) return reply(true);
         if (*progress == StepProgress::kInProgress) {
             if (deadline.passed()) {
-                return reply(
-                    Error{ErrorCode::kTimeout, "resharding goes on and has not come so far yet"});
+                return reply(Error{
+                    ErrorCode::kTimeout,
+                    "timed out waiting for resharding to reach this step; resharding continues"});
             }
             return propose_later(name, operation, deadline, std::move(reply));
         }
     }
-    auto change = plan(*target, operation, heard);
+    auto change = plan(*target, operation, reports_by_peer);
     if (!change.ok()) return reply(std::move(change).error());
     const auto uid = target->record->uid;
-    const auto moved =
+    const auto conflict =
         std::holds_alternative<ForcePromoteReplica>(operation)
             ? Error{ErrorCode::kUnavailable,
-                    "the replicas of the shard have changed meanwhile; look again", 1}
-            : missing(name);  // another life of the name by now
+                    "the replica set of the shard has changed; check its state and retry", 1}
+            : collection_not_found(name);  // the name now refers to another incarnation
     deps_.log->propose(
         std::move(*change), deadline,
-        [this, uid, moved, deadline, reply = std::move(reply)](Result<bool> changed) mutable {
+        [this, uid, conflict, deadline, reply = std::move(reply)](Result<bool> changed) mutable {
             if (changed.ok() && !*changed) {
-                reply(moved);
+                reply(conflict);
             } else if (!changed.ok()) {
                 reply(std::move(changed));
             } else {
-                deps_.when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
+                deps_.when_applied_on_peers(uid, deps_.log->published(), deadline,
+                                            std::move(reply));
             }
         });
 }

@@ -8,13 +8,10 @@
 namespace qdrantd::cluster {
 namespace {
 
-constexpr PeerId kSelf(1);
-constexpr PeerId kOther(2);
-
 class CollectionClusterTest : public ::testing::Test {
   protected:
     explicit CollectionClusterTest(ReplicaReportCollector* reports = nullptr)
-        : log_(agreed_), peer_(directory_.sub("a"), kSelf, log_, &transport_, reports) {
+        : log_(committed_), peer_(directory_.sub("a"), kSelf, log_, &transport_, reports) {
         transport_.logs = {{kSelf, &log_}};
         EXPECT_TRUE(peer_.start().ok());
         propose(meta::PutPeer{kSelf, "http://a/"});
@@ -25,18 +22,19 @@ class CollectionClusterTest : public ::testing::Test {
                     }).ok());
     }
     CollectionClusterInfo info(const std::string& name, bool digests = false) {
-        auto told = await_reply<CollectionClusterInfo>([&](auto reply) {
-            peer_.collections.cluster_info(name, digests, TestPeer::patience(), std::move(reply));
+        auto reported = await_reply<CollectionClusterInfo>([&](auto reply) {
+            peer_.collections.cluster_info(name, digests, TestPeer::default_deadline(),
+                                           std::move(reply));
         });
-        EXPECT_TRUE(told.ok());
-        return told.ok() ? *told : CollectionClusterInfo{};
+        EXPECT_TRUE(reported.ok());
+        return reported.ok() ? *reported : CollectionClusterInfo{};
     }
     std::string change(const std::string& name, CollectionClusterOperation operation) {
-        const auto answer = await_reply<bool>([&](auto reply) {
-            peer_.collections.change_cluster(name, std::move(operation), TestPeer::patience(),
-                                             std::move(reply));
+        const auto result = await_reply<bool>([&](auto reply) {
+            peer_.collections.change_cluster(name, std::move(operation),
+                                             TestPeer::default_deadline(), std::move(reply));
         });
-        return answer.ok() ? "" : answer.error().message;
+        return result.ok() ? "" : result.error().message;
     }
     auto keys(const std::string& name) {
         return await_reply<std::optional<std::vector<model::ShardKey>>>(
@@ -48,28 +46,28 @@ class CollectionClusterTest : public ::testing::Test {
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         request.custom_sharding = true;
         return await_reply<bool>([&](auto reply) {
-            peer_.collections.create("k", request, TestPeer::patience(), std::move(reply));
+            peer_.collections.create("k", request, TestPeer::default_deadline(), std::move(reply));
         });
     }
 
     TestDirectory directory_;
-    std::shared_ptr<CommittedEntries> agreed_ = std::make_shared<CommittedEntries>();
+    std::shared_ptr<CommittedEntries> committed_ = std::make_shared<CommittedEntries>();
     FakeLog log_;
     FakeTransport transport_;
     TestPeer peer_;
 };
 
-TEST_F(CollectionClusterTest, TellsTheCopiesHereWithTheirCountsAndThoseElsewhere) {
+TEST_F(CollectionClusterTest, ReportsLocalAndRemoteReplicas) {
     ASSERT_TRUE(peer_.create("c", 1).ok());
     ASSERT_TRUE(peer_.put("c", 1, 5).ok());
-    auto told = info("c");
-    EXPECT_EQ(told.peer, kSelf);
-    EXPECT_EQ(told.shard_count, 1U);
-    ASSERT_EQ(told.local.size(), 1U);
-    EXPECT_EQ(told.local.front().points, 5U);
-    EXPECT_EQ(told.local.front().state, "Active");
-    EXPECT_TRUE(told.remote.empty());
-    EXPECT_EQ(told.local.front().digest, std::nullopt);
+    auto reported = info("c");
+    EXPECT_EQ(reported.peer, kSelf);
+    EXPECT_EQ(reported.shard_count, 1U);
+    ASSERT_EQ(reported.local.size(), 1U);
+    EXPECT_EQ(reported.local.front().points, 5U);
+    EXPECT_EQ(reported.local.front().state, "Active");
+    EXPECT_TRUE(reported.remote.empty());
+    EXPECT_EQ(reported.local.front().digest, std::nullopt);
     const auto digest = info("c", true).local.front().digest;
     ASSERT_TRUE(digest);
     EXPECT_EQ(digest->points, 5U);
@@ -82,24 +80,24 @@ TEST_F(CollectionClusterTest, TellsTheCopiesHereWithTheirCountsAndThoseElsewhere
     meta::Transfer transfer;
     transfer.key = {ShardId(0), std::nullopt, kSelf, kOther};
     propose(meta::StartTransfer{"c", record->incarnation, transfer});
-    told = info("c");
-    ASSERT_EQ(told.remote.size(), 1U);
-    EXPECT_EQ(told.remote.front().peer, kOther);
-    EXPECT_EQ(told.remote.front().state, "Recovery");
-    EXPECT_EQ(told.transfers, std::vector{transfer});
+    reported = info("c");
+    ASSERT_EQ(reported.remote.size(), 1U);
+    EXPECT_EQ(reported.remote.front().peer, kOther);
+    EXPECT_EQ(reported.remote.front().state, "Recovery");
+    EXPECT_EQ(reported.transfers, std::vector{transfer});
     propose(meta::MarkTransferFilled{"c", record->incarnation, transfer.key});
     EXPECT_EQ(info("c").remote.front().state, "Partial");
     EXPECT_EQ(change("c", AbortShardTransfer{transfer.key}), "");
-    told = info("c");
-    EXPECT_EQ(told.remote.front().state, "Dead");
-    EXPECT_TRUE(told.transfers.empty());
+    reported = info("c");
+    EXPECT_EQ(reported.remote.front().state, "Dead");
+    EXPECT_TRUE(reported.transfers.empty());
     EXPECT_EQ(change("c", DropShardReplica{ShardId(0), kSelf}),
               "Shard 0 must have at least one active replica after removing 1");
     EXPECT_EQ(change("c", DropShardReplica{ShardId(0), kOther}), "");
     EXPECT_TRUE(info("c").remote.empty());
 }
 
-TEST_F(CollectionClusterTest, AForcedPromotionNamesTheLossAndTakesTheShardOver) {
+TEST_F(CollectionClusterTest, ForcedPromotionRequiresAcceptingDataLoss) {
     propose(meta::PutPeer{kOther, "http://b/"});
     propose(meta::PutPeer{PeerId(3), "http://c/"});
     ASSERT_TRUE(peer_.create("c", 1, 3).ok());
@@ -124,11 +122,11 @@ TEST_F(CollectionClusterTest, AForcedPromotionNamesTheLossAndTakesTheShardOver) 
                           "promotion",
                           lagging.value));
     apply(replication::ChangeKind::kRemove, lagging);
-    const auto refused = force(lagging, false);
-    EXPECT_NE(refused.find("is not in sync: to promote it loses every acknowledged write"),
+    const auto rejection = force(lagging, false);
+    EXPECT_NE(rejection.find("is not in sync: promoting it loses every acknowledged write"),
               std::string::npos)
-        << refused;
-    EXPECT_NE(refused.find(fmt::format("{}", primary.value)), std::string::npos);
+        << rejection;
+    EXPECT_NE(rejection.find(fmt::format("{}", primary.value)), std::string::npos);
     EXPECT_EQ(force(PeerId(9), true), "Peer 9 does not exist");
     transport_.failures[lagging == kOther ? "http://b" : "http://c"] = {};
     EXPECT_EQ(force(lagging, true), fmt::format("Peer {} cannot be reached", lagging.value));
@@ -138,13 +136,13 @@ TEST_F(CollectionClusterTest, AForcedPromotionNamesTheLossAndTakesTheShardOver) 
     EXPECT_EQ(set().primary, lagging);
     EXPECT_EQ(set().in_sync_count(), 1U);
     EXPECT_EQ(set().forced_promotions, 1U) << "it is counted";
-    // One that was taken off has nothing to give.
+    // A dropped replica cannot be promoted.
     apply(replication::ChangeKind::kSetState, primary);
     EXPECT_EQ(force(primary, true),
               fmt::format("Peer {} has no replica of shard 0", primary.value));
 }
 
-TEST_F(CollectionClusterTest, ACopyThatWasNeverFilledGivesWayToOneThatWas) {
+TEST_F(CollectionClusterTest, RejectsPromotionOfNeverFilledReplica) {
     propose(meta::PutPeer{kOther, "http://b/"});
     ASSERT_TRUE(peer_.create("c", 1).ok());
     meta::Transfer transfer;
@@ -157,20 +155,20 @@ TEST_F(CollectionClusterTest, ACopyThatWasNeverFilledGivesWayToOneThatWas) {
                           kOther.value, kSelf.value));
 }
 
-/// Where copies can be asked what they have.
-struct Asked {
-    Asked() {
+/// Replicas that respond to requests for their reports.
+struct ScriptedReplicas {
+    ScriptedReplicas() {
         for (const auto peer : {kOther, PeerId(3)}) {
-            replicas.push_back(on(peer));
+            replicas.push_back(collector_on(peer));
             replicas.back()->register_handlers(tables[peer]);
         }
     }
-    std::unique_ptr<ReplicaReportCollector> on(PeerId peer) {
+    std::unique_ptr<ReplicaReportCollector> collector_on(PeerId peer) {
         return std::make_unique<ReplicaReportCollector>(ReplicaReportCollector::Dependencies{
             peer, &calls, [this, peer](const GlobalShardId&) { return reports[peer]; }});
     }
-    /// Copies with logs of these lengths answer, and no others.
-    void answer(const std::map<PeerId, std::uint64_t>& logs) {
+    /// Makes exactly these peers respond, with logs of the given lengths.
+    void respond_with(const std::map<PeerId, std::uint64_t>& logs) {
         reports.clear();
         calls.handlers.clear();
         for (const auto& [peer, seq] : logs) {
@@ -182,30 +180,30 @@ struct Asked {
     std::map<PeerId, std::optional<replication::ReplicaReport>> reports;
     std::map<PeerId, CallTable> tables;
     std::vector<std::unique_ptr<ReplicaReportCollector>> replicas;
-    std::unique_ptr<ReplicaReportCollector> own = on(kSelf);
+    std::unique_ptr<ReplicaReportCollector> local_collector = collector_on(kSelf);
 };
 
-class HeardCopiesTest : private Asked, public CollectionClusterTest {
+class ReplicaReportsTest : private ScriptedReplicas, public CollectionClusterTest {
   protected:
-    HeardCopiesTest() : CollectionClusterTest(own.get()) {
+    ReplicaReportsTest() : CollectionClusterTest(local_collector.get()) {
         propose(meta::PutPeer{kOther, "http://b/"});
         propose(meta::PutPeer{PeerId(3), "http://c/"});
         EXPECT_TRUE(peer_.create("c", 1, 3).ok());
     }
-    using Asked::answer;
+    using ScriptedReplicas::respond_with;
 };
 
-TEST_F(HeardCopiesTest, TheOnlyCopyThatAnswersIsNotDropped) {
-    answer({{kSelf, 10}});
+TEST_F(ReplicaReportsTest, DoesNotDropOnlyResponsiveReplica) {
+    respond_with({{kSelf, 10}});
     EXPECT_EQ(change("c", DropShardReplica{ShardId(0), kSelf}),
               "Shard 0 must have at least one active replica after removing 1");
-    // A silent one may go, and so may any while another one is there.
+    // An unresponsive replica may be dropped, and so may any replica while another one responds.
     EXPECT_EQ(change("c", DropShardReplica{ShardId(0), PeerId(3)}), "");
-    answer({{kSelf, 10}, {kOther, 10}});
+    respond_with({{kSelf, 10}, {kOther, 10}});
     EXPECT_EQ(change("c", DropShardReplica{ShardId(0), kSelf}), "");
 }
 
-TEST_F(HeardCopiesTest, TheLongestLogThatIsKnownIsPromoted) {
+TEST_F(ReplicaReportsTest, PromotesOnlyLongestKnownLog) {
     const auto record = log_.published()->state.collection("c");
     const auto& set = record->shards.front().set;
     const auto member = set.primary;
@@ -216,61 +214,61 @@ TEST_F(HeardCopiesTest, TheLongestLogThatIsKnownIsPromoted) {
     removal.version = set.version;
     removal.peer = lagging;
     propose(meta::ChangeReplicas{{{"c", record->incarnation, ShardId(0), removal}}});
-    answer({{lagging, 100}, {member, 1000}});
+    respond_with({{lagging, 100}, {member, 1000}});
     const auto force = ForcePromoteReplica{ShardId(0), lagging, true};
     EXPECT_EQ(change("c", force),
-              fmt::format("The replica of shard 0 on peer {} has less than the one on peer {}, "
-                          "whose log ends at 1.1000 and not at 1.100: promote that one",
+              fmt::format("The replica of shard 0 on peer {} is behind the one on peer {}, whose "
+                          "log ends at 1.1000 and not at 1.100: promote that one",
                           lagging.value, member.value));
-    answer({{member, 1000}});
+    respond_with({{member, 1000}});
     EXPECT_EQ(change("c", force), fmt::format("Peer {} cannot be reached", lagging.value));
-    answer({{lagging, 100}});
+    respond_with({{lagging, 100}});
     EXPECT_EQ(change("c", force), "");
 }
 
-TEST_F(CollectionClusterTest, ACopyThatWasNeverInSyncIsInitializing) {
+TEST_F(CollectionClusterTest, ReportsNeverSyncedReplicaAsInitializing) {
     propose(meta::PutPeer{kOther, "http://b/"});
     transport_.failures["http://b"] = {};
     ASSERT_TRUE(peer_.create("c", 1, 2).ok());
-    const auto told = info("c");
-    ASSERT_EQ(told.remote.size(), 1U);
-    EXPECT_EQ(told.remote.front().state, "Initializing");
+    const auto reported = info("c");
+    ASSERT_EQ(reported.remote.size(), 1U);
+    EXPECT_EQ(reported.remote.front().state, "Initializing");
     EXPECT_EQ(log_.published()->state.collection("c")->shards.front().set.primary, kSelf);
 }
 
-TEST_F(CollectionClusterTest, KeysComeAndGoWithTheirShards) {
+TEST_F(CollectionClusterTest, CreatesAndDropsShardKeysWithTheirShards) {
     ASSERT_TRUE(create_custom().ok());
     EXPECT_TRUE(keys("k").value()->empty());
     EXPECT_EQ(change("k", CreateShardingKey{"b"}), "");
     EXPECT_EQ(change("k", CreateShardingKey{std::uint64_t{7}, 2}), "");
     EXPECT_EQ(*keys("k").value(), (std::vector<model::ShardKey>{std::uint64_t{7}, "b"}));
-    const auto told = info("k");
-    ASSERT_EQ(told.local.size(), 3U);
-    EXPECT_EQ(told.local.front().shard, ShardId(1));
-    EXPECT_EQ(told.local.front().key, model::ShardKey("b"));
-    EXPECT_EQ(told.local.back().key, model::ShardKey(std::uint64_t{7}));
+    const auto reported = info("k");
+    ASSERT_EQ(reported.local.size(), 3U);
+    EXPECT_EQ(reported.local.front().shard, ShardId(1));
+    EXPECT_EQ(reported.local.front().key, model::ShardKey("b"));
+    EXPECT_EQ(reported.local.back().key, model::ShardKey(std::uint64_t{7}));
     const auto record = log_.published()->state.collection("k");
-    const auto shard_folder =
-        fmt::format("{}/collections/{}-{}/1", directory_.sub("a"), record->uid, record->incarnation);
-    EXPECT_TRUE(std::filesystem::exists(shard_folder));
+    const auto shard_directory = fmt::format("{}/collections/{}-{}/1", directory_.sub("a"),
+                                             record->uid, record->incarnation);
+    EXPECT_TRUE(std::filesystem::exists(shard_directory));
     EXPECT_EQ(change("k", DropShardingKey{"b"}), "");
-    EXPECT_FALSE(std::filesystem::exists(shard_folder));
+    EXPECT_FALSE(std::filesystem::exists(shard_directory));
     EXPECT_EQ(info("k").shard_count, 2U);
     EXPECT_EQ(change("k", DropShardingKey{"b"}),
               "Sharding key \"b\" does not exist for collection k");
 }
 
-TEST_F(CollectionClusterTest, AKeyMayBeginWithoutPoints) {
+TEST_F(CollectionClusterTest, CreatesShardKeyInPartialState) {
     ASSERT_TRUE(create_custom().ok());
-    CreateShardingKey later{"a"};
-    later.initial_state = "Partial";
-    EXPECT_EQ(change("k", later), "");
+    CreateShardingKey partial{"a"};
+    partial.initial_state = "Partial";
+    EXPECT_EQ(change("k", partial), "");
     EXPECT_EQ(info("k").local.front().state, "Partial");
     const auto record = log_.published()->state.collection("k");
-    EXPECT_EQ(record->shards.front().set.in_sync_count(), 1U) << "its copies are in sync";
+    EXPECT_EQ(record->shards.front().set.in_sync_count(), 1U) << "its replicas are in sync";
 }
 
-TEST_F(CollectionClusterTest, RefusesWithTheTextsOfTheApi) {
+TEST_F(CollectionClusterTest, RejectsWithQdrantErrorTexts) {
     ASSERT_TRUE(peer_.create("c", 1).ok());
     ASSERT_TRUE(create_custom().ok());
     EXPECT_EQ(change("c", CreateShardingKey{"a"}),
@@ -312,23 +310,24 @@ TEST(TransferComment, NamesAStageFromTheMetadataAlone) {
     EXPECT_EQ(transfer_stage(transfer, after, false), "finalizing");
 }
 
-TEST(TransferComment, TellsStageAndProgress) {
+TEST(TransferComment, ReportsStageAndProgress) {
     using Kind = TransferStage::Kind;
-    const TimePoint began{std::chrono::seconds(10)};
+    const TimePoint started_at{std::chrono::seconds(10)};
     const auto at = [&](double seconds) {
-        return began + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+        return started_at +
+               std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
     };
-    EXPECT_EQ(transfer_comment({Kind::kPreparing, began, 0, 0}, false, 12, at(0.25)),
+    EXPECT_EQ(transfer_comment({Kind::kPreparing, started_at, 0, 0}, false, 12, at(0.25)),
               "creating snapshot (0.25s)");
-    EXPECT_EQ(transfer_comment({Kind::kSending, began, 0, 400}, false, 12, at(0.5)),
+    EXPECT_EQ(transfer_comment({Kind::kSending, started_at, 0, 400}, false, 12, at(0.5)),
               "transferring (0.50s) | Transferring records (0/12)");
-    EXPECT_EQ(transfer_comment({Kind::kSending, began, 100, 400}, false, 12, at(1.5)),
+    EXPECT_EQ(transfer_comment({Kind::kSending, started_at, 100, 400}, false, 12, at(1.5)),
               "transferring (1.50s) | Transferring records (3/12), ETA: 4.50s");
-    EXPECT_EQ(transfer_comment({Kind::kSent, began, 400, 400}, false, 12, at(2)),
+    EXPECT_EQ(transfer_comment({Kind::kSent, started_at, 400, 400}, false, 12, at(2)),
               "recovering (2.00s)");
-    EXPECT_EQ(transfer_comment({Kind::kSending, began, 100, 400}, true, 0, at(2)),
+    EXPECT_EQ(transfer_comment({Kind::kSending, started_at, 100, 400}, true, 0, at(2)),
               "downloading (2.00s)");
-    EXPECT_EQ(transfer_comment({Kind::kSent, began, 400, 400}, true, 0, at(2)),
+    EXPECT_EQ(transfer_comment({Kind::kSent, started_at, 400, 400}, true, 0, at(2)),
               "restoring (2.00s)");
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer tells another one of its copies of a collection's shards, and of transfers that it
-// takes part in: for telemetry of the whole cluster. Thread safety: values, free functions.
-// Errors: kFormat for damaged bytes. Format: docs/formats/peer-wire.md.
+// The report that a peer sends about its replicas of a collection and the transfers that it takes
+// part in, for cluster telemetry. The format is in docs/formats/peer-wire.md.
+// Thread safety: values and free functions.
+// Errors: kFormat for malformed input.
 #pragma once
 
 #include <string>
@@ -18,18 +19,20 @@ struct ReplicaStatsReport {
     std::vector<std::pair<meta::TransferKey, std::string>> comments;
 };
 
-/// One life of a collection.
+/// Identifies one incarnation of a collection.
 struct CollectionIncarnation {
     std::uint64_t uid = 0;
     std::uint64_t incarnation = 0;
 };
 
-std::string encode(const CollectionIncarnation& life);
+std::string encode(const CollectionIncarnation& id);
 Result<CollectionIncarnation> decode_collection_incarnation(std::string_view bytes);
-std::string encode(const ReplicaStatsReport& told);
+std::string encode(const ReplicaStatsReport& report);
 Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes);
 
-/// Puts what `peer` told into `info`; what it knows of a transfer follows what others know.
-void merge_replica_stats(CollectionClusterInfo& info, PeerId peer, const ReplicaStatsReport& told);
+/// Merges the report of `peer` into `info`. Its transfer comments are joined with those of other
+/// peers.
+void merge_replica_stats(CollectionClusterInfo& info, PeerId peer,
+                         const ReplicaStatsReport& report);
 
 }  // namespace qdrantd::cluster

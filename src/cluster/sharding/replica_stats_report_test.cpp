@@ -8,20 +8,21 @@
 namespace qdrantd::cluster {
 namespace {
 
-constexpr PeerId kOne(1);
-constexpr PeerId kTwo(2);
+constexpr PeerId kSourcePeer(1);
+constexpr PeerId kTargetPeer(2);
 
-TEST(ReplicaStatsReport, ComeBackAndAreRefusedWhenDamaged) {
-    ReplicaStatsReport told;
-    told.replicas = {{ShardId(3), {1, 2, 3, 4, 5, "green"}}};
-    told.comments = {{{ShardId(3), ShardId(4), kOne, kTwo}, "transferring (1.00s)"}};
-    const auto bytes = encode(told);
-    const auto read = decode_replica_stats_report(bytes);
-    ASSERT_TRUE(read.ok());
-    EXPECT_EQ(read->comments, told.comments);
-    ASSERT_EQ(read->replicas.size(), 1U);
-    EXPECT_EQ(read->replicas.front().second.payload_bytes, 5U);
-    EXPECT_EQ(read->replicas.front().second.status, "green");
+TEST(ReplicaStatsReport, RoundTripsAndRejectsTruncatedInput) {
+    ReplicaStatsReport report;
+    report.replicas = {{ShardId(3), {1, 2, 3, 4, 5, "green"}}};
+    report.comments = {
+        {{ShardId(3), ShardId(4), kSourcePeer, kTargetPeer}, "transferring (1.00s)"}};
+    const auto bytes = encode(report);
+    const auto decoded = decode_replica_stats_report(bytes);
+    ASSERT_TRUE(decoded.ok());
+    EXPECT_EQ(decoded->comments, report.comments);
+    ASSERT_EQ(decoded->replicas.size(), 1U);
+    EXPECT_EQ(decoded->replicas.front().second.payload_bytes, 5U);
+    EXPECT_EQ(decoded->replicas.front().second.status, "green");
     for (std::size_t length = 0; length < bytes.size(); ++length)
         EXPECT_FALSE(decode_replica_stats_report(std::string_view(bytes).substr(0, length)).ok());
     EXPECT_EQ(decode_collection_incarnation(encode(CollectionIncarnation{7, 8}))->incarnation, 8U);
@@ -30,13 +31,13 @@ TEST(ReplicaStatsReport, ComeBackAndAreRefusedWhenDamaged) {
 
 TEST(ReplicaStatsReport, SourceAndTargetOfATransferAreJoined) {
     CollectionClusterInfo info;
-    info.local = {{ShardId(0), {}, kOne, "Active", 5}};
-    info.remote = {{ShardId(0), {}, kTwo, "Recovery"}};
-    const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
+    info.local = {{ShardId(0), {}, kSourcePeer, "Active", 5}};
+    info.remote = {{ShardId(0), {}, kTargetPeer, "Recovery"}};
+    const meta::TransferKey key{ShardId(0), {}, kSourcePeer, kTargetPeer};
     info.transfers = {{key, true, meta::TransferMethod::kSnapshot, ""}};
-    merge_replica_stats(info, kTwo,
-             {{{ShardId(0), {9, 9, 0, 0, 0, "green"}}}, {{key, "downloading (2.00s)"}}});
-    merge_replica_stats(info, kOne, {{}, {{key, "transferring (2.10s)"}}});
+    merge_replica_stats(info, kTargetPeer,
+                        {{{ShardId(0), {9, 9, 0, 0, 0, "green"}}}, {{key, "downloading (2.00s)"}}});
+    merge_replica_stats(info, kSourcePeer, {{}, {{key, "transferring (2.10s)"}}});
     EXPECT_EQ(info.comments,
               std::vector<std::string>{"transferring (2.10s) | downloading (2.00s)"});
     EXPECT_FALSE(info.local.front().stats);
@@ -44,10 +45,11 @@ TEST(ReplicaStatsReport, SourceAndTargetOfATransferAreJoined) {
 }
 
 TEST(ReplicaStatsReport, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) {
-    const meta::TransferKey key{ShardId(0), {}, kOne, kTwo};
+    const meta::TransferKey key{ShardId(0), {}, kSourcePeer, kTargetPeer};
     const std::string sending = "transferring (2.10s) | Transferring records (3/12)";
-    const std::vector<std::pair<PeerId, std::string>> reports{
-        {kOne, "transferring (0.40s)"}, {kTwo, "downloading (2.00s)"}, {PeerId(3), sending}};
+    const std::vector<std::pair<PeerId, std::string>> reports{{kSourcePeer, "transferring (0.40s)"},
+                                                              {kTargetPeer, "downloading (2.00s)"},
+                                                              {PeerId(3), sending}};
     std::vector<std::size_t> order{0, 1, 2};
     do {
         CollectionClusterInfo info;

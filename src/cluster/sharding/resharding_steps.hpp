@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How requests about resharding go together with the server's own way through it (spec cluster.md
-// §6): one call begins it, and a program that makes every step itself finds each one made, or waits
-// for it. Thread safety: pure functions. Errors: those of the specification, kBadRequest.
+// Maps Qdrant's step-by-step resharding API onto this server's automatic resharding. One request
+// starts it. A client that then requests every step finds the step done or waits for it.
+// Thread safety: pure functions.
+// Errors: kBadRequest, in the cases in which Qdrant rejects a step.
 #pragma once
 
 #include <set>
@@ -14,7 +15,7 @@
 namespace qdrantd::cluster {
 
 enum class StepProgress : std::uint8_t {
-    kNeedsProposal,  // it is not for the server alone, or about something else
+    kNeedsProposal,  // not an automatic step, or not about resharding
     kInProgress,
     kDone,
 };
@@ -22,15 +23,16 @@ Result<StepProgress> progress_of(const std::string& collection,
                                  const meta::CollectionRecord& record,
                                  const CollectionClusterOperation& operation);
 
-/// `unresponsive`: peers that cannot be reached.
+/// Plans the start of resharding. `unresponsive` lists the unreachable peers.
 Result<meta::Change> plan_resharding(const meta::State& state, PeerId self,
                                      const std::string& collection, const ReshardCollection& start,
                                      const std::set<PeerId>& unresponsive);
-/// REQUIRES: its progress is kNeedsProposal.
+/// REQUIRES: progress_of() returned kNeedsProposal.
 Result<meta::Change> plan_step(const std::string& collection, const meta::CollectionRecord& record,
                                ReshardingStep step);
 
-/// What a copy that is in sync is shown as while points come to it; empty: as ever.
+/// Returns the state that an in-sync replica reports while resharding migrates points to it, or an
+/// empty string otherwise.
 std::string_view resharding_state(const meta::CollectionRecord& record,
                                   const meta::ShardPlacement& placement);
 

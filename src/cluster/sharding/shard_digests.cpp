@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Digests of the copies here, for whoever compares copies (docs/replication.md).
-#include <qdrantd/cluster/calls/timed_reply.hpp>
+// Adds the digests of local replicas to the cluster info, so that a client can compare replicas.
 #include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/cluster/calls/timed_reply.hpp>
 
 #include "cluster/sharding/collection_cluster.hpp"
 
@@ -13,29 +13,30 @@ using MaybeDigest = std::optional<shard::StateDigest>;
 
 void add_digests(const collection::Collection& target, CollectionClusterInfo info,
                  Deadline deadline, Reply<CollectionClusterInfo> reply) {
-    std::vector<std::shared_ptr<collection::ShardReplica>> here;
-    for (const auto& copy : info.local)
-        here.push_back(target.replica(copy.shard));
-    auto gather = Gather<MaybeDigest>::make(
-        here.size(), [info = std::move(info),
-                      reply = std::move(reply)](Result<std::vector<MaybeDigest>> digests) mutable {
-            if (!digests.ok()) return reply(std::move(digests).error());
-            for (std::size_t i = 0; i < digests->size(); ++i)
-                info.local[i].digest = (*digests)[i];
-            reply(std::move(info));
-        });
-    for (std::size_t i = 0; i < here.size(); ++i) {
+    std::vector<std::shared_ptr<collection::ShardReplica>> local_replicas;
+    for (const auto& replica : info.local)
+        local_replicas.push_back(target.replica(replica.shard));
+    auto gather = Gather<MaybeDigest>::make(local_replicas.size(),
+                                            [info = std::move(info), reply = std::move(reply)](
+                                                Result<std::vector<MaybeDigest>> digests) mutable {
+                                                if (!digests.ok())
+                                                    return reply(std::move(digests).error());
+                                                for (std::size_t i = 0; i < digests->size(); ++i)
+                                                    info.local[i].digest = (*digests)[i];
+                                                reply(std::move(info));
+                                            });
+    for (std::size_t i = 0; i < local_replicas.size(); ++i) {
         auto part = gather->part(i);
-        if (!here[i]) {
+        if (!local_replicas[i]) {
             part(MaybeDigest());
             continue;
         }
-        // A walk that takes too long, or that writes disturb, shows no digest.
-        here[i]->digest(TimedReply<shard::StateDigest>::make(
+        // The digest is omitted if the scan takes too long or writes disturb it.
+        local_replicas[i]->digest(TimedReply<shard::StateDigest>::make(
             [part = std::move(part)](Result<shard::StateDigest> digest) mutable {
                 part(digest.ok() ? MaybeDigest(*digest) : MaybeDigest());
             },
-            deadline, Error{ErrorCode::kTimeout, "the digest takes too long"}));
+            deadline, Error{ErrorCode::kTimeout, "timed out computing the digest"}));
     }
 }
 
@@ -49,12 +50,13 @@ Reply<CollectionClusterInfo> CollectionCluster::with_digests(
             record = found.ok() ? found->record : nullptr, deadline,
             reply = std::move(reply)](Result<CollectionClusterInfo> info) mutable {
         if (!info.ok() || !target || !record) return reply(std::move(info));
-        for (auto& copy : info->local) {
+        for (auto& replica : info->local) {
             if (scrub_result_of)
-                copy.last_scrub = scrub_result_of({record->uid, record->incarnation, copy.shard});
-            const auto here = target->replica(copy.shard);
-            if (const auto corruption = here ? here->corruption() : std::nullopt)
-                copy.corruption = corruption->reason.message;
+                replica.last_scrub =
+                    scrub_result_of({record->uid, record->incarnation, replica.shard});
+            const auto local = target->replica(replica.shard);
+            if (const auto corruption = local ? local->corruption() : std::nullopt)
+                replica.corruption = corruption->reason.message;
         }
         add_digests(*target, *std::move(info), deadline, std::move(reply));
     };

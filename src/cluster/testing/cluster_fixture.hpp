@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What tests of this module share: a replicated log without a network, a transport that brings
-// peers up to date when asked, and a peer on top of them that can be restarted. For tests only.
+// Test fixtures of the cluster module: a replicated log without a network, a transport that catches
+// peers up on request, and a restartable peer built on them.
 #pragma once
 
 #include <atomic>
@@ -8,24 +8,39 @@
 #include <filesystem>
 #include <mutex>
 #include <set>
+#include <thread>
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/routing/remote_shard_client.hpp>
 #include <qdrantd/cluster/routing/shard_rpc_handler.hpp>
-#include <qdrantd/base/random.hpp>
 #include <qdrantd/consensus/transport.hpp>
 
-#include "cluster/requests/local_point_service.hpp"
-#include "cluster/query/local_query_service.hpp"
 #include "cluster/catalog/replicated_collections.hpp"
+#include "cluster/query/local_query_service.hpp"
+#include "cluster/requests/local_point_service.hpp"
 
 namespace qdrantd::cluster {
 
+inline constexpr PeerId kSelf{1};
+inline constexpr PeerId kOther{2};
+
+/// Polls `done` until it returns true. Returns false after a timeout.
+template <typename Done>
+bool eventually(Done done) {
+    const auto deadline = Deadline::after(std::chrono::seconds(30));
+    while (!done()) {
+        if (deadline.passed()) return false;
+        std::this_thread::yield();
+    }
+    return true;
+}
+
 inline std::uint64_t test_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* from_env = std::getenv("QDRANTD_SEED");
+    return from_env != nullptr ? std::strtoull(from_env, nullptr, 10) : Random::entropy();
 }
 
 inline std::string replay_command(std::uint64_t seed) {
@@ -34,21 +49,23 @@ inline std::string replay_command(std::uint64_t seed) {
                        test->test_suite_name(), test->name());
 }
 
-/// The agreed entries, which every FakeLog applies in their order.
+/// The committed entries, which every FakeLog applies in order.
 struct CommittedEntries {
     std::mutex mutex;
     std::vector<meta::Change> entries;
 };
 
-/// One peer's view of the agreed entries. A change proposed here is agreed and applied at once; the
-/// others' changes come with catch_up(). Outlives its observers, as a disk does.
+/// One peer's view of the committed entries. A change proposed here is committed and applied
+/// immediately; the changes of other peers arrive through catch_up(). Like a disk, the log outlives
+/// its observers.
 class FakeLog final : public consensus::MetaLog {
   public:
-    explicit FakeLog(std::shared_ptr<CommittedEntries> agreed)
-        : agreed_(std::move(agreed)), published_(std::make_shared<const consensus::MetaSnapshot>()) {}
+    explicit FakeLog(std::shared_ptr<CommittedEntries> committed)
+        : committed_(std::move(committed)),
+          published_(std::make_shared<const consensus::MetaSnapshot>()) {}
 
     void observe(consensus::MetaObserver* observer) {
-        const std::lock_guard one(applying_);
+        const std::lock_guard apply_lock(applying_);
         observer_ = observer;
     }
     [[nodiscard]] std::shared_ptr<const consensus::MetaSnapshot> published() const override {
@@ -58,9 +75,9 @@ class FakeLog final : public consensus::MetaLog {
     void propose(meta::Change change, Deadline, Reply<bool> reply) override {
         std::size_t index = 0;
         {
-            const std::lock_guard lock(agreed_->mutex);
-            agreed_->entries.push_back(std::move(change));
-            index = agreed_->entries.size();
+            const std::lock_guard lock(committed_->mutex);
+            committed_->entries.push_back(std::move(change));
+            index = committed_->entries.size();
         }
         reply(catch_up(index));
     }
@@ -69,65 +86,65 @@ class FakeLog final : public consensus::MetaLog {
             reply(Error{ErrorCode::kTimeout, "no leader"});
             return;
         }
-        ignore_result(catch_up(), "told to its proposer");
+        ignore_result(catch_up(), "the proposer gets the result");
         reply(Result<std::uint64_t>(published()->index));
     }
     std::atomic<bool> without_leader = false;
 
-    /// Applies up to entry `index` and gives its answer.
+    /// Applies entries up to `index` and returns the result of that entry.
     Result<bool> catch_up(std::size_t index = SIZE_MAX) {
-        const std::lock_guard one(applying_);
-        Result<bool> answer = true;
+        const std::lock_guard apply_lock(applying_);
+        Result<bool> result = true;
         while (published()->index < index) {
             const auto before = published();
             std::optional<meta::Change> change;
             {
-                const std::lock_guard lock(agreed_->mutex);
-                if (before->index < agreed_->entries.size())
-                    change = agreed_->entries[before->index];
+                const std::lock_guard lock(committed_->mutex);
+                if (before->index < committed_->entries.size())
+                    change = committed_->entries[before->index];
             }
             if (!change) break;
-            auto now = std::make_shared<consensus::MetaSnapshot>(*before);
-            ++now->index;
-            auto outcome = now->state.apply({{}, std::move(*change)});
-            if (now->index == index) answer = outcome.answer;
-            publish(now, std::move(outcome.deltas));
+            auto next = std::make_shared<consensus::MetaSnapshot>(*before);
+            ++next->index;
+            auto outcome = next->state.apply({{}, std::move(*change)});
+            if (next->index == index) result = outcome.answer;
+            publish(next, std::move(outcome.deltas));
         }
-        return answer;
+        return result;
     }
-    /// As if a snapshot of all agreed entries was installed.
+    /// Simulates the installation of a snapshot of all committed entries.
     void install_snapshot() {
-        const std::lock_guard one(applying_);
-        auto now = std::make_shared<consensus::MetaSnapshot>(*published());
+        const std::lock_guard apply_lock(applying_);
+        auto next = std::make_shared<consensus::MetaSnapshot>(*published());
         {
-            const std::lock_guard lock(agreed_->mutex);
-            for (; now->index < agreed_->entries.size(); ++now->index)
-                ignore_result(now->state.apply({{}, agreed_->entries[now->index]}).answer,
-                              "told to its proposer");
+            const std::lock_guard lock(committed_->mutex);
+            for (; next->index < committed_->entries.size(); ++next->index)
+                ignore_result(next->state.apply({{}, committed_->entries[next->index]}).answer,
+                              "the proposer gets the result");
         }
-        set(now);
-        if (observer_ != nullptr) observer_->on_replaced(now);
+        set(next);
+        if (observer_ != nullptr) observer_->on_replaced(next);
     }
 
   private:
-    void set(std::shared_ptr<const consensus::MetaSnapshot> now) {
+    void set(std::shared_ptr<const consensus::MetaSnapshot> next) {
         const std::lock_guard lock(mutex_);
-        published_ = std::move(now);
+        published_ = std::move(next);
     }
-    void publish(const std::shared_ptr<consensus::MetaSnapshot>& now,
+    void publish(const std::shared_ptr<consensus::MetaSnapshot>& next,
                  std::vector<meta::Delta> deltas) {
-        set(now);
-        if (observer_ != nullptr) observer_->on_applied(now, std::move(deltas));
+        set(next);
+        if (observer_ != nullptr) observer_->on_applied(next, std::move(deltas));
     }
 
-    const std::shared_ptr<CommittedEntries> agreed_;
+    const std::shared_ptr<CommittedEntries> committed_;
     std::mutex applying_;
     consensus::MetaObserver* observer_ = nullptr;
     mutable std::mutex mutex_;
     std::shared_ptr<const consensus::MetaSnapshot> published_;
 };
 
-/// Reaches the logs of other peers directly.
+/// Accesses the logs of other peers directly.
 class FakeTransport final : public consensus::Transport {
   public:
     void set_peers(const std::map<PeerId, std::string>&) override {}
@@ -151,7 +168,7 @@ class FakeTransport final : public consensus::Transport {
             reply(Error{ErrorCode::kUnavailable, "no such peer"});
             return;
         }
-        ignore_result(found->second->catch_up(index), "told to its proposer");
+        ignore_result(found->second->catch_up(index), "the proposer gets the result");
         reply(found->second->published()->index);
     }
     [[nodiscard]] std::map<std::string, consensus::SendFailure> send_failures() const override {
@@ -159,11 +176,11 @@ class FakeTransport final : public consensus::Transport {
     }
 
     std::map<PeerId, FakeLog*> logs;
-    PeerId leader;  // says in its reports that it leads
+    PeerId leader;  // reports itself as the leader
     std::map<std::string, consensus::SendFailure> failures;
 };
 
-/// Hands calls to the other peer's handler on the caller's thread.
+/// Delivers calls to the other peer's handler on the caller's thread.
 class FakeCalls final : public PeerCalls {
   public:
     explicit FakeCalls(PeerId self) : self_(self) {}
@@ -180,17 +197,19 @@ class FakeCalls final : public PeerCalls {
         const auto found = handlers.find(to);
         if (found != handlers.end()) found->second->on_message(self_, std::move(message));
     }
-    [[nodiscard]] bool connection_refused(PeerId peer) const override { return gone.contains(peer); }
+    [[nodiscard]] bool connection_refused(PeerId peer) const override {
+        return refusing.contains(peer);
+    }
 
-    /// Not to be changed while something is under way.
+    /// Do not change these while a call is in flight.
     std::map<PeerId, PeerCallHandler*> handlers;
-    std::set<PeerId> gone;
+    std::set<PeerId> refusing;
 
   private:
     const PeerId self_;
 };
 
-/// The floor of one peer, on a log that outlives it.
+/// The services of one peer, on a log that outlives it.
 class TestPeer {
   public:
     TestPeer(std::string directory, PeerId self, FakeLog& log, consensus::Transport* transport,
@@ -198,12 +217,12 @@ class TestPeer {
         : log_(log),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
           control_({.name = "control"}),
-          lane_({.name = "lane"}),
+          reconciling_({.name = "reconcile"}),
           searchers_({.name = "search", .threads = 2}),
           writers_({.name = "write", .threads = 2}),
           background_({.name = "background", .threads = 2}),
           calls(self),
-          reconciler({std::move(directory), self, &registry, &lane_, &searchers_, shard(),
+          reconciler({std::move(directory), self, &registry, &reconciling_, &searchers_, shard(),
                       [this](const auto& name, const auto& record, const auto& placement) {
                           return make_remote_shard_client(
                               &calls, [this] { return log_.published()->index; }, name, record,
@@ -222,13 +241,14 @@ class TestPeer {
                        .defaults = {},
                        .calls = &calls,
                        .reports = reports}),
-          door({self, &registry,
-                [this](std::uint64_t uid, std::uint64_t index, Deadline deadline,
-                       Reply<bool> reply) {
-                    reconciler.when_reconciled(uid, std::max(index, log_.published()->index), deadline,
-                                            std::move(reply));
-                }}) {
-        door.register_handlers(table);
+          shard_handler({self, &registry,
+                         [this](std::uint64_t uid, std::uint64_t index, Deadline deadline,
+                                Reply<bool> reply) {
+                             reconciler.when_reconciled(uid,
+                                                        std::max(index, log_.published()->index),
+                                                        deadline, std::move(reply));
+                         }}) {
+        shard_handler.register_handlers(table);
     }
     ~TestPeer() { stop(); }
 
@@ -242,7 +262,7 @@ class TestPeer {
         reconciler.begin_shutdown();
         log_.observe(nullptr);
         control_.stop();
-        lane_.stop();
+        reconciling_.stop();
         reconciler.stop();
         searchers_.stop();
         writers_.stop();
@@ -256,12 +276,13 @@ class TestPeer {
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         request.shard_number = shards;
         request.replication_factor = replicas;
-        return await_reply<bool>(
-            [&](auto reply) { collections.create(name, request, patience(), std::move(reply)); });
+        return await_reply<bool>([&](auto reply) {
+            collections.create(name, request, default_deadline(), std::move(reply));
+        });
     }
     Result<bool> remove(const std::string& name) {
         return await_reply<bool>(
-            [&](auto reply) { collections.remove(name, patience(), std::move(reply)); });
+            [&](auto reply) { collections.remove(name, default_deadline(), std::move(reply)); });
     }
     Result<CollectionInfo> info(const std::string& name) {
         return await_reply<CollectionInfo>(
@@ -276,14 +297,14 @@ class TestPeer {
                                      model::Payload::trusted(R"({"k":1})")});
         }
         return await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
-            points.update(name, {std::move(upsert)}, {true, patience()}, std::move(reply));
+            points.update(name, {std::move(upsert)}, {true, default_deadline()}, std::move(reply));
         });
     }
     Result<std::uint64_t> count(const std::string& name) {
         return await_reply<std::uint64_t>(
             [&](auto reply) { points.count(name, {}, {}, std::move(reply)); });
     }
-    static Deadline patience() { return Deadline::after(std::chrono::seconds(60)); }
+    static Deadline default_deadline() { return Deadline::after(std::chrono::seconds(60)); }
 
   private:
     shard::ShardOptions shard() {
@@ -298,7 +319,7 @@ class TestPeer {
     FakeLog& log_;
     storage::SharedResources shared_;
     ThreadPool control_;
-    ThreadPool lane_;
+    ThreadPool reconciling_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;
@@ -311,11 +332,11 @@ class TestPeer {
     LocalPointService points;
     LocalQueryService queries;
     ReplicatedCollections collections;
-    ShardRpcHandler door;
+    ShardRpcHandler shard_handler;
     CallTable table;
 };
 
-/// An empty folder for one test.
+/// An empty directory for one test.
 class TestDirectory {
   public:
     explicit TestDirectory(const std::string& parent = ::testing::TempDir())

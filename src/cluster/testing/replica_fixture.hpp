@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A peer that has copies of shards, over a log without a network, for tests of what joins copies:
-// its shards are real, what they say to others is caught. For tests only.
+// A test peer with replicas, on a log without a network. Its shards are real, and the messages that
+// they send to other peers are captured.
 #pragma once
 
 #include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
@@ -9,15 +9,17 @@
 
 namespace qdrantd::cluster {
 
-/// Keeps what other peers are told; answers no call.
+/// Records the messages that a peer receives, and rejects all calls.
 class MessageRecorder final : public PeerCallHandler {
   public:
     void handle(PeerId, CallKind, std::string, Deadline, Reply<std::string> reply) override {
         reply(Error{ErrorCode::kUnsupported, "not in this test"});
     }
-    void on_message(PeerId, std::string message) override { told.lock()->push_back(std::move(message)); }
+    void on_message(PeerId, std::string message) override {
+        messages.lock()->push_back(std::move(message));
+    }
 
-    Guarded<std::vector<std::string>> told;
+    Guarded<std::vector<std::string>> messages;
 };
 
 class ReplicaPeer {
@@ -26,13 +28,13 @@ class ReplicaPeer {
         : self(id),
           log_(log),
           shared_({.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 32UL << 20}),
-          lane_({.name = "lane"}),
+          reconciling_({.name = "reconcile"}),
           searchers_({.name = "search", .threads = 2}),
           writers_({.name = "write", .threads = 2}),
           background_({.name = "background", .threads = 2}),
           calls(self),
           directory({self, start_of(self), "boot", &calls, &registry, &reconciler}),
-          reconciler({std::move(storage_dir), self, &registry, &lane_, &searchers_, shard(),
+          reconciler({std::move(storage_dir), self, &registry, &reconciling_, &searchers_, shard(),
                       [](const auto&, const auto&, const auto&) {
                           return collection::make_unusable_shard(
                               {ErrorCode::kUnavailable, "not in this test"});
@@ -54,7 +56,7 @@ class ReplicaPeer {
     void stop() {
         reconciler.begin_shutdown();
         log_.observe(nullptr);
-        lane_.stop();
+        reconciling_.stop();
         reconciler.stop();
         searchers_.stop();
         writers_.stop();
@@ -79,7 +81,7 @@ class ReplicaPeer {
 
     FakeLog& log_;
     storage::SharedResources shared_;
-    ThreadPool lane_;
+    ThreadPool reconciling_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;
@@ -87,39 +89,29 @@ class ReplicaPeer {
   public:
     FakeCalls calls;
     CollectionRegistry registry;
-    /// Before the peer has copies.
+    /// Set this before the peer has replicas.
     std::function<void(const ShardChange&)> on_propose;
     Guarded<std::vector<ShardChange>> proposed;
     ReplicaDirectory directory;
     Reconciler reconciler;
 };
 
-/// Agrees on collection `name` with one shard that the given peers have; the first is to reign.
+/// Creates collection `name` with one shard that is replicated on `peers`. The first peer is to
+/// become primary.
 inline GlobalShardId make_shared_shard(FakeLog& log, const std::string& name,
-                                   const std::vector<PeerId>& peers) {
+                                       const std::vector<PeerId>& peers) {
     meta::CreateCollection change;
     change.name = name;
     change.incarnation = 77;
     change.config.params.vectors.single = true;
     change.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
     change.shards = {meta::ShardPlacement(ShardId(0), peers)};
-    const auto made = await_reply<bool>(
+    const auto created = await_reply<bool>(
         [&](auto reply) { log.propose(change, Deadline::never(), std::move(reply)); });
-    EXPECT_TRUE(made.ok()) << describe(made.error());
+    EXPECT_TRUE(created.ok()) << describe(created.error());
     const auto record = log.published()->state.collection(name);
     EXPECT_NE(record, nullptr);
     return {record->uid, record->incarnation, ShardId(0)};
-}
-
-/// Waits for `done`, looking now and then.
-template <typename Done>
-bool eventually(Done done) {
-    const auto deadline = Deadline::after(std::chrono::seconds(30));
-    while (!done()) {
-        if (deadline.passed()) return false;
-        std::this_thread::yield();
-    }
-    return true;
 }
 
 }  // namespace qdrantd::cluster

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// UsageService of a peer, or of a process alone: what the book here has, and what all other members
-// tell of theirs. How to use: register_handlers() the table of calls. Thread safety: all methods. Ownership:
-// borrows the book; answers on their way hold nothing of it. Limits: who does not answer within
-// kPeerTimeout is left out.
+// Implements UsageService by combining the local tracker with the reports of all other members. A
+// peer that does not respond within kPeerTimeout is omitted.
+// How to use: call register_handlers() before other peers can send requests.
+// Thread safety: all methods.
+// Ownership: borrows the tracker. Pending replies hold no reference to this object.
 #pragma once
 
 #include <functional>
@@ -17,13 +18,13 @@
 
 namespace qdrantd::cluster {
 
-/// What a peer tells another.
+/// The report that one peer sends to another.
 struct UsageReport {
     std::vector<SlowRequest> requests;
     std::vector<UnindexedField> fields;
 };
-/// Bytes between peers (docs/formats/peer-wire.md).
-std::string encode(const UsageReport& told);
+/// The wire format is described in docs/formats/peer-wire.md.
+std::string encode(const UsageReport& report);
 Result<UsageReport> decode_usage_report(std::string_view bytes);
 
 class ClusterUsageService final : public UsageService {
@@ -33,10 +34,10 @@ class ClusterUsageService final : public UsageService {
     struct Dependencies {
         UsageTracker* tracker = nullptr;
         PeerId self;
-        PeerCalls* calls = nullptr;  // null: the process stands alone
+        PeerCalls* calls = nullptr;  // null in standalone mode
         std::function<std::vector<PeerId>()> others;
     };
-    explicit ClusterUsageService(Dependencies parts) : deps_(std::move(parts)) {}
+    explicit ClusterUsageService(Dependencies deps) : deps_(std::move(deps)) {}
 
     void register_handlers(CallTable& table);
 
@@ -49,8 +50,8 @@ class ClusterUsageService final : public UsageService {
 
   private:
     enum class RequestKind : std::uint8_t { kGetReport = 1, kClearFields = 2 };
-    /// Of the others, in any order; never an error.
-    void request_from_peers(RequestKind ask, Reply<std::vector<UsageReport>> reply) const;
+    /// Replies with the reports of the other peers, in any order. Never fails.
+    void request_from_peers(RequestKind kind, Reply<std::vector<UsageReport>> reply) const;
 
     const Dependencies deps_;
 };

@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr PeerId kAskedPeer{1}, kSlowPeer{2}, kLostPeer{3};
+constexpr PeerId kLocalPeer{1}, kSlowPeer{2}, kLostPeer{3};
 
 UnindexedField missing_index(const char* collection, const char* path, std::int64_t at) {
     return {collection, *model::JsonPath::parse(path), {model::FieldSchema{}}, at};
@@ -20,87 +20,87 @@ SlowRequest slow_request(const char* body, Duration took) {
     return {"c", "query", body, took, 7, 2};
 }
 
-/// Of a filter by `city`, which has no index.
+/// A slow query that filters by `city`, which has no index.
 collection::SlowOperation slow_filter(std::string body) {
     collection::SlowOperation work{"query", std::move(body), seconds(2), {}};
     work.missing.push_back({*model::JsonPath::parse("city"), {model::FieldSchema{}}});
     return work;
 }
 
-/// Answers as it was told to.
-class PeersWithCosts final : public PeerCalls {
+/// Replies with scripted responses.
+class ScriptedUsagePeers final : public PeerCalls {
   public:
-    std::map<PeerId, Result<std::string>> answers;
-    std::vector<std::string> asked;
+    std::map<PeerId, Result<std::string>> responses;
+    std::vector<std::string> requests_sent;
 
     void call(PeerId to, CallKind kind, std::string body, Deadline /*deadline*/,
               Reply<std::string> reply) override {
         EXPECT_EQ(kind, CallKind::kUsageStats);
-        asked.push_back(std::move(body));
-        reply(answers.at(to));
+        requests_sent.push_back(std::move(body));
+        reply(responses.at(to));
     }
     void send_message(PeerId /*to*/, std::string /*message*/) override {}
     [[nodiscard]] bool connection_refused(PeerId /*peer*/) const override { return false; }
 };
 
-class CostsOfPeers : public ::testing::Test {
+class ClusterUsageServiceTest : public ::testing::Test {
   protected:
-    CostsOfPeers() {
+    ClusterUsageServiceTest() {
         towns_->slow(slow_filter("here"));
-        peers_.answers.emplace(
+        peers_.responses.emplace(
             kSlowPeer,
             encode(UsageReport{
                 {slow_request("slowest", seconds(3)), slow_request("last", seconds(1))},
                 {missing_index("towns", "city", 1), missing_index("rivers", "length", 5)}}));
-        peers_.answers.emplace(kLostPeer, Error{ErrorCode::kUnavailable, "cannot be reached"});
+        peers_.responses.emplace(kLostPeer, Error{ErrorCode::kUnavailable, "cannot be reached"});
     }
 
-    UsageTracker book_{seconds(1)};
-    std::shared_ptr<collection::UsageObserver> towns_ = book_.watch("towns");
-    PeersWithCosts peers_;
-    ClusterUsageService costs_{{&book_, kAskedPeer, &peers_, [] {
-                          return std::vector<PeerId>{kSlowPeer, kLostPeer};
-                      }}};
+    UsageTracker tracker_{seconds(1)};
+    std::shared_ptr<collection::UsageObserver> towns_ = tracker_.observer_for("towns");
+    ScriptedUsagePeers peers_;
+    ClusterUsageService service_{{&tracker_, kLocalPeer, &peers_, [] {
+                                      return std::vector<PeerId>{kSlowPeer, kLostPeer};
+                                  }}};
 };
 
-TEST_F(CostsOfPeers, SlowRequestsAreOneListWithTheirPeers) {
+TEST_F(ClusterUsageServiceTest, MergesSlowRequestsOfAllPeers) {
     std::vector<SlowRequest> all;
-    costs_.slow_requests([&](Result<std::vector<SlowRequest>> requests) { all = *requests; });
+    service_.slow_requests([&](Result<std::vector<SlowRequest>> requests) { all = *requests; });
     ASSERT_EQ(all.size(), 3U);
     EXPECT_EQ(all[0].body, "slowest");
     EXPECT_EQ(all[0].peer, kSlowPeer);
     EXPECT_EQ(all[0].count, 2U);
     EXPECT_EQ(all[0].at, 7);
     EXPECT_EQ(all[1].body, "here");
-    EXPECT_EQ(all[1].peer, kAskedPeer);
+    EXPECT_EQ(all[1].peer, kLocalPeer);
     EXPECT_EQ(all[2].body, "last");
 }
 
-TEST_F(CostsOfPeers, AFieldIsOneIssueHoweverManyPeersMissItsIndex) {
+TEST_F(ClusterUsageServiceTest, ReportsEachUnindexedFieldOnce) {
     std::vector<UnindexedField> all;
-    costs_.unindexed_fields([&](Result<std::vector<UnindexedField>> fields) { all = *fields; });
+    service_.unindexed_fields([&](Result<std::vector<UnindexedField>> fields) { all = *fields; });
     ASSERT_EQ(all.size(), 2U);
     EXPECT_EQ(all[0].collection, "rivers");
     EXPECT_EQ(all[0].choices, std::vector<model::FieldSchema>(1));
     EXPECT_EQ(all[1].field.to_string(), "city");
-    EXPECT_GT(all[1].at, 1);  // that of the newest
+    EXPECT_GT(all[1].at, 1);  // the time of the newest entry
 }
 
-TEST_F(CostsOfPeers, AreForgottenEverywhere) {
+TEST_F(ClusterUsageServiceTest, ClearsUnindexedFieldsOnAllPeers) {
     CallTable table;
-    costs_.register_handlers(table);
-    costs_.clear_unindexed_fields([](const Result<bool>& done) { EXPECT_TRUE(done.ok()); });
-    EXPECT_TRUE(book_.unindexed_fields().empty());
-    ASSERT_EQ(peers_.asked.size(), 2U);
+    service_.register_handlers(table);
+    service_.clear_unindexed_fields([](const Result<bool>& done) { EXPECT_TRUE(done.ok()); });
+    EXPECT_TRUE(tracker_.unindexed_fields().empty());
+    ASSERT_EQ(peers_.requests_sent.size(), 2U);
     towns_->slow(slow_filter("again"));
-    EXPECT_FALSE(book_.unindexed_fields().empty());
-    // As another peer asks this one.
-    table.handle(kSlowPeer, CallKind::kUsageStats, peers_.asked[0], Deadline::never(),
-                 [](const Result<std::string>& answer) { EXPECT_TRUE(answer.ok()); });
-    EXPECT_TRUE(book_.unindexed_fields().empty());
+    EXPECT_FALSE(tracker_.unindexed_fields().empty());
+    // The same request, sent by another peer, clears this one.
+    table.handle(kSlowPeer, CallKind::kUsageStats, peers_.requests_sent[0], Deadline::never(),
+                 [](const Result<std::string>& response) { EXPECT_TRUE(response.ok()); });
+    EXPECT_TRUE(tracker_.unindexed_fields().empty());
 }
 
-TEST_F(CostsOfPeers, DamagedBytesAreRefused) {
+TEST_F(ClusterUsageServiceTest, RejectsTruncatedReport) {
     const auto bytes =
         encode(UsageReport{{slow_request("a", seconds(1))}, {missing_index("towns", "city", 1)}});
     EXPECT_TRUE(decode_usage_report(bytes).ok());

@@ -1,35 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
-// QuotaService on the replicated metadata. Where no quotas were ever set, it sets those of the
-// settings once, if they say any; several peers that differ then have those that came last.
-// How to use: make(), register_handlers() a table of calls, begin() once the metadata can be changed, stop()
-// before they end. Thread safety: all methods. Ownership: borrows what Parts names until stop().
-// Errors: those of QuotaService; a peer that does not answer is left out of a report.
+// Implements QuotaService on the replicated metadata. If quotas were never set, it seeds them once
+// from the settings. If peers have different settings, the last proposal wins.
+// How to use: call make() and register_handlers(), then begin() once the metadata accepts changes,
+// and stop() before the dependencies stop.
+// Thread safety: all methods.
+// Ownership: borrows the dependencies until stop().
+// Errors: those of QuotaService. A peer that does not respond is omitted from a report.
 #pragma once
 
 #include <memory>
 
-#include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/cluster/calls/call_table.hpp>
 
 #include "cluster/catalog/peer_catch_up.hpp"
 #include "cluster/usage/quota_guard.hpp"
 
 namespace qdrantd::cluster {
 
-class QuotaController final : public QuotaService, public std::enable_shared_from_this<QuotaController> {
+class QuotaController final : public QuotaService,
+                              public std::enable_shared_from_this<QuotaController> {
   public:
     struct Dependencies {
         PeerId self;
         consensus::MetaLog* log = nullptr;
-        consensus::Transport* transport = nullptr;  // null in a process that stands alone
-        PeerCalls* calls = nullptr;                 // the same
+        consensus::Transport* transport = nullptr;  // null in standalone mode
+        PeerCalls* calls = nullptr;                 // likewise
         std::shared_ptr<QuotaGuard> guard;
-        model::QuotaConfig seed;  // of the settings
+        model::QuotaConfig seed;  // from the settings
     };
-    static std::shared_ptr<QuotaController> make(Dependencies parts) {
-        return std::make_shared<QuotaController>(std::move(parts));
+    static std::shared_ptr<QuotaController> make(Dependencies deps) {
+        return std::make_shared<QuotaController>(std::move(deps));
     }
-    explicit QuotaController(Dependencies parts);
+    explicit QuotaController(Dependencies deps);
 
     void register_handlers(CallTable& table);
     void begin() { seed_quotas(); }
@@ -50,7 +53,7 @@ class QuotaController final : public QuotaService, public std::enable_shared_fro
     Gate gate_;
 };
 
-/// Between peers; part of the wire.
+/// The encoding is part of the peer protocol.
 std::string encode(const PeerQuota& quota);
 Result<PeerQuota> decode_peer_quota(std::string_view bytes);
 

@@ -11,9 +11,10 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// While there is room. Then, for what is not a client's write.
-constexpr Duration kCalmLasts = std::chrono::seconds(5);
-constexpr Duration kTightLasts = std::chrono::seconds(1);
+/// How long a reading is cached below the limits, and over a limit for checks other than client
+/// writes.
+constexpr Duration kReadingMaxAge = std::chrono::seconds(5);
+constexpr Duration kOverQuotaReadingMaxAge = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -21,7 +22,7 @@ std::optional<model::QuotaConfig> quotas_in(const meta::State& state) {
     const auto found = state.cluster_keys().find(std::string(kQuotaKey));
     if (found == state.cluster_keys().end()) return std::nullopt;
     const auto config = model::decode_quotas(found->second);
-    // Of a newer version, perhaps; what does not read does not limit.
+    // A newer version may have written the value. Quotas that cannot be decoded impose no limit.
     return config.ok() ? *config : model::QuotaConfig();
 }
 
@@ -34,35 +35,38 @@ model::QuotaUsage read_usage(const std::string& directory) {
     usage.resident_memory_percent = static_cast<std::uint32_t>(resident_memory_percent());
     std::error_code error;
     const auto disk = std::filesystem::space(directory, error);
-    // As df(1) counts: what is kept for the system's administrator is nobody's.
-    const auto taken = error ? 0 : disk.capacity - std::min(disk.capacity, disk.free);
-    if (const auto usable = taken + disk.available; !error && usable > 0) {
-        usage.disk_usage_percent = static_cast<std::uint32_t>(100.0 * static_cast<double>(taken) /
+    // Like df(1), exclude the blocks that are reserved for root.
+    const auto used = error ? 0 : disk.capacity - std::min(disk.capacity, disk.free);
+    if (const auto usable = used + disk.available; !error && usable > 0) {
+        usage.disk_usage_percent = static_cast<std::uint32_t>(100.0 * static_cast<double>(used) /
                                                               static_cast<double>(usable));
     }
     return usage;
 }
 
-/// What was found under other quotas is forgotten.
-void QuotaGuard::follow(const consensus::MetaSnapshot& now) {
-    if (now.index == index_) return;
-    index_ = now.index;
-    const auto config = quotas_in(now.state).value_or(model::QuotaConfig());
+/// A change of the quotas discards the cached verdict.
+void QuotaGuard::follow(const consensus::MetaSnapshot& metadata) {
+    if (metadata.index == index_) return;
+    index_ = metadata.index;
+    const auto config = quotas_in(metadata.state).value_or(model::QuotaConfig());
     if (config == config_) return;
     config_ = config;
     last_.verdict = {};
     last_reading_at_.reset();
 }
 
-bool QuotaGuard::refresh(Duration lasts) {
-    if (const auto now = deps_.published()) follow(*now);
+bool QuotaGuard::refresh(Duration max_age) {
+    if (const auto metadata = deps_.published()) follow(*metadata);
     const bool limited = config_.enabled && (config_.max_resident_memory_percent.has_value() ||
                                              config_.max_disk_usage_percent.has_value());
     const auto now = deps_.clock.now();
-    if (last_reading_at_ && now - *last_reading_at_ < (last_.verdict.any() ? lasts : kCalmLasts)) return limited;
+    if (last_reading_at_ &&
+        now - *last_reading_at_ < (last_.verdict.any() ? max_age : kReadingMaxAge))
+        return limited;
     last_reading_at_ = now;
     last_.usage = deps_.usage();
-    const auto before = std::exchange(last_.verdict, evaluate_quotas(config_, last_.usage, last_.verdict));
+    const auto before =
+        std::exchange(last_.verdict, evaluate_quotas(config_, last_.usage, last_.verdict));
     if (before != last_.verdict) {
         const bool over = last_.verdict.any();
         log_at(over ? LogLevel::kWarn : LogLevel::kInfo, "cluster",
@@ -81,17 +85,17 @@ Status QuotaGuard::admit() {
 
 bool QuotaGuard::reached() {
     const std::lock_guard lock(mutex_);
-    return refresh(kTightLasts) && last_.verdict.any();
+    return refresh(kOverQuotaReadingMaxAge) && last_.verdict.any();
 }
 
 bool QuotaGuard::admits_replicated() {
     const std::lock_guard lock(mutex_);
-    return !refresh(kTightLasts) || !is_far_over_quota(config_, last_.usage);
+    return !refresh(kOverQuotaReadingMaxAge) || !is_far_over_quota(config_, last_.usage);
 }
 
 QuotaReport QuotaGuard::local_report() {
     const std::lock_guard lock(mutex_);
-    refresh(kTightLasts);
+    refresh(kOverQuotaReadingMaxAge);
     return {config_, last_, std::nullopt};
 }
 

@@ -29,14 +29,14 @@ class QuotaGuardTest : public ::testing::Test {
     int readings_ = 0;
     const std::shared_ptr<QuotaGuard> guard_ =
         std::make_shared<QuotaGuard>(QuotaGuard::Dependencies{[this] { return log_.published(); },
-                                                       [this] {
-                                                           ++readings_;
-                                                           return usage_;
-                                                       },
-                                                       clock_});
+                                                              [this] {
+                                                                  ++readings_;
+                                                                  return usage_;
+                                                              },
+                                                              clock_});
 };
 
-TEST_F(QuotaGuardTest, RefusesFromTheLimitUntilThereIsTheMargin) {
+TEST_F(QuotaGuardTest, RejectsFromLimitUntilUsageFallsBelowMargin) {
     EXPECT_TRUE(admits_at(100));
     EXPECT_FALSE(guard_->reached());
     set({true, std::nullopt, 90, std::nullopt});
@@ -45,18 +45,18 @@ TEST_F(QuotaGuardTest, RefusesFromTheLimitUntilThereIsTheMargin) {
     EXPECT_TRUE(guard_->reached());
     EXPECT_FALSE(admits_at(86));
     EXPECT_TRUE(admits_at(84));
-    // With room a reading lasts five seconds.
+    // Below the limit, a reading is cached for five seconds.
     EXPECT_TRUE(admits_at(95));
     clock_.advance(std::chrono::seconds(5));
     EXPECT_FALSE(admits_at(95));
-    // What was found under other quotas is forgotten.
+    // A change of the quotas discards the cached verdict.
     set({true, std::nullopt, 96, std::nullopt});
     EXPECT_TRUE(admits_at(95));
     set({false, std::nullopt, 1, std::nullopt});
     EXPECT_TRUE(admits_at(95));
 }
 
-TEST_F(QuotaGuardTest, TakesWhatOthersLetInForSomeTime) {
+TEST_F(QuotaGuardTest, AdmitsReplicatedWritesSlightlyOverLimit) {
     set({true, std::nullopt, 90, std::nullopt});
     EXPECT_FALSE(admits_at(94));
     EXPECT_TRUE(guard_->admits_replicated());
@@ -65,30 +65,31 @@ TEST_F(QuotaGuardTest, TakesWhatOthersLetInForSomeTime) {
     EXPECT_FALSE(guard_->admits_replicated());
 }
 
-TEST_F(QuotaGuardTest, SettingsCountWhereNoQuotasWereEverSet) {
+TEST_F(QuotaGuardTest, SeedsFromSettingsOnlyIfNeverSet) {
     const model::QuotaConfig seed{true, 80, std::nullopt, std::nullopt};
-    const auto keeper = [&](const model::QuotaConfig& from) {
-        const auto made = QuotaController::make({kQuotaPeer, &log_, nullptr, nullptr, guard_, from});
-        made->begin();
-        return made;
+    const auto start_controller = [&](const model::QuotaConfig& from) {
+        const auto controller =
+            QuotaController::make({kQuotaPeer, &log_, nullptr, nullptr, guard_, from});
+        controller->begin();
+        return controller;
     };
-    keeper({});
+    start_controller({});
     EXPECT_FALSE(quotas_in(log_.published()->state));
-    const auto first = keeper(seed);
+    const auto first = start_controller(seed);
     EXPECT_EQ(quotas_in(log_.published()->state), seed);
     EXPECT_TRUE(*await_reply<bool>(
         [&](auto reply) { first->set({}, true, Deadline::never(), std::move(reply)); }));
-    keeper(seed);
+    start_controller(seed);
     EXPECT_EQ(quotas_in(log_.published()->state), model::QuotaConfig());
     EXPECT_EQ(first->here().config, model::QuotaConfig());
 }
 
-TEST(PeerQuota, IsReadAsItWasWritten) {
+TEST(PeerQuota, RoundTrips) {
     for (const auto& quota : {PeerQuota{}, PeerQuota{{0, 100}, {true, false}},
                               PeerQuota{{std::nullopt, 7}, {false, true}}}) {
-        const auto read = decode_peer_quota(encode(quota));
-        ASSERT_TRUE(read.ok());
-        EXPECT_EQ(*read, quota);
+        const auto decoded = decode_peer_quota(encode(quota));
+        ASSERT_TRUE(decoded.ok());
+        EXPECT_EQ(*decoded, quota);
     }
     EXPECT_FALSE(decode_peer_quota("ab").ok());
 }

@@ -10,36 +10,37 @@ using std::chrono::milliseconds;
 
 model::JsonPath path(const char* text) { return *model::JsonPath::parse(text); }
 
-collection::SlowOperation work(std::string body, milliseconds took, const char* missing = nullptr) {
+collection::SlowOperation slow_operation(std::string body, milliseconds took,
+                                         const char* missing = nullptr) {
     collection::SlowOperation slow{"query", std::move(body), took, {}};
     if (missing != nullptr) slow.missing.push_back({path(missing), {model::FieldSchema{}}});
     return slow;
 }
 
-class CostBookTest : public ::testing::Test {
+class UsageTrackerTest : public ::testing::Test {
   protected:
-    UsageTracker book_{milliseconds(1200)};
-    std::shared_ptr<collection::UsageObserver> towns_ = book_.watch("towns");
+    UsageTracker tracker_{milliseconds(1200)};
+    std::shared_ptr<collection::UsageObserver> towns_ = tracker_.observer_for("towns");
 };
 
-TEST_F(CostBookTest, SumsTheWorkOfEachCollection) {
+TEST_F(UsageTrackerTest, SumsTheWorkOfEachCollection) {
     model::HardwareUsage usage;
     usage.cpu = 3;
     usage.vector_io_write = 4;
     towns_->add(usage);
     towns_->add(usage);
-    const auto rivers = book_.watch("rivers");
-    const auto sums = book_.usage();
+    const auto rivers = tracker_.observer_for("rivers");
+    const auto sums = tracker_.usage();
     EXPECT_EQ(sums.at("towns").cpu, 6U);
     EXPECT_EQ(sums.at("towns").vector_io_write, 8U);
     EXPECT_EQ(sums.at("rivers"), model::HardwareUsage{});
 }
 
-TEST_F(CostBookTest, KeepsTheSlowestRequestsAndMergesEqualOnes) {
+TEST_F(UsageTrackerTest, KeepsTheSlowestRequestsAndMergesEqualOnes) {
     for (int i = 0; i < 100; ++i)
-        towns_->slow(work(std::to_string(i), milliseconds(100 + i)));
-    towns_->slow(work("99", milliseconds(60)));
-    const auto requests = book_.slow_requests();
+        towns_->slow(slow_operation(std::to_string(i), milliseconds(100 + i)));
+    towns_->slow(slow_operation("99", milliseconds(60)));
+    const auto requests = tracker_.slow_requests();
     ASSERT_EQ(requests.size(), UsageTracker::kSlowRequestsMax);
     EXPECT_EQ(requests.front().body, "99");
     EXPECT_EQ(requests.front().count, 2U);
@@ -47,26 +48,26 @@ TEST_F(CostBookTest, KeepsTheSlowestRequestsAndMergesEqualOnes) {
     EXPECT_EQ(requests.back().body, "68");
 }
 
-TEST_F(CostBookTest, TellsOfFieldsThatSlowFiltersMissAnIndexOf) {
-    towns_->slow(work("quick", milliseconds(900), "country"));
-    EXPECT_TRUE(book_.unindexed_fields().empty());
-    towns_->slow(work("slow", milliseconds(1300), "city"));
-    const auto fields = book_.unindexed_fields();
+TEST_F(UsageTrackerTest, ReportsUnindexedFieldsOfSlowFilters) {
+    towns_->slow(slow_operation("quick", milliseconds(900), "country"));
+    EXPECT_TRUE(tracker_.unindexed_fields().empty());
+    towns_->slow(slow_operation("slow", milliseconds(1300), "city"));
+    const auto fields = tracker_.unindexed_fields();
     ASSERT_EQ(fields.size(), 1U);
     EXPECT_EQ(fields[0].collection, "towns");
     EXPECT_EQ(fields[0].field, path("city"));
     towns_->set_indexes({{path("city"), model::FieldSchema{}}});
-    EXPECT_TRUE(book_.unindexed_fields().empty());
+    EXPECT_TRUE(tracker_.unindexed_fields().empty());
 }
 
-TEST_F(CostBookTest, ForgetsWhatIsClearedAndWhatIsGone) {
-    towns_->slow(work("slow", milliseconds(1300), "city"));
-    book_.clear_unindexed_fields();
-    EXPECT_TRUE(book_.unindexed_fields().empty());
-    towns_->slow(work("slow", milliseconds(1300), "city"));
+TEST_F(UsageTrackerTest, DropsClearedFieldsAndDeletedCollections) {
+    towns_->slow(slow_operation("slow", milliseconds(1300), "city"));
+    tracker_.clear_unindexed_fields();
+    EXPECT_TRUE(tracker_.unindexed_fields().empty());
+    towns_->slow(slow_operation("slow", milliseconds(1300), "city"));
     towns_.reset();
-    EXPECT_TRUE(book_.unindexed_fields().empty());
-    EXPECT_TRUE(book_.usage().empty());
+    EXPECT_TRUE(tracker_.unindexed_fields().empty());
+    EXPECT_TRUE(tracker_.usage().empty());
 }
 
 }  // namespace
