@@ -681,10 +681,16 @@ void LocalShard::query(model::QueryRequest request, ReadOptions options,
         stalled_until_.store(now + kStallCooldown);
 }
 
-/// Not metered: the query that follows is charged against the rate limit.
+/// Charges the conditions of the IDF corpus filter, which may read every payload before the query
+/// that follows meets the rate limit. Without that filter, the charge of the query covers this
+/// read.
 void LocalShard::term_statistics(model::QueryRequest request, ReadOptions options,
                                  Reply<model::TermStatistics> reply) {
-    auto work = [deadline = options.deadline](const auto& shard, const auto& input) {
+    const auto cost = model::count_conditions(request.params.idf_corpus);
+    auto work = [this, cost, deadline = options.deadline](
+                    const shard::Shard& shard,
+                    const model::QueryRequest& input) -> Result<model::TermStatistics> {
+        QD_TRY(rates_.charge_read(cost));
         return shard.term_statistics(input, deadline);
     };
     read(searchers_, std::move(options), std::move(reply), BoundRead{std::move(request), work});
