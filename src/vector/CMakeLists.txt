@@ -6,9 +6,10 @@ qd_module(vector
   TESTS kernel_table_test.cpp vector_codec_test.cpp disk_prefetcher_test.cpp vector_storage_test.cpp
   BENCHES distance_bench.cpp)
 
-# Each instruction set has its own source and flags; the rest of the program stays at the baseline. The kernels are measured
-# code: they are optimised in every build type, by -O3, for with -O2 g++ 12 keeps the sums of several rows in memory, which
-# halves their speed. It takes its own undefined-register intrinsics for uninitialised values.
+# Each instruction set has its own source and flags, and the rest of the program stays at the
+# baseline. The kernels use -O3 in every build type, so that the accumulators of several vectors
+# stay in registers. -Wno-uninitialized silences false warnings about the intrinsics that return
+# undefined registers.
 set_source_files_properties(kernels_sse2.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O3")
 set_source_files_properties(rotation.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O3")
 set_source_files_properties(kernels_avx2.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS "-O3;-mavx2;-mfma;-mf16c")

@@ -11,13 +11,13 @@
 namespace qdrantd::vec {
 namespace {
 
-/// So many turns without a wait show that memory has room again.
-constexpr int kTurnsToForget = 256;
+/// Prefetching stops after this many batches without a major page fault.
+constexpr int kBatchesAfterFault = 256;
 
-/// After a start memory may have nothing yet.
-std::atomic<int> turns_from_disk{kTurnsToForget};
+/// Prefetching starts enabled because the page cache may be cold.
+std::atomic<int> prefetch_batches_left{kBatchesAfterFault};
 
-long waits_of_thread() {
+long thread_major_faults() {
     rusage usage{};
     return ::getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_majflt : 0;
 }
@@ -25,13 +25,14 @@ long waits_of_thread() {
 }  // namespace
 
 DiskPrefetcher::DiskPrefetcher()
-    : from_disk_(turns_from_disk.load(std::memory_order_relaxed) > 0), major_faults_(waits_of_thread()) {}
+    : from_disk_(prefetch_batches_left.load(std::memory_order_relaxed) > 0),
+      major_faults_(thread_major_faults()) {}
 
 DiskPrefetcher::~DiskPrefetcher() {
-    if (waits_of_thread() != major_faults_) {
-        turns_from_disk.store(kTurnsToForget, std::memory_order_relaxed);
+    if (thread_major_faults() != major_faults_) {
+        prefetch_batches_left.store(kBatchesAfterFault, std::memory_order_relaxed);
     } else if (from_disk_) {
-        turns_from_disk.fetch_sub(1, std::memory_order_relaxed);
+        prefetch_batches_left.fetch_sub(1, std::memory_order_relaxed);
     }
 }
 
@@ -40,7 +41,7 @@ void DiskPrefetcher::read_ahead(std::span<const std::byte> row) const noexcept {
     if (!from_disk_ || row.empty()) return;
     const auto at = reinterpret_cast<std::uintptr_t>(row.data());
     const auto begin = at / page * page;
-    // Advice only; memory without a file takes it for none.
+    // This is only advice, so a failure is harmless.
     ::madvise(reinterpret_cast<void*>(begin), at + row.size() - begin, MADV_WILLNEED);
 }
 

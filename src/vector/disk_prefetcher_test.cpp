@@ -22,12 +22,13 @@ namespace {
 constexpr std::size_t kBytes = std::size_t{4} << 20;
 constexpr std::size_t kRow = 3072;
 
-/// A mapped file of which memory has nothing.
+/// A mapped file that is not in the page cache.
 class MappedFile {
   public:
     MappedFile() {
-        const char* given = std::getenv("TEST_TMPDIR");
-        std::string path = (given != nullptr ? std::string(given) : "/tmp") + "/rows-XXXXXX";
+        const char* configured = std::getenv("TEST_TMPDIR");
+        std::string path =
+            (configured != nullptr ? std::string(configured) : "/tmp") + "/rows-XXXXXX";
         file_ = ::mkstemp(path.data());
         ::unlink(path.c_str());
         const std::vector<char> content(kBytes, 'r');
@@ -55,31 +56,30 @@ class MappedFile {
     std::span<const std::byte> bytes_;
 };
 
-/// Reads a row that memory does not hold.
-void wait_for_the_disk() {
+void cause_major_fault() {
     const MappedFile file;
-    const DiskPrefetcher reads;
+    const DiskPrefetcher prefetcher;
     EXPECT_EQ(file.row(kBytes / 2)[0], std::byte{'r'});
 }
 
-TEST(DiskPrefetcher, ReadsTheRowsAskedForAndNothingAround) {
+TEST(DiskPrefetcher, ReadsOnlyTheRequestedVectors) {
     const MappedFile file;
     if (file.cached() != 0) GTEST_SKIP() << "this file system keeps its files in memory";
-    wait_for_the_disk();
+    cause_major_fault();
     {
-        const DiskPrefetcher reads;
-        ASSERT_TRUE(reads.from_disk());
+        const DiskPrefetcher prefetcher;
+        ASSERT_TRUE(prefetcher.from_disk());
         for (std::size_t at = 0; at < kBytes; at += kBytes / 8)
-            reads.read_ahead(file.row(at));
+            prefetcher.read_ahead(file.row(at));
         for (std::size_t at = 0; at < kBytes; at += kBytes / 8)
             EXPECT_EQ(file.row(at)[kRow - 1], std::byte{'r'});
     }
     EXPECT_LE(file.cached(), 8U * 8192);
 }
 
-TEST(DiskPrefetcher, AsksNoLongerOnceMemoryHasAll) {
+TEST(DiskPrefetcher, StopsPrefetchingWithoutMajorFaults) {
     bool from_disk = true;
-    for (int turn = 0; turn < 100'000 && from_disk; ++turn)
+    for (int batch = 0; batch < 100'000 && from_disk; ++batch)
         from_disk = DiskPrefetcher().from_disk();
     EXPECT_FALSE(from_disk);
 }

@@ -6,7 +6,7 @@
 
 namespace qdrantd::vec {
 
-// Sums are kept in double, so that these are the judge of the fast kernels at any length.
+// These accumulate in double so that they are a valid reference for the fast kernels at any length.
 
 float reference_dot(const float* a, const float* b, std::size_t n) noexcept {
     double sum = 0;

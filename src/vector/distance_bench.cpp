@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nanoseconds per distance of every kernel at every level this CPU has, on rows in the first cache
-// levels. Run: ./distance_bench --benchmark_filter=dot
+// Measures nanoseconds per distance for every kernel at every SIMD level of this CPU, on vectors
+// that fit into the CPU cache. Run: ./distance_bench --benchmark_filter=dot
 #include <memory>
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The kernels of the levels with VNNI for the tests of processors that have AVX2 alone: the same
-// source, with several instructions in place of the one that they lack.
+// Lets CPUs with only AVX2 test the VNNI kernels: the same loops, with the missing instruction
+// emulated.
 #include "vector/product_loops.hpp"
 
 namespace qdrantd::vec {

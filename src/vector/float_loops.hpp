@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The loops of the float kernels, written once over a lane: a vector register of one instruction
-// set with load, zero, sum and the step of each metric; and over a source, which turns the numbers
-// of a row into a lane. Included only by the kernels_*.cpp sources,
-// each with a Lane type in its own unnamed namespace, so every instance is private to its source.
+// The loops of the float kernels. They are generic over a Lane (a SIMD register type with load,
+// zero, sum and a step for each metric) and a Source (which loads a row's components into a Lane).
+// Only the kernels_*.cpp sources include this file. Each defines its Lane in an unnamed namespace,
+// so every instantiation is private to its source.
 #pragma once
 
 #include <cfloat>
@@ -11,8 +11,8 @@
 namespace qdrantd::vec {
 namespace {
 
-/// vec::clamp_similarity(); a copy of its own, for an inline function shared with sources of another
-/// instruction set may be linked from either.
+/// A private copy of vec::clamp_similarity(). The linker could take a shared inline function from a
+/// source that was compiled for another instruction set.
 inline float finite(float raw) noexcept {
     const float from_below = raw > -FLT_MAX ? raw : -FLT_MAX;
     return from_below < FLT_MAX ? from_below : FLT_MAX;
@@ -61,9 +61,9 @@ struct Codes16 {
     }
 };
 
-/// One query against kRows rows; the query is loaded once for all. Four accumulators for each row
-/// hide the latency of the additions. The order of additions is the same for any kRows, so a pair
-/// has the same score to the bit wherever it is computed.
+/// Scores kRows rows, loading the query once for all of them. Four accumulators per row hide the
+/// latency of the additions. The order of additions does not depend on kRows, so a pair of vectors
+/// always gets a bit-identical score.
 template <typename Lane, typename Source, std::size_t kRows, typename Step>
 inline void score_rows(const float* query, const typename Source::Row* const* rows, std::size_t n,
                        float* out, float sign, Step step) noexcept {
@@ -114,7 +114,7 @@ inline void score_many(const float* query, const typename Source::Row* const* ro
 }  // namespace
 }  // namespace qdrantd::vec
 
-/// One kernel for rows of packed numbers (kernel_table.hpp).
+/// Defines one KernelTable::PackedMany kernel.
 #define QD_DEFINE_PACKED_KERNEL(name, Lane, Source, negate, step)                                 \
     void name(const float* query, const std::byte* const* rows, std::size_t count, std::size_t n, \
               float* out) noexcept {                                                              \

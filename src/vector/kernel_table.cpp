@@ -11,7 +11,7 @@
 namespace qdrantd::vec {
 namespace {
 
-#define QD_TAKE_FLOAT_KERNELS(table, level)                                                    \
+#define QD_INSTALL_FLOAT_KERNELS(table, level)                                                 \
     (table).dot = level::dot;                                                                  \
     (table).negative_squared_euclid = level::negative_squared_euclid;                          \
     (table).negative_manhattan = level::negative_manhattan;                                    \
@@ -26,9 +26,9 @@ namespace {
     set_packed(table, Packing::kCode8, level::dot_code8_many);                                 \
     set_packed(table, Packing::kCode16, level::dot_code16_many)
 
-#define QD_TAKE_CODING_KERNELS(table, level)        \
-    (table).hadamard = level::hadamard;             \
-    (table).squared_length = level::squared_length; \
+#define QD_INSTALL_QUANTIZATION_KERNELS(table, level) \
+    (table).hadamard = level::hadamard;               \
+    (table).squared_length = level::squared_length;   \
     (table).dot_f32_i16 = level::dot_f32_i16
 
 constexpr void set_packed(KernelTable& table, Packing packing, KernelTable::PackedMany dot,
@@ -40,18 +40,18 @@ constexpr void set_packed(KernelTable& table, Packing packing, KernelTable::Pack
     metrics[2] = manhattan;
 }
 
-/// Levels above AVX2 take from it what they have no kernels of their own for.
+/// Levels above AVX2 fall back to the AVX2 kernels where they have none of their own.
 constexpr KernelTable table_of(SimdLevel level) {
     KernelTable table{};
     table.level = level;
     if (level == SimdLevel::kSse2) {
-        QD_TAKE_FLOAT_KERNELS(table, sse2);
-        QD_TAKE_CODING_KERNELS(table, sse2);
+        QD_INSTALL_FLOAT_KERNELS(table, sse2);
+        QD_INSTALL_QUANTIZATION_KERNELS(table, sse2);
         QD_INSTALL_PRODUCT_KERNELS(table, sse2, 127);
         return table;
     }
-    QD_TAKE_FLOAT_KERNELS(table, avx2);
-    QD_TAKE_CODING_KERNELS(table, avx2);
+    QD_INSTALL_FLOAT_KERNELS(table, avx2);
+    QD_INSTALL_QUANTIZATION_KERNELS(table, avx2);
     QD_INSTALL_PRODUCT_KERNELS(table, avx2, kSmallCodeMax);
     table.dot_s8_u8_many = avx2::dot_s8_u8_many;
     table.add_table_lookups = avx2::add_table_lookups;
@@ -60,23 +60,23 @@ constexpr KernelTable table_of(SimdLevel level) {
     } else if (level == SimdLevel::kAvx512Bw) {
         QD_INSTALL_PRODUCT_KERNELS(table, avx512bw, kSmallCodeMax);
     } else if (level == SimdLevel::kAvx512) {
-        QD_TAKE_FLOAT_KERNELS(table, avx512);
+        QD_INSTALL_FLOAT_KERNELS(table, avx512);
         QD_INSTALL_PRODUCT_KERNELS(table, avx512, 127);
     }
     return table;
 }
 
-#undef QD_TAKE_FLOAT_KERNELS
-#undef QD_TAKE_CODING_KERNELS
+#undef QD_INSTALL_FLOAT_KERNELS
+#undef QD_INSTALL_QUANTIZATION_KERNELS
 
-// Others may ask for kernels before main() begins.
+// The tables are constexpr because static initializers may use them before main().
 constexpr KernelTable kSse2Table = table_of(SimdLevel::kSse2);
 constexpr KernelTable kAvx2Table = table_of(SimdLevel::kAvx2);
 constexpr KernelTable kAvxVnniTable = table_of(SimdLevel::kAvxVnni);
 constexpr KernelTable kAvx512BwTable = table_of(SimdLevel::kAvx512Bw);
 constexpr KernelTable kAvx512Table = table_of(SimdLevel::kAvx512);
 
-/// Not every compiler knows it by name.
+/// Not every compiler's __builtin_cpu_supports knows F16C.
 bool cpu_has_f16c() {
     unsigned eax = 0, ebx = 0, ecx = 0, edx = 0;
     return __get_cpuid(1, &eax, &ebx, &ecx, &edx) != 0 && (ecx & unsigned{bit_F16C}) != 0;
@@ -101,7 +101,7 @@ bool cpu_has_avx512bw() {
 
 bool cpu_has_avx512() { return cpu_has_avx512bw() && __builtin_cpu_supports("avx512vnni"); }
 
-/// The level that QDRANTD_SIMD allows; a value that is none of the names allows all.
+/// The highest level that QDRANTD_SIMD allows. An unknown value allows all levels.
 SimdLevel allowed_level() {
     const char* value = std::getenv("QDRANTD_SIMD");
     const std::string_view name = value == nullptr ? "" : value;
@@ -111,7 +111,7 @@ SimdLevel allowed_level() {
     return SimdLevel::kAvx512;
 }
 
-const KernelTable& choose() {
+const KernelTable& select_kernels() {
     const SimdLevel allowed = allowed_level();
     const KernelTable* best = &kSse2Table;
     for (const SimdLevel level : kSimdLevels) {
@@ -165,8 +165,8 @@ KernelTable::PackedMany KernelTable::packed_many(Packing packing,
 }
 
 const KernelTable& kernels() {
-    static const KernelTable& chosen = choose();
-    return chosen;
+    static const KernelTable& selected = select_kernels();
+    return selected;
 }
 
 const KernelTable* kernels_of(SimdLevel level) {

@@ -22,8 +22,8 @@ namespace {
 constexpr std::size_t kSizes[] = {16, 32, 48, 64, 80, 112, 128, 144, 384, 400, 768, 1536, 4112};
 
 std::uint64_t test_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : Random::entropy();
 }
 
 std::string replay(std::uint64_t seed) {
@@ -44,7 +44,7 @@ class KernelLevel : public testing::TestWithParam<SimdLevel> {
         if (table_ == nullptr && GetParam() == SimdLevel::kAvxVnni) emulate();
         if (table_ == nullptr) GTEST_SKIP() << "this CPU lacks " << simd_level_name(GetParam());
     }
-    /// The kernels of that level, with other instructions in place of the one that is missing.
+    /// Builds the AVX-VNNI table with the missing instruction emulated.
     void emulate() {
         const KernelTable* avx2 = kernels_of(SimdLevel::kAvx2);
         if (avx2 == nullptr) return;
@@ -56,7 +56,7 @@ class KernelLevel : public testing::TestWithParam<SimdLevel> {
     const KernelTable* table_ = nullptr;
 };
 
-TEST_P(KernelLevel, FloatKernelsAgreeWithReferenceAlsoUnaligned) {
+TEST_P(KernelLevel, FloatKernelsMatchReferenceAtAnyAlignment) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
@@ -76,7 +76,7 @@ TEST_P(KernelLevel, FloatKernelsAgreeWithReferenceAlsoUnaligned) {
     }
 }
 
-TEST_P(KernelLevel, ManyKernelsAgreeWithSingleOnesForEveryCount) {
+TEST_P(KernelLevel, BatchKernelsMatchSingleKernels) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
@@ -92,7 +92,7 @@ TEST_P(KernelLevel, ManyKernelsAgreeWithSingleOnesForEveryCount) {
                                                   out.data());
                 for (std::size_t i = 0; i < count; ++i) {
                     EXPECT_EQ(out[i], table_->similarity(distance)(query.data(), pointers[i], n))
-                        << "a pair has one score, wherever it is computed";
+                        << "batch and single scores must be identical";
                 }
                 EXPECT_EQ(out[count], 77.0F) << "wrote past the last result";
             }
@@ -113,14 +113,14 @@ TEST_P(KernelLevel, SumsThatOverflowStayFiniteAndOrdered) {
         b[0] = b0;
         b[1] = b1;
         const float* row = b.data();
-        float many = 0;
-        table_->similarity_many(distance)(a.data(), &row, 1, n, &many);
-        const float one = table_->similarity(distance)(a.data(), b.data(), n);
-        EXPECT_EQ(one, many);
-        return one;
+        float batched = 0;
+        table_->similarity_many(distance)(a.data(), &row, 1, n, &batched);
+        const float single = table_->similarity(distance)(a.data(), b.data(), n);
+        EXPECT_EQ(single, batched);
+        return single;
     };
     using model::Distance;
-    // inf - inf is the worst there is.
+    // inf - inf is NaN, which ranks last.
     EXPECT_EQ(score(Distance::kDot, 2, 2, huge, -huge), -FLT_MAX);
     EXPECT_EQ(score(Distance::kCosine, 2, 2, -huge, huge), -FLT_MAX);
     EXPECT_EQ(score(Distance::kDot, 2, 2, huge, huge), FLT_MAX);
@@ -131,7 +131,7 @@ TEST_P(KernelLevel, SumsThatOverflowStayFiniteAndOrdered) {
         EXPECT_TRUE(std::isfinite(score_from_raw(distance, -FLT_MAX)));
 }
 
-TEST(Distance, BoundsRawSimilarities) {
+TEST(Distance, ClampsRawSimilarities) {
     EXPECT_EQ(clamp_similarity(std::numeric_limits<float>::quiet_NaN()), -FLT_MAX);
     EXPECT_EQ(clamp_similarity(std::numeric_limits<float>::infinity()), FLT_MAX);
     EXPECT_EQ(clamp_similarity(-std::numeric_limits<float>::infinity()), -FLT_MAX);
@@ -168,17 +168,17 @@ TEST_P(KernelLevel, CodeKernelIsExactAtRandomAndExtremeCodes) {
     }
 }
 
-TEST_P(KernelLevel, KernelOfSmallQueryCodesIsExactUpToItsLargest) {
+TEST_P(KernelLevel, SmallCodeKernelIsExactUpToItsLimit) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
-    const int most = table_->small_code_max;
+    const int code_max = table_->small_code_max;
     for (const std::size_t n : {std::size_t{64}, std::size_t{384}, std::size_t{65536}}) {
         for (const bool extreme : {false, true}) {
             std::vector<std::int8_t> query(n);
             for (auto& code : query)
-                code = static_cast<std::int8_t>(extreme ? (n % 128 == 0 ? most : -most)
-                                                        : random.between(-most, most));
+                code = static_cast<std::int8_t>(extreme ? (n % 128 == 0 ? code_max : -code_max)
+                                                        : random.between(-code_max, code_max));
             std::vector<std::vector<std::uint8_t>> rows(7, std::vector<std::uint8_t>(n));
             std::vector<const std::uint8_t*> pointers;
             for (auto& row : rows) {
@@ -198,20 +198,23 @@ TEST_P(KernelLevel, KernelOfSmallQueryCodesIsExactUpToItsLargest) {
     }
 }
 
-/// Rows of random codes, and some that fill their last tile.
+/// Vectors with random codes, padded to a whole number of tiles.
 class TestBlock {
   public:
     TestBlock(Random& random, std::size_t rows, std::size_t n, bool extreme)
-        : size_((rows + kTileSize - 1) / kTileSize * kTileSize), n_(n), tiles_(size_ * n), sums_(size_) {
-        constexpr int kMost = CodeBlock::kCodeMax;
-        const int edge = random.chance(0.5) ? kMost : -kMost;
+        : size_((rows + kTileSize - 1) / kTileSize * kTileSize),
+          n_(n),
+          tiles_(size_ * n),
+          sums_(size_) {
+        constexpr int kLimit = CodeBlock::kCodeMax;
+        const int edge = random.chance(0.5) ? kLimit : -kLimit;
         for (std::size_t i = 0; i < size_ * n; ++i) {
             codes_.push_back(
-                static_cast<std::int8_t>(extreme ? edge : random.between(-kMost, kMost)));
+                static_cast<std::int8_t>(extreme ? edge : random.between(-kLimit, kLimit)));
             const std::size_t row = i / n;
             const std::size_t at = i % n;
             tiles_[(row / kTileSize * n + at / 4 * 4) * kTileSize + row % kTileSize * 4 + at % 4] =
-                static_cast<std::uint8_t>(codes_[i] + kMost);
+                static_cast<std::uint8_t>(codes_[i] + kLimit);
             sums_[row] += codes_[i];
         }
         for (std::size_t row = 0; row < size_; ++row) {
@@ -243,7 +246,7 @@ class TestBlock {
     std::vector<float> scales_, biases_;
 };
 
-TEST_P(KernelLevel, KernelOfBlocksComparesAllPairs) {
+TEST_P(KernelLevel, BlockKernelComparesAllPairs) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
@@ -254,7 +257,7 @@ TEST_P(KernelLevel, KernelOfBlocksComparesAllPairs) {
             const TestBlock others(random, count, n, extreme);
             std::vector<float> out(4 * count + 1, -1);
             table_->compare_block(rows.block(), 4, others.block(), out.data());
-            EXPECT_EQ(out.back(), -1) << "written behind the rows";
+            EXPECT_EQ(out.back(), -1) << "wrote past the last result";
             for (std::size_t i = 0; i < 4 * count; ++i) {
                 const double expected = rows.similarity(4 + i / count, others, i % count);
                 EXPECT_NEAR(out[i], expected, 1e-6 * (1 + std::abs(expected)))
@@ -264,21 +267,22 @@ TEST_P(KernelLevel, KernelOfBlocksComparesAllPairs) {
     }
 }
 
-/// What find_nearest_in_block() finds for a row: the nearest of each hand, in order.
-std::vector<double> nearest_of_hands(const TestBlock& rows, std::size_t count, std::size_t compared,
-                                     std::size_t row) {
+/// The expected result of find_nearest_in_block() for a row: the nearest of each bucket, sorted.
+std::vector<double> nearest_per_bucket(const TestBlock& rows, std::size_t count,
+                                       std::size_t compared, std::size_t row) {
     constexpr std::size_t kTileSize = TestBlock::kTileSize;
     std::vector<double> buckets(2 * kTileSize, -FLT_MAX);
     for (std::size_t other = 0; other < count; ++other) {
         if (other == row || std::min(row, other) / kTileSize * kTileSize >= compared) continue;
-        double& hand = buckets[other % kTileSize + (other / kTileSize < row / kTileSize ? 0 : kTileSize)];
-        hand = std::max(hand, rows.similarity(row, rows, other));
+        double& bucket =
+            buckets[other % kTileSize + (other / kTileSize < row / kTileSize ? 0 : kTileSize)];
+        bucket = std::max(bucket, rows.similarity(row, rows, other));
     }
     std::sort(buckets.rbegin(), buckets.rend());
     return buckets;
 }
 
-TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
+TEST_P(KernelLevel, FindsNearestNeighboursInBlock) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
@@ -291,24 +295,24 @@ TEST_P(KernelLevel, NearestRowsOfABlockAreFound) {
             table_->find_nearest_in_block(rows.block(), compared, scratch.data(), out.data());
             for (std::size_t row = 0; row < count; ++row) {
                 SCOPED_TRACE(std::to_string(row) + " of " + std::to_string(count));
-                const auto expected = nearest_of_hands(rows, count, compared, row);
+                const auto expected = nearest_per_bucket(rows, count, compared, row);
                 for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
-                    const float found = out[i * size + row];
+                    const float actual = out[i * size + row];
                     const double slack = 2e-4 * (1 + std::abs(expected[i]));
-                    ASSERT_NEAR(found, expected[i], slack);
-                    if (found == -FLT_MAX) continue;
+                    ASSERT_NEAR(actual, expected[i], slack);
+                    if (actual == -FLT_MAX) continue;
                     const std::size_t other =
-                        std::bit_cast<std::uint32_t>(found) % CodeBlock::kBlockVectorsMax;
+                        std::bit_cast<std::uint32_t>(actual) % CodeBlock::kBlockVectorsMax;
                     ASSERT_LT(other, count);
                     ASSERT_NE(other, row);
-                    ASSERT_NEAR(found, rows.similarity(row, rows, other), slack);
+                    ASSERT_NEAR(actual, rows.similarity(row, rows, other), slack);
                 }
             }
         }
     }
 }
 
-TEST_P(KernelLevel, RowsWhoseSimilaritiesOverflowAreNearest) {
+TEST_P(KernelLevel, OverflowingSimilaritiesRankNearest) {
     Random random(1);
     const TestBlock rows(random, 3, 64, true);
     const std::vector<float> scales(CodeBlock::kTileSize, 1e19F);
@@ -322,7 +326,7 @@ TEST_P(KernelLevel, RowsWhoseSimilaritiesOverflowAreNearest) {
     EXPECT_EQ(out[2 * block.size], -FLT_MAX);
 }
 
-TEST_P(KernelLevel, ValuesThatAreLookedUpAddUpTo255) {
+TEST_P(KernelLevel, TableLookupsSaturateAt255) {
     if (table_->add_table_lookups == nullptr) {
         EXPECT_EQ(GetParam(), SimdLevel::kSse2);
         return;
@@ -352,8 +356,8 @@ TEST_P(KernelLevel, ValuesThatAreLookedUpAddUpTo255) {
     }
 }
 
-// Stored rows depend on these bits.
-TEST_P(KernelLevel, HadamardTransformIsThePlainOneToTheBit) {
+// The storage format depends on these exact bits.
+TEST_P(KernelLevel, HadamardIsBitIdenticalToReference) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
@@ -375,31 +379,31 @@ TEST_P(KernelLevel, HadamardTransformIsThePlainOneToTheBit) {
     }
 }
 
-TEST_P(KernelLevel, SumsOfDoublesAreThoseOfEveryLevel) {
+TEST_P(KernelLevel, DoubleSumsAreIdenticalOnEveryLevel) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
     const KernelTable& baseline = *kernels_of(SimdLevel::kSse2);
     for (const std::size_t n : kSizes) {
-        const std::vector<float> numbers = random_floats(random, n);
+        const std::vector<float> components = random_floats(random, n);
         std::vector<std::int16_t> values;
         double squared = 0;
         double product = 0;
-        for (const double number : numbers) {
+        for (const double component : components) {
             values.push_back(static_cast<std::int16_t>(random.between(-127, 127)));
-            squared += number * number;
-            product += number * values.back();
+            squared += component * component;
+            product += component * values.back();
         }
-        EXPECT_NEAR(table_->squared_length(numbers.data(), n), squared, 1e-9);
-        EXPECT_NEAR(table_->dot_f32_i16(numbers.data(), values.data(), n), product, 1e-7);
-        EXPECT_EQ(table_->squared_length(numbers.data(), n),
-                  baseline.squared_length(numbers.data(), n));
-        EXPECT_EQ(table_->dot_f32_i16(numbers.data(), values.data(), n),
-                  baseline.dot_f32_i16(numbers.data(), values.data(), n));
+        EXPECT_NEAR(table_->squared_length(components.data(), n), squared, 1e-9);
+        EXPECT_NEAR(table_->dot_f32_i16(components.data(), values.data(), n), product, 1e-7);
+        EXPECT_EQ(table_->squared_length(components.data(), n),
+                  baseline.squared_length(components.data(), n));
+        EXPECT_EQ(table_->dot_f32_i16(components.data(), values.data(), n),
+                  baseline.dot_f32_i16(components.data(), values.data(), n));
     }
 }
 
-TEST_P(KernelLevel, KernelsOfSmallCodesAreExact) {
+TEST_P(KernelLevel, SubByteKernelsAreExact) {
     const std::uint64_t seed = test_seed();
     SCOPED_TRACE(replay(seed));
     Random random(seed);
@@ -425,10 +429,10 @@ TEST_P(KernelLevel, KernelsOfSmallCodesAreExact) {
             for (std::size_t r = 0; r < rows.size(); ++r) {
                 std::int64_t expected = 0;
                 for (std::size_t i = 0; i < n; ++i) {
-                    const auto number =
+                    const auto component =
                         static_cast<unsigned>(rows[r][i % bytes]) >> (i / bytes * bits) &
                         ((1U << bits) - 1);
-                    expected += std::int64_t{query[i]} * number;
+                    expected += std::int64_t{query[i]} * component;
                 }
                 EXPECT_EQ(out[r], expected) << bits << " bits, row " << r << " of " << bytes;
             }
@@ -436,9 +440,9 @@ TEST_P(KernelLevel, KernelsOfSmallCodesAreExact) {
     }
 }
 
-/// Number i of a packed row, one after the other.
-float packed_number(Packing packing, const std::vector<std::byte>& row, std::size_t i,
-                    std::size_t n) {
+/// Reference decoding of component i of a packed row.
+float packed_component(Packing packing, const std::vector<std::byte>& row, std::size_t i,
+                       std::size_t n) {
     const auto byte = [&](std::size_t at) { return std::to_integer<unsigned>(row[at]); };
     const auto pair = [&] { return byte(2 * i) | byte(2 * i + 1) << 8; };
     switch (packing) {
@@ -472,19 +476,19 @@ TEST_P(KernelLevel, PackedKernelsAgreeWithReference) {
                                     std::size_t{384}, std::size_t{1536}}) {
             const std::vector<float> query = random_floats(random, n);
             std::vector<std::vector<std::byte>> rows(kRows, std::vector<std::byte>(2 * n + 3));
-            std::vector<std::vector<float>> numbers(kRows, std::vector<float>(n));
+            std::vector<std::vector<float>> components(kRows, std::vector<float>(n));
             std::vector<const std::byte*> pointers;
             float largest = 1;
             for (std::size_t r = 0; r < kRows; ++r) {
                 for (std::size_t i = 0; i < rows[r].size(); ++i) {
-                    // Halves with all exponent bits set are infinite; rows have none.
+                    // A half with all exponent bits set is infinite or NaN, which rows never hold.
                     const bool is_high = packing == Packing::kHalf && i % 2 == 1;
                     rows[r][i] =
                         static_cast<std::byte>(random.below(256) & (is_high ? 0xbf : 0xff));
                 }
                 for (std::size_t i = 0; i < n; ++i) {
-                    numbers[r][i] = packed_number(packing, rows[r], i, n);
-                    largest = std::max(largest, std::fabs(numbers[r][i]));
+                    components[r][i] = packed_component(packing, rows[r], i, n);
+                    largest = std::max(largest, std::fabs(components[r][i]));
                 }
                 pointers.push_back(rows[r].data());
             }
@@ -496,7 +500,7 @@ TEST_P(KernelLevel, PackedKernelsAgreeWithReference) {
                 kernel(query.data(), pointers.data(), kRows, n, out.data());
                 for (std::size_t r = 0; r < kRows; ++r) {
                     const float expected =
-                        table_->similarity(distance)(query.data(), numbers[r].data(), n);
+                        table_->similarity(distance)(query.data(), components[r].data(), n);
                     const float scale = distance == model::Distance::kEuclid ? largest : 1.0F;
                     EXPECT_NEAR(out[r], expected, 1e-6F * static_cast<float>(n) * largest * scale)
                         << "packing " << p << " of length " << n;
@@ -511,7 +515,7 @@ INSTANTIATE_TEST_SUITE_P(Levels, KernelLevel, testing::ValuesIn(kSimdLevels),
                              return std::string(simd_level_name(level.param));
                          });
 
-TEST(KernelTable, ChosenLevelIsOneTheCpuHas) {
+TEST(KernelTable, SelectsSupportedLevel) {
     EXPECT_EQ(&kernels(), kernels_of(kernels().level));
     const char* limit = std::getenv("QDRANTD_SIMD");
     if (limit != nullptr && std::string(limit) == "sse2") {
@@ -529,7 +533,7 @@ TEST(Distance, ScoresConvertBothWays) {
     EXPECT_FLOAT_EQ(score_from_raw(model::Distance::kEuclid, 0.0F), 0.0F);
     EXPECT_TRUE(larger_is_better(model::Distance::kDot));
     EXPECT_FALSE(larger_is_better(model::Distance::kManhattan));
-    // A negative threshold lets nothing pass: it lies above every raw similarity of Euclid.
+    // A negative Euclid threshold rejects everything: it is above every raw similarity.
     EXPECT_GT(raw_from_score(model::Distance::kEuclid, -1.0F), 0.0F);
 }
 

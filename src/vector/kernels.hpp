@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The kernels of each instruction set. Their sources are compiled with flags of their own, so
-// they include nothing that could leave an inline function built with those flags to the others:
-// intrinsics, plain data, what is always inlined, and this list only. Contracts: kernel_table.hpp.
+// Declares the kernels of each instruction set; kernel_table.hpp documents their contracts. Each
+// kernel source is compiled with its own flags, so it must not emit an inline function that the
+// linker could share with other sources. It may include only intrinsics, plain data, always-inlined
+// code and this file.
 #pragma once
 
 #include <cstddef>
@@ -17,41 +18,42 @@
     void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
               std::size_t bytes, std::int32_t* out) noexcept;
 
-/// Defines such a kernel by the function that follows its name.
+/// Defines a KernelTable::CodeDotMany kernel that forwards to the given function.
 #define QD_DEFINE_CODE_KERNEL(name, ...)                                                    \
     void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
               std::size_t bytes, std::int32_t* out) noexcept {                              \
         __VA_ARGS__(query, rows, count, bytes, out);                                        \
     }
 
-/// Those of products of codes, which some levels have on top of the rest of another.
-#define QD_DECLARE_PRODUCT_KERNELS(level)                                                 \
-    namespace level {                                                                     \
-    QD_DECLARE_CODE_KERNEL(dot_small_u8_many)                                             \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u4_many)                                                \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u2_many)                                                \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u1_many)                                                \
-    void compare_block(const CodeBlock& rows, std::size_t first, const CodeBlock& others, \
-                       float* out) noexcept;                                              \
-    void find_nearest_in_block(const CodeBlock& block, std::size_t compared, float* scratch,   \
-                          float* out) noexcept;                                           \
+/// The integer kernels. Some levels define only these and inherit the rest.
+#define QD_DECLARE_PRODUCT_KERNELS(level)                                                    \
+    namespace level {                                                                        \
+    QD_DECLARE_CODE_KERNEL(dot_small_u8_many)                                                \
+    QD_DECLARE_CODE_KERNEL(dot_s8_u4_many)                                                   \
+    QD_DECLARE_CODE_KERNEL(dot_s8_u2_many)                                                   \
+    QD_DECLARE_CODE_KERNEL(dot_s8_u1_many)                                                   \
+    void compare_block(const CodeBlock& rows, std::size_t first, const CodeBlock& others,    \
+                       float* out) noexcept;                                                 \
+    void find_nearest_in_block(const CodeBlock& block, std::size_t compared, float* scratch, \
+                               float* out) noexcept;                                         \
     }
 
-/// Has a table take them. Small codes reach `most`; all are small where that is 127.
-#define QD_INSTALL_PRODUCT_KERNELS(table, level, most)                       \
-    if ((most) == 127) (table).dot_s8_u8_many = level::dot_small_u8_many; \
-    (table).dot_small_u8_many = level::dot_small_u8_many;                 \
-    (table).small_code_max = (most);                                      \
-    (table).dot_s8_u4_many = level::dot_s8_u4_many;                       \
-    (table).dot_s8_u2_many = level::dot_s8_u2_many;                       \
-    (table).dot_s8_u1_many = level::dot_s8_u1_many;                       \
-    (table).compare_block = level::compare_block;                         \
+/// Installs a level's integer kernels. `code_max` is the largest query code that its
+/// dot_small_u8_many accepts; if that is 127, the kernel serves all queries.
+#define QD_INSTALL_PRODUCT_KERNELS(table, level, code_max)                    \
+    if ((code_max) == 127) (table).dot_s8_u8_many = level::dot_small_u8_many; \
+    (table).dot_small_u8_many = level::dot_small_u8_many;                     \
+    (table).small_code_max = (code_max);                                      \
+    (table).dot_s8_u4_many = level::dot_s8_u4_many;                           \
+    (table).dot_s8_u2_many = level::dot_s8_u2_many;                           \
+    (table).dot_s8_u1_many = level::dot_s8_u1_many;                           \
+    (table).compare_block = level::compare_block;                             \
     (table).find_nearest_in_block = level::find_nearest_in_block
 
-#define QD_DECLARE_QUANTIZATION_KERNELS(level)                                                         \
-    namespace level {                                                                            \
-    void hadamard(float* values, std::size_t n) noexcept;                                        \
-    double squared_length(const float* numbers, std::size_t n) noexcept;                         \
+#define QD_DECLARE_QUANTIZATION_KERNELS(level)                                                    \
+    namespace level {                                                                             \
+    void hadamard(float* values, std::size_t n) noexcept;                                         \
+    double squared_length(const float* numbers, std::size_t n) noexcept;                          \
     double dot_f32_i16(const float* numbers, const std::int16_t* values, std::size_t n) noexcept; \
     }
 
@@ -80,12 +82,12 @@
 
 namespace qdrantd::vec {
 
-/// What codes of 4 bits stand for: the Lloyd-Max quantizer of the normal distribution (Max, 1960),
-/// in steps of 2.733 / 127.
+/// The values of the 4-bit codes: the Lloyd-Max quantizer of the normal distribution (Max, 1960),
+/// in units of 2.733 / 127.
 inline constexpr std::int8_t kCode4Values[16] = {-127, -96, -75, -58, -44, -31, -18, -6,
                                                  6,    18,  31,  44,  58,  75,  96,  127};
 
-/// Of dot_small_u8_many without VNNI: 2 * 64 * 255 still fits into 16 bits.
+/// The limit for dot_small_u8_many without VNNI: 2 * 64 * 255 still fits into 16 bits.
 inline constexpr std::int32_t kSmallCodeMax = 64;
 
 QD_DECLARE_KERNELS(sse2)
@@ -100,7 +102,7 @@ QD_DECLARE_PRODUCT_KERNELS(emulated)  // defined by the tests
 namespace avx2 {
 QD_DECLARE_CODE_KERNEL(dot_s8_u8_many)
 void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* tables,
-                   std::size_t bytes, std::uint8_t* sums) noexcept;
+                       std::size_t bytes, std::uint8_t* sums) noexcept;
 }  // namespace avx2
 
 }  // namespace qdrantd::vec

@@ -3,9 +3,9 @@
 
 #include <qdrantd/base/prefetch.hpp>
 
-#include "vector/quantization_loops.hpp"
 #include "vector/float_loops.hpp"
 #include "vector/product_loops.hpp"
+#include "vector/quantization_loops.hpp"
 
 namespace qdrantd::vec {
 namespace {
@@ -58,8 +58,8 @@ struct Avx2Lane {
     };
 };
 
-/// 32 products of s8 and u8 - 128, added to the eight sums of `s`. vpmaddubsw wants one side
-/// without a sign, so the row's goes over to the query; with -128..127 times -127..127 no pair
+/// Adds 32 products of s8 and (u8 - 128) to the eight sums in `s`. vpmaddubsw needs one unsigned
+/// operand, so the row's sign is moved to the query. With -128..127 times -127..127, no pair
 /// saturates.
 inline __m256i add_products(__m256i s, __m256i q, __m256i row) noexcept {
     const __m256i centred = _mm256_xor_si256(row, _mm256_set1_epi8(-128));
@@ -92,7 +92,7 @@ void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, s
             sum,
             _mm256_madd_epi16(_mm256_maddubs_epi16(_mm256_set1_epi8(1), load<__m256i>(query + i)),
                               _mm256_set1_epi16(1)));
-    // What add_products leaves out.
+    // Compensates for the 128 that add_products subtracts.
     const std::int32_t offset = 128 * sum_i32(sum);
     std::size_t r = 0;
     for (; r + 2 <= count; r += 2) {
@@ -118,8 +118,8 @@ void dot_s8_u8_many(const std::int8_t* query, const std::uint8_t* const* rows, s
 }
 
 void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* tables,
-                   std::size_t bytes, std::uint8_t* sums) noexcept {
-    constexpr std::size_t kAhead = 8 * kCacheLine;
+                       std::size_t bytes, std::uint8_t* sums) noexcept {
+    constexpr std::size_t kPrefetchBytes = 8 * kCacheLine;
     const __m256i mask = _mm256_set1_epi8(15);
     const std::uint8_t* const four[] = {columns[0], columns[1], columns[2], columns[3]};
     __m256i values[4];
@@ -127,7 +127,7 @@ void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* t
         values[c] = _mm256_broadcastsi128_si256(load<__m128i>(tables + 16 * c));
     for (std::size_t line = 0; line < bytes; line += kCacheLine) {
         for (const std::uint8_t* column : four)
-            prefetch(column + (line + kAhead < bytes ? line + kAhead : line));
+            prefetch(column + (line + kPrefetchBytes < bytes ? line + kPrefetchBytes : line));
         for (std::size_t at = line; at < line + kCacheLine; at += sizeof(__m256i)) {
             auto low = load<__m256i>(sums + at);
             auto high = load<__m256i>(sums + bytes + at);

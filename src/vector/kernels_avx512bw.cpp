@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// For processors that have AVX-512 without VNNI: integer kernels alone.
+// Integer kernels for CPUs that have AVX-512 but not VNNI.
 #include "vector/product_loops.hpp"
 
 namespace qdrantd::vec::avx512bw {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// For processors that have VNNI without AVX-512: integer kernels alone.
+// Integer kernels for CPUs that have VNNI but not AVX-512.
 #include "vector/product_loops.hpp"
 
 namespace qdrantd::vec {

@@ -2,9 +2,9 @@
 #include <emmintrin.h>
 
 #include "vector/block_loops.hpp"
-#include "vector/quantization_loops.hpp"
 #include "vector/float_loops.hpp"
 #include "vector/kernels.hpp"
+#include "vector/quantization_loops.hpp"
 
 namespace qdrantd::vec {
 namespace {
@@ -23,11 +23,11 @@ struct Sse2Lane {
         return _mm_loadl_epi64(reinterpret_cast<const __m128i*>(p));
     }
     static __m128 load_half(const std::byte* p) noexcept {
-        // The exponent is 112 too small at first. Rows hold neither infinity nor NaN.
+        // The multiplication corrects the exponent bias by 112. Rows hold neither infinity nor NaN.
         const __m128i half = _mm_unpacklo_epi16(four_shorts(p), _mm_setzero_si128());
-        const __m128i size = _mm_slli_epi32(_mm_and_si128(half, _mm_set1_epi32(0x7fff)), 13);
+        const __m128i magnitude = _mm_slli_epi32(_mm_and_si128(half, _mm_set1_epi32(0x7fff)), 13);
         const __m128i sign = _mm_slli_epi32(_mm_and_si128(half, _mm_set1_epi32(0x8000)), 16);
-        return _mm_or_ps(_mm_mul_ps(_mm_castsi128_ps(size), _mm_set1_ps(0x1p112F)),
+        return _mm_or_ps(_mm_mul_ps(_mm_castsi128_ps(magnitude), _mm_set1_ps(0x1p112F)),
                          _mm_castsi128_ps(sign));
     }
     static __m128 load_byte(const std::byte* p) noexcept {
@@ -64,7 +64,7 @@ struct Sse2Lane {
     };
 };
 
-/// 16 products of s8 and u8, added to the four sums of `s`: both sides are widened to 16 bits.
+/// Adds 16 products of s8 and u8 to the four sums in `s`, widening both operands to 16 bits.
 inline __m128i add_products(__m128i s, const std::int8_t* query, __m128i r) noexcept {
     const __m128i q = _mm_loadu_si128(reinterpret_cast<const __m128i*>(query));
     const __m128i zero = _mm_setzero_si128();
@@ -92,9 +92,10 @@ inline void dot_codes(const std::int8_t* query, const std::uint8_t* const* rows,
         for (std::size_t i = 0; i < bytes; i += 16) {
             const __m128i codes = load_bytes(rows[r] + i);
             for (int plane = 0; plane < 8 / kBits; ++plane) {
-                const __m128i numbers = _mm_and_si128(_mm_srli_epi16(codes, plane * kBits), mask);
-                sum =
-                    add_products(sum, query + static_cast<std::size_t>(plane) * bytes + i, numbers);
+                const __m128i components =
+                    _mm_and_si128(_mm_srli_epi16(codes, plane * kBits), mask);
+                sum = add_products(sum, query + static_cast<std::size_t>(plane) * bytes + i,
+                                   components);
             }
         }
         out[r] = sum_i32(sum);

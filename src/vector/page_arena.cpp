@@ -44,7 +44,7 @@ std::byte* map_aligned(std::size_t size) {
     return start + skip;
 }
 
-/// Advice only: without it the memory works with small pages.
+/// This is only advice: if it fails, the memory keeps its small pages.
 void make_huge(std::byte* memory, std::size_t size) {
     ::madvise(memory, size, MADV_HUGEPAGE);
     ::madvise(memory, size, kMadviseCollapse);
@@ -54,25 +54,25 @@ void make_huge(std::byte* memory, std::size_t size) {
 
 PageArena::~PageArena() {
     for (Region& region : regions_) {
-        region.cover = {};
+        region.guard = {};
         ::munmap(region.base, region.size);
     }
 }
 
 Status PageArena::open_file_region(std::size_t at_least) {
     const std::size_t size = round_up(at_least, kFirstRegion);
-    const auto failed = [&](const char* what, int code) {
+    const auto failed = [&](const char* action, int code) {
         const bool is_full = code == ENOSPC || code == EDQUOT;
-        return Error{
-            is_full ? ErrorCode::kInsufficientStorage : ErrorCode::kIo,
-            fmt::format("cannot {} {} bytes in {}: {}", what, size, directory_, std::strerror(code))};
+        return Error{is_full ? ErrorCode::kInsufficientStorage : ErrorCode::kIo,
+                     fmt::format("cannot {} {} bytes in {}: {}", action, size, directory_,
+                                 std::strerror(code))};
     };
     std::string path = directory_ + "/scratch-XXXXXX";
     const int file = ::mkostemp(path.data(), O_CLOEXEC);
-    if (file < 0) return failed("make a file of", errno);
+    if (file < 0) return failed("create a file of", errno);
     ::unlink(path.c_str());
-    // Taken at once, so that want of room shows here; a later write may find none even so on file
-    // systems that copy on write, and goes to memory then.
+    // Preallocate so that a full disk is reported here. On copy-on-write file systems a later write
+    // can still fail, and MappingGuard then substitutes anonymous memory.
     int code = ::posix_fallocate(file, 0, static_cast<off_t>(size));
     void* base = MAP_FAILED;
     if (code == 0) {
@@ -99,7 +99,7 @@ Status PageArena::open_region(std::size_t at_least) {
     }
     const bool is_small = first && (pages_ == Pages::kSmallThenHuge || at_least < kHugePage);
     ::madvise(base, size, is_small ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
-    // The owner has become large: its first region joins the huge pages.
+    // The arena has grown large, so its first region switches to huge pages too.
     if (regions_.size() == 1) make_huge(regions_[0].base, regions_[0].size);
     regions_.push_back({base, size});
     used_ = 0;
@@ -110,15 +110,15 @@ Result<std::span<std::byte>> PageArena::allocate(std::size_t size) {
     const std::size_t rounded = round_up(std::max<std::size_t>(size, 1), kAlignment);
     const std::lock_guard lock(mutex_);
     if (regions_.empty() || regions_.back().size - used_ < rounded) QD_TRY(open_region(rounded));
-    std::byte* piece = regions_.back().base + used_;
+    std::byte* allocation = regions_.back().base + used_;
     const std::size_t page = used_ / kHugePage * kHugePage;
     used_ += rounded;
-    // Small pieces are about to be used; a large one may be a table that is hardly touched.
+    // Small allocations are used at once, whereas a large one may be a sparsely touched table.
     const bool fills_page = rounded < kHugePage && used_ >= page + kHugePage;
     if (fills_page && regions_.size() == 1 && directory_.empty())
         make_huge(regions_[0].base + page, kHugePage);
     bytes_.fetch_add(rounded, std::memory_order_relaxed);
-    return std::span<std::byte>(piece, size);
+    return std::span<std::byte>(allocation, size);
 }
 
 std::uint64_t PageArena::cached() const {

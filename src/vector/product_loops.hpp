@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The products of a query's codes with those of rows, written once over the Products of
-// registers.hpp, for 256 and 512 bits. Contracts: kernel_table.hpp.
+// Integer dot products of query codes and row codes for 256- and 512-bit registers, generic over
+// the Products types of registers.hpp. kernel_table.hpp documents their contracts.
 #pragma once
 
 #include "vector/block_loops.hpp"
@@ -10,7 +10,7 @@
 namespace qdrantd::vec {
 namespace {
 
-/// The sums of four registers.
+/// Returns the horizontal sum of each of four registers.
 inline __m128i horizontal_sums(__m256i a, __m256i b, __m256i c, __m256i d) noexcept {
     const __m256i ab = _mm256_add_epi32(_mm256_unpacklo_epi32(a, b), _mm256_unpackhi_epi32(a, b));
     const __m256i cd = _mm256_add_epi32(_mm256_unpacklo_epi32(c, d), _mm256_unpackhi_epi32(c, d));
@@ -19,11 +19,11 @@ inline __m128i horizontal_sums(__m256i a, __m256i b, __m256i c, __m256i d) noexc
     return _mm_add_epi32(_mm256_castsi256_si128(all), _mm256_extracti128_si256(all, 1));
 }
 
-/// Adds a register of each row, from byte `at` on, which `read` loads.
+/// Accumulates one register of each row, which `read` loads from byte offset `at`.
 template <typename P, int kBits, typename Read>
 inline void add_codes(const std::int8_t* query, const std::uint8_t* const (&rows)[4],
                       std::size_t bytes, std::size_t at, const Read& read,
-                      typename P::Accumulator (&parts)[4]) noexcept {
+                      typename P::Accumulator (&partial_sums)[4]) noexcept {
     using Shorts = typename P::Shorts;
     constexpr auto kMask = static_cast<std::uint16_t>(((1 << kBits) - 1) * 0x101);
     Shorts codes[4];
@@ -32,8 +32,8 @@ inline void add_codes(const std::int8_t* query, const std::uint8_t* const (&rows
     for (int plane = 0; plane < 8 / kBits; ++plane) {
         const auto q = read(query + static_cast<std::size_t>(plane) * bytes + at);
         for (std::size_t r = 0; r < 4; ++r) {
-            const Shorts numbers = codes[r] >> (plane * kBits) & kMask;
-            parts[r] = P::add(parts[r], as<typename P::Ints>(numbers), q);
+            const Shorts components = codes[r] >> (plane * kBits) & kMask;
+            partial_sums[r] = P::add(partial_sums[r], as<typename P::Ints>(components), q);
         }
     }
 }
@@ -44,29 +44,34 @@ __attribute__((always_inline)) inline __m128i dot_four(const std::int8_t* query,
                                                        std::size_t bytes) noexcept {
     using Ints = typename P::Ints;
     constexpr std::size_t kStep = sizeof(Ints);
-    constexpr std::size_t kMostQuery = kBits == 8 ? kSmallCodeMax : 127;
-    constexpr std::size_t kRun = P::kAccumulatorMax / (16 / kBits * ((1U << kBits) - 1) * kMostQuery) * kStep;
-    const std::size_t whole = bytes / kStep * kStep;
+    constexpr std::size_t kQueryCodeMax = kBits == 8 ? kSmallCodeMax : 127;
+    constexpr std::size_t kRun =
+        P::kAccumulatorMax / (16 / kBits * ((1U << kBits) - 1) * kQueryCodeMax) * kStep;
+    const std::size_t full_bytes = bytes / kStep * kStep;
     Ints sums[4] = {};
-    for (std::size_t at = 0; at < whole;) {
-        typename P::Accumulator parts[4] = {};
-        const std::size_t end = kRun == kStep || whole - at > kRun ? at + kRun : whole;
+    for (std::size_t at = 0; at < full_bytes;) {
+        typename P::Accumulator partial_sums[4] = {};
+        const std::size_t end = kRun == kStep || full_bytes - at > kRun ? at + kRun : full_bytes;
         for (; at < end; at += kStep)
-            add_codes<P, kBits>(query, rows, bytes, at, load<Ints>, parts);
+            add_codes<P, kBits>(query, rows, bytes, at, load<Ints>, partial_sums);
         for (std::size_t r = 0; r < 4; ++r)
-            sums[r] += P::total(parts[r]);
+            sums[r] += P::total(partial_sums[r]);
     }
-    if (kBits < 8 && whole < bytes) {
-        typename P::Accumulator parts[4] = {};
-        const auto read = [&](const void* from) { return P::load_partial(from, bytes - whole); };
-        add_codes<P, kBits>(query, rows, bytes, whole, read, parts);
+    if (kBits < 8 && full_bytes < bytes) {
+        typename P::Accumulator partial_sums[4] = {};
+        const auto read = [&](const void* from) {
+            return P::load_partial(from, bytes - full_bytes);
+        };
+        add_codes<P, kBits>(query, rows, bytes, full_bytes, read, partial_sums);
         for (std::size_t r = 0; r < 4; ++r)
-            sums[r] += P::total(parts[r]);
+            sums[r] += P::total(partial_sums[r]);
     }
-    return horizontal_sums(P::reduce_to_256(sums[0]), P::reduce_to_256(sums[1]), P::reduce_to_256(sums[2]), P::reduce_to_256(sums[3]));
+    return horizontal_sums(P::reduce_to_256(sums[0]), P::reduce_to_256(sums[1]),
+                           P::reduce_to_256(sums[2]), P::reduce_to_256(sums[3]));
 }
 
-/// Always four rows at a time: some twice cost less than a branch that nobody could foretell.
+/// Always scores four rows at a time, because scoring some twice is cheaper than an unpredictable
+/// branch.
 template <typename P, int kBits>
 inline void dot_codes(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count,
                       std::size_t bytes, std::int32_t* out) noexcept {

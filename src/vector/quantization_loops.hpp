@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The kernels that coding a row takes most of its time in, written once over a register of
-// registers.hpp. Every level gives the same bits: numbers meet in the same order, and all products
-// that a compiler could fuse with a sum are exact. Contracts: kernel_table.hpp.
+// The kernels that dominate the cost of quantizing a vector, generic over the registers of
+// registers.hpp. All levels give bit-identical results: values are combined in the same order, and
+// every product that the compiler could fuse with an addition is exact. kernel_table.hpp documents
+// their contracts.
 #pragma once
 
 #include "vector/kernels.hpp"
@@ -10,7 +11,7 @@
 namespace qdrantd::vec {
 namespace {
 
-/// The steps of the transform that stay within a register.
+/// The butterfly stages that stay within one register.
 inline Register128::Floats butterflies(Register128::Floats x) noexcept {
     using Floats = Register128::Floats;
     x = x * Floats{1, -1, 1, -1} + __builtin_shufflevector(x, x, 1, 0, 3, 2);
@@ -29,11 +30,11 @@ inline Register256::Floats butterflies(Register256::Floats x) noexcept {
 }
 #endif
 
-/// The steps between kCount registers that lie `half` numbers apart; numbers come in by `first`
-/// and go out by `last`.
+/// The butterfly stages between kCount registers that are `half` values apart. `first` is applied
+/// after loading and `last` before storing.
 template <typename Floats, std::size_t kCount, typename First, typename Last>
 inline void strided_butterflies(float* values, std::size_t n, std::size_t half, const First& first,
-                            const Last& last) noexcept {
+                                const Last& last) noexcept {
     for (float* block = values; block < values + n; block += kCount * half) {
         for (float* at = block; at < block + half; at += sizeof(Floats) / sizeof(float)) {
             Floats x[kCount];
@@ -74,7 +75,7 @@ inline void transform(float* values, std::size_t n) noexcept {
     strided_butterflies<Floats, 1>(values, n, half, same, scaled);
 }
 
-/// Sixteen sums, each of every sixteenth product.
+/// A dot product with 16 interleaved partial sums, whatever the register width.
 template <typename R>
 class ProductSum {
   public:
@@ -111,11 +112,11 @@ inline double sum_of_products(const float* numbers, const Other* others, std::si
 }  // namespace
 }  // namespace qdrantd::vec
 
-#define QD_DEFINE_QUANTIZATION_KERNELS(Register)                                                        \
-    void hadamard(float* values, std::size_t n) noexcept { transform<Register>(values, n); }      \
-    double squared_length(const float* numbers, std::size_t n) noexcept {                         \
-        return sum_of_products<Register>(numbers, numbers, n);                                    \
-    }                                                                                             \
+#define QD_DEFINE_QUANTIZATION_KERNELS(Register)                                                   \
+    void hadamard(float* values, std::size_t n) noexcept { transform<Register>(values, n); }       \
+    double squared_length(const float* numbers, std::size_t n) noexcept {                          \
+        return sum_of_products<Register>(numbers, numbers, n);                                     \
+    }                                                                                              \
     double dot_f32_i16(const float* numbers, const std::int16_t* values, std::size_t n) noexcept { \
-        return sum_of_products<Register>(numbers, values, n);                                     \
+        return sum_of_products<Register>(numbers, values, n);                                      \
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The vector registers of each width, for loops that are written once for all of them: types with
-// operators, and the few instructions that have none. A source sees those that its flags allow, in
-// its own unnamed namespace (kernels.hpp).
+// SIMD register types of each width, for loops that are generic over the width: vector types with
+// operators, and wrappers for the few instructions that have no operator. A source sees the widths
+// that its flags allow, in its own unnamed namespace (see kernels.hpp).
 #pragma once
 
 #include <immintrin.h>
@@ -36,21 +36,22 @@ struct Register128 {
     using Doubles = double __attribute__((vector_size(16)));
     static constexpr std::size_t kLanes = 4;
 
-    /// Both give `b` where one is NaN.
+    /// Both return `b` if either operand is NaN.
     static Floats max(Floats a, Floats b) noexcept { return _mm_max_ps(a, b); }
     static Floats min(Floats a, Floats b) noexcept { return _mm_min_ps(a, b); }
-    /// Sums of two products of bytes without and with a sign. REQUIRES: they fit into 16 bits.
+    /// Multiplies unsigned by signed bytes and adds adjacent products.
+    /// REQUIRES: the sums fit into 16 bits.
     static Shorts pairs(Ints rows, Ints codes) noexcept {
         const __m128i even = _mm_srai_epi16(_mm_slli_epi16(as<__m128i>(codes), 8), 8);
         const __m128i odd = _mm_srai_epi16(as<__m128i>(codes), 8);
         return (as<Shorts>(rows) & 0xff) * as<Shorts>(even) +
                (as<Shorts>(rows) >> 8) * as<Shorts>(odd);
     }
-    /// Sums of two numbers with a sign.
+    /// Adds adjacent signed 16-bit values into 32-bit values.
     static Ints widen(Shorts pairs) noexcept {
         return as<Ints>(_mm_madd_epi16(as<__m128i>(pairs), _mm_set1_epi16(1)));
     }
-    /// As many numbers as Doubles has.
+    /// Loads and converts as many values as Doubles has lanes.
     static Doubles doubles(const float* from) noexcept {
         return _mm_cvtps_pd(as<__m128>(_mm_loadu_si64(from)));
     }
@@ -82,12 +83,12 @@ struct Register256 {
     static Doubles doubles(const std::int16_t* from) noexcept {
         return _mm256_cvtepi32_pd(_mm_cvtepi16_epi32(_mm_loadu_si64(from)));
     }
-    /// Fewer bytes than there is room for, a multiple of 16, and zeros.
+    /// Loads less than a full register, a multiple of 16 bytes, and zeroes the rest.
     static Ints load_partial(const void* from, std::size_t /*bytes*/) noexcept {
         return as<Ints>(_mm256_zextsi128_si256(load<__m128i>(from)));
     }
-    /// Eight numbers with the same sum.
-    static __m256i reduce_to_256(Ints numbers) noexcept { return as<__m256i>(numbers); }
+    /// Reduces to eight lanes with the same total.
+    static __m256i reduce_to_256(Ints values) noexcept { return as<__m256i>(values); }
 };
 #endif
 
@@ -109,33 +110,33 @@ struct Register512 {
     static Ints load_partial(const void* from, std::size_t bytes) noexcept {
         return as<Ints>(_mm512_maskz_loadu_epi8((__mmask64{1} << bytes) - 1, from));
     }
-    static __m256i reduce_to_256(Ints numbers) noexcept {
-        const auto all = as<__m512i>(numbers);
+    static __m256i reduce_to_256(Ints values) noexcept {
+        const auto all = as<__m512i>(values);
         return _mm256_add_epi32(_mm512_castsi512_si256(all), _mm512_extracti64x4_epi64(all, 1));
     }
 };
 #endif
 
-/// Sums of products of bytes without VNNI. add() adds four products to each lane of a Part, which
-/// holds sums of 16 bits only: whoever adds has to take total() of it in time.
+/// Accumulates byte products without VNNI. add() adds four products per 32-bit lane to an
+/// Accumulator of 16-bit sums, so the caller must call total() before they overflow.
 template <typename Register>
 struct NarrowProducts : Register {
     using Accumulator = typename Register::Shorts;
     using Ints = typename Register::Ints;
-    /// What the sums of two products that go into one lane of a Part may add up to.
+    /// The largest value that one 16-bit sum may reach.
     static constexpr std::size_t kAccumulatorMax = INT16_MAX;
-    static Accumulator add(Accumulator part, Ints rows, Ints codes) noexcept {
-        return part + Register::pairs(rows, codes);
+    static Accumulator add(Accumulator partial, Ints rows, Ints codes) noexcept {
+        return partial + Register::pairs(rows, codes);
     }
-    static Ints total(Accumulator part) noexcept { return Register::widen(part); }
+    static Ints total(Accumulator partial) noexcept { return Register::widen(partial); }
 };
 
-/// The same with VNNI, whose add() each level has of its own.
+/// The same with VNNI. Each level defines its own add().
 template <typename Register>
 struct WideProducts : Register {
     using Accumulator = typename Register::Ints;
     static constexpr std::size_t kAccumulatorMax = INT32_MAX;
-    static Accumulator total(Accumulator part) noexcept { return part; }
+    static Accumulator total(Accumulator partial) noexcept { return partial; }
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ std::uint64_t random_bits(std::uint64_t number) {
     return z ^ (z >> 31);
 }
 
-/// Turns each pair of one number from either half by 45 degrees; its own inverse.
+/// Rotates each pair (values[i], values[i + n / 2]) by 45 degrees. This is its own inverse.
 void mix_halves(float* values, std::size_t n) noexcept {
     constexpr float kScale = 0.70710678F;
     float* __restrict low = values;

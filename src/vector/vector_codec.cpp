@@ -25,7 +25,7 @@ constexpr std::size_t kFloatUnit = 16;
 constexpr std::size_t kRotatedUnit = 32;
 constexpr float kCode4Step = 2.733F / 127;
 
-std::size_t whole_units(std::size_t value, std::size_t unit) {
+std::size_t round_up_to(std::size_t value, std::size_t unit) {
     return (value + unit - 1) / unit * unit;
 }
 
@@ -34,18 +34,18 @@ bool rotates(Datatype datatype) {
            datatype == Datatype::kTurbo16;
 }
 
-std::size_t numbers_bytes(Datatype datatype, std::size_t numbers) {
+std::size_t component_bytes(Datatype datatype, std::size_t component_count) {
     switch (datatype) {
         case Datatype::kFloat32:
-            return numbers * sizeof(float);
+            return component_count * sizeof(float);
         case Datatype::kFloat16:
         case Datatype::kTurbo16:
-            return numbers * 2;
+            return component_count * 2;
         case Datatype::kUint8:
         case Datatype::kTurbo8:
-            return numbers;
+            return component_count;
         case Datatype::kTurbo4:
-            return numbers / 2;
+            return component_count / 2;
     }
     return 0;
 }
@@ -68,31 +68,32 @@ double squared_length_of(const float* values, std::size_t n) {
     return sum;
 }
 
-float bounded(double value) {
+float saturate_to_float(double value) {
     return static_cast<float>(std::min(value, static_cast<double>(FLT_MAX)));
 }
 
-/// The code whose value is nearest to `value`, both in steps of the table.
+/// Returns the code whose value is nearest to `value`, which is in the units of kCode4Values.
 std::uint8_t nearest_code4(float value) {
     static const auto table = [] {
         std::array<std::uint8_t, 256> nearest{};
         int at = -128;
-        for (auto& found : nearest) {
+        for (auto& entry : nearest) {
             int best = 0;
             for (int code = 1; code < 16; ++code) {
                 if (std::abs(kCode4Values[code] - at) < std::abs(kCode4Values[best] - at))
                     best = code;
             }
-            found = static_cast<std::uint8_t>(best);
+            entry = static_cast<std::uint8_t>(best);
             ++at;
         }
         return nearest;
     }();
-    const auto place = std::clamp<long>(std::lrintf(value) + 128, 0, 255);
-    return table[static_cast<std::size_t>(place)];
+    const auto position = std::clamp<long>(std::lrintf(value) + 128, 0, 255);
+    return table[static_cast<std::size_t>(position)];
 }
 
-/// Codes of 4 bits at the scale that keeps the direction best; leaves their values in `rotated`.
+/// Quantizes to 4 bits at the scale that best preserves the direction, and replaces `rotated` with
+/// the values of the codes.
 void choose_codes4(float* rotated, std::size_t n, std::uint8_t* codes) {
     constexpr std::array<float, 5> kScales{1.0F, 0.86F, 0.93F, 1.08F, 1.16F};
     const auto length = static_cast<float>(std::sqrt(squared_length_of(rotated, n)));
@@ -111,9 +112,9 @@ void choose_codes4(float* rotated, std::size_t n, std::uint8_t* codes) {
             product += value * rotated[i];
             squared += value * value;
         });
-        const float agreement = product / std::sqrt(squared);
-        if (agreement > best) {
-            best = agreement;
+        const float correlation = product / std::sqrt(squared);
+        if (correlation > best) {
+            best = correlation;
             best_scale = unit * candidate;
         }
     }
@@ -141,8 +142,8 @@ VectorCodec::VectorCodec(std::uint32_t dimension, Distance distance, Datatype da
     : dimension_(dimension),
       distance_(distance),
       datatype_(datatype),
-      padded_dimension_(whole_units(dimension, rotates(datatype) ? kRotatedUnit : kFloatUnit)),
-      trailer_offset_(numbers_bytes(datatype, padded_dimension_)),
+      padded_dimension_(round_up_to(dimension, rotates(datatype) ? kRotatedUnit : kFloatUnit)),
+      trailer_offset_(component_bytes(datatype, padded_dimension_)),
       encoded_bytes_(trailer_offset_) {
     QD_ASSERT(dimension > 0);
     if (rotates(datatype)) {
@@ -175,7 +176,8 @@ void VectorCodec::encode(const float* vector, std::byte* row) const {
                 row[i] = static_cast<std::byte>(byte);
                 squared += std::uint32_t{byte} * byte;
             }
-            if (encoded_bytes_ > trailer_offset_) std::memcpy(row + trailer_offset_, &squared, sizeof(squared));
+            if (encoded_bytes_ > trailer_offset_)
+                std::memcpy(row + trailer_offset_, &squared, sizeof(squared));
             return;
         }
         case Datatype::kTurbo4:
@@ -187,7 +189,7 @@ void VectorCodec::encode(const float* vector, std::byte* row) const {
 
 void VectorCodec::encode_rotated(const float* vector, std::byte* row) const {
     std::vector<float> rotated(padded_dimension_);
-    // In units of the largest number nothing overflows or vanishes.
+    // Dividing by the largest component avoids overflow and underflow.
     const float unit = max_abs(vector, dimension_);
     for (std::size_t i = 0; unit > 0 && i < dimension_; ++i)
         rotated[i] = vector[i] / unit;
@@ -200,8 +202,8 @@ void VectorCodec::encode_rotated(const float* vector, std::byte* row) const {
         for (std::size_t i = 0; i < half; ++i)
             row[i] = static_cast<std::byte>(codes[i] | codes[i + half] << 4);
     } else {
-        const float most = datatype_ == Datatype::kTurbo8 ? 127.0F : 32767.0F;
-        const float step = unit > 0 ? max_abs(rotated.data(), padded_dimension_) / most : 1.0F;
+        const float code_max = datatype_ == Datatype::kTurbo8 ? 127.0F : 32767.0F;
+        const float step = unit > 0 ? max_abs(rotated.data(), padded_dimension_) / code_max : 1.0F;
         for (std::size_t i = 0; i < padded_dimension_; ++i) {
             const auto code = static_cast<std::int16_t>(std::lrintf(rotated[i] / step));
             rotated[i] = code;
@@ -212,20 +214,23 @@ void VectorCodec::encode_rotated(const float* vector, std::byte* row) const {
             }
         }
     }
-    // Decoded, a row is as long as it was. What codes say of numbers past the last is dropped.
+    // Choose the factor so that the decoded vector keeps its original length. Whatever the codes
+    // contribute to the padding dimensions is ignored.
     if (dimension_ < padded_dimension_) rotation_->invert(rotated.data());
-    const double code_length = std::sqrt(squared_length_of(
-        rotated.data(), dimension_ < padded_dimension_ ? std::size_t{dimension_} : padded_dimension_));
+    const double code_length = std::sqrt(
+        squared_length_of(rotated.data(), dimension_ < padded_dimension_ ? std::size_t{dimension_}
+                                                                         : padded_dimension_));
     const double size = static_cast<double>(unit);
-    const std::array<float, 2> tail{code_length > 0 ? bounded(size * length / code_length) : 0.0F,
-                                    bounded(size * size * length * length)};
-    std::memcpy(row + trailer_offset_, tail.data(), encoded_bytes_ - trailer_offset_);
+    const std::array<float, 2> trailer{
+        code_length > 0 ? saturate_to_float(size * length / code_length) : 0.0F,
+        saturate_to_float(size * size * length * length)};
+    std::memcpy(row + trailer_offset_, trailer.data(), encoded_bytes_ - trailer_offset_);
 }
 
 VectorCodec::Trailer VectorCodec::trailer_of(const std::byte* row) const {
-    std::array<float, 2> tail{};
-    std::memcpy(tail.data(), row + trailer_offset_, encoded_bytes_ - trailer_offset_);
-    return {tail[0], tail[1]};
+    std::array<float, 2> trailer{};
+    std::memcpy(trailer.data(), row + trailer_offset_, encoded_bytes_ - trailer_offset_);
+    return {trailer[0], trailer[1]};
 }
 
 void VectorCodec::unpack_codes(const std::byte* row, float* codes) const {
@@ -271,7 +276,7 @@ void VectorCodec::decode(const std::byte* row, float* vector) const {
 
 VectorScorer::Floats VectorScorer::floats(std::size_t count) {
     constexpr std::size_t kCacheLineBytes = 64;
-    const std::size_t bytes = whole_units(count * sizeof(float), kCacheLineBytes);
+    const std::size_t bytes = round_up_to(count * sizeof(float), kCacheLineBytes);
     Floats memory(static_cast<float*>(std::aligned_alloc(kCacheLineBytes, bytes)));
     QD_ASSERT(memory != nullptr);
     std::memset(memory.get(), 0, bytes);
@@ -308,42 +313,42 @@ VectorScorer::VectorScorer(VectorCodec codec)
 }
 
 void VectorScorer::set_vector(const float* vector) {
-    float* own = query_buffer_.get();
+    float* components = query_buffer_.get();
     const std::size_t n = codec_.dimension_;
-    query_ = own;
-    std::memcpy(own, vector, n * sizeof(float));
-    std::memset(own + n, 0, (codec_.padded_dimension_ - n) * sizeof(float));
+    query_ = components;
+    std::memcpy(components, vector, n * sizeof(float));
+    std::memset(components + n, 0, (codec_.padded_dimension_ - n) * sizeof(float));
     if (codec_.distance() == Distance::kCosine)
-        scale_for_cosine(std::span(own, n), codec_.datatype_);
+        scale_for_cosine(std::span(components, n), codec_.datatype_);
     if (codec_.datatype_ == Datatype::kFloat16) {
         for (std::size_t i = 0; i < n; ++i)
-            own[i] = half_to_float(float_to_half(own[i]));
+            components[i] = half_to_float(float_to_half(components[i]));
     } else if (codec_.datatype_ == Datatype::kUint8) {
         for (std::size_t i = 0; i < n; ++i)
-            own[i] = byte_of(own[i]);
+            components[i] = byte_of(components[i]);
     }
     finish_query();
 }
 
 void VectorScorer::finish_query() {
-    float* own = query_buffer_.get();
+    float* components = query_buffer_.get();
     if (codec_.is_rotated() && codec_.distance() != Distance::kManhattan) {
-        scale_ = max_abs(own, codec_.dimension_);
+        scale_ = max_abs(components, codec_.dimension_);
         for (std::size_t i = 0; scale_ > 0 && i < codec_.dimension_; ++i)
-            own[i] /= scale_;
-        codec_.rotation_->apply(own);
+            components[i] /= scale_;
+        codec_.rotation_->apply(components);
     }
-    squared_length_ = bounded(squared_length_of(own, codec_.padded_dimension_) *
-                              static_cast<double>(scale_) * static_cast<double>(scale_));
+    squared_length_ = saturate_to_float(squared_length_of(components, codec_.padded_dimension_) *
+                                        static_cast<double>(scale_) * static_cast<double>(scale_));
 }
 
 void VectorScorer::set_stored_for_indexing(const std::byte* row) {
-    const bool is_turned = codec_.is_rotated() && codec_.distance() != Distance::kManhattan;
-    if (!is_turned) return set_stored_vector(row);
+    const bool scores_rotated = codec_.is_rotated() && codec_.distance() != Distance::kManhattan;
+    if (!scores_rotated) return set_stored_vector(row);
     codec_.unpack_codes(row, query_buffer_.get());
-    const auto tail = codec_.trailer_of(row);
-    scale_ = tail.factor;
-    squared_length_ = tail.squared_length;
+    const auto trailer = codec_.trailer_of(row);
+    scale_ = trailer.factor;
+    squared_length_ = trailer.squared_length;
 }
 
 void VectorScorer::set_stored_vector(const std::byte* row) {
@@ -351,9 +356,10 @@ void VectorScorer::set_stored_vector(const std::byte* row) {
         query_ = reinterpret_cast<const float*>(row);
         return;
     }
-    const bool is_turned = codec_.is_rotated() && codec_.distance() != Distance::kManhattan;
-    // What codes say of numbers past the last does not count.
-    if (is_turned && codec_.dimension_ == codec_.padded_dimension_) return set_stored_for_indexing(row);
+    const bool scores_rotated = codec_.is_rotated() && codec_.distance() != Distance::kManhattan;
+    // With padding, the vector must be decoded to drop what the codes contribute to the padding.
+    if (scores_rotated && codec_.dimension_ == codec_.padded_dimension_)
+        return set_stored_for_indexing(row);
     std::memset(query_buffer_.get(), 0, codec_.padded_dimension_ * sizeof(float));
     codec_.decode(row, query_buffer_.get());
     finish_query();
@@ -384,19 +390,20 @@ void VectorScorer::score_batch(const std::byte* const* rows, std::size_t count, 
     }
 }
 
-void VectorScorer::finish_rotated(const std::byte* const* rows, std::size_t count, float* out) const {
+void VectorScorer::finish_rotated(const std::byte* const* rows, std::size_t count,
+                                  float* out) const {
     const bool is_euclid = codec_.distance() == Distance::kEuclid;
     for (std::size_t i = 0; i < count; ++i) {
-        const auto tail = codec_.trailer_of(rows[i]);
-        const float dot = out[i] * tail.factor * scale_;
+        const auto trailer = codec_.trailer_of(rows[i]);
+        const float dot = out[i] * trailer.factor * scale_;
         out[i] = clamp_similarity(
-            is_euclid ? std::min(2 * dot - squared_length_ - tail.squared_length, 0.0F) : dot);
+            is_euclid ? std::min(2 * dot - squared_length_ - trailer.squared_length, 0.0F) : dot);
     }
 }
 
-/// Sums of differences do not survive a rotation.
+/// Manhattan distance is not invariant under rotation, so each row is decoded first.
 void VectorScorer::manhattan_rotated(const std::byte* const* rows, std::size_t count,
-                                 float* out) const {
+                                     float* out) const {
     for (std::size_t i = 0; i < count; ++i) {
         codec_.decode(rows[i], decoded_.get());
         const float* row = decoded_.get();

@@ -61,7 +61,7 @@ float reference(Distance distance, const Floats& a, const Floats& b) {
 
 float length(const Floats& a) { return std::sqrt(reference_dot(a.data(), a.data(), a.size())); }
 
-TEST(VectorCodec, ScoresAreThoseOfWhatIsReadBack) {
+TEST(VectorCodec, ScoresMatchDecodedVectors) {
     Random random(7);
     for (const auto datatype : kDatatypes) {
         for (const auto distance : kDistances) {
@@ -79,43 +79,44 @@ TEST(VectorCodec, ScoresAreThoseOfWhatIsReadBack) {
                     model::normalize(query);
                 }
                 const auto row = encoded(codec, vector);
-                const Floats back = decoded(codec, vector);
+                const Floats restored = decoded(codec, vector);
                 VectorScorer prepared(codec);
                 prepared.set_vector(query.data());
-                float expected = reference(distance, query, back);
+                float expected = reference(distance, query, restored);
                 if (datatype == Datatype::kUint8 && distance == Distance::kCosine)
-                    expected /= std::max(length(query) * length(back), 1e-20F);
-                // Halves round the query, too.
-                const float share = datatype == Datatype::kFloat16 ? 2e-3F : 2e-5F;
+                    expected /= std::max(length(query) * length(restored), 1e-20F);
+                // float16 rounds the query too.
+                const float tolerance = datatype == Datatype::kFloat16 ? 2e-3F : 2e-5F;
                 const float size = distance == Distance::kEuclid
-                                       ? std::pow(length(query) + length(back), 2.0F)
-                                       : std::max(length(query) * length(back), -expected);
-                EXPECT_NEAR(prepared.raw(row.data()), expected, share * size + 1e-6F)
+                                       ? std::pow(length(query) + length(restored), 2.0F)
+                                       : std::max(length(query) * length(restored), -expected);
+                EXPECT_NEAR(prepared.raw(row.data()), expected, tolerance * size + 1e-6F)
                     << "datatype " << int(datatype) << " distance " << int(distance)
                     << " dimension " << n;
 
                 const auto other = encoded(codec, query);
                 const auto* pointer = row.data();
-                float one = 0;
+                float score = 0;
                 prepared.set_stored_vector(other.data());
-                prepared.score_batch(&pointer, 1, &one);
+                prepared.score_batch(&pointer, 1, &score);
                 Floats read(n);
                 codec.decode(other.data(), read.data());
-                expected = reference(distance, read, back);
+                expected = reference(distance, read, restored);
                 if (datatype == Datatype::kUint8 && distance == Distance::kCosine)
-                    expected /= std::max(length(read) * length(back), 1e-20F);
-                EXPECT_NEAR(one, expected, 2e-5F * size + 1e-6F) << "row against row";
+                    expected /= std::max(length(read) * length(restored), 1e-20F);
+                EXPECT_NEAR(score, expected, 2e-5F * size + 1e-6F) << "stored vector as the query";
                 prepared.set_stored_for_indexing(other.data());
-                prepared.score_batch(&pointer, 1, &one);
-                EXPECT_NEAR(one, expected, 2e-2F * size + 1e-6F) << "row linked to row";
+                prepared.score_batch(&pointer, 1, &score);
+                EXPECT_NEAR(score, expected, 2e-2F * size + 1e-6F)
+                    << "stored vector as the query, for indexing";
             }
         }
     }
 }
 
 struct Errors {
-    double median_of_rows = 0;     // relative to their length
-    double largest_of_scores = 0;  // Cosine
+    double median_vector_error = 0;  // relative to the vector's length
+    double max_score_error = 0;      // Cosine
 };
 
 Errors errors_of(Datatype datatype) {
@@ -127,39 +128,39 @@ Errors errors_of(Datatype datatype) {
     std::vector<double> relative;
     Errors errors;
     for (std::size_t i = 0; i < kRows; ++i) {
-        Floats asked = normal(random, kDimension);
+        Floats query_vector = normal(random, kDimension);
         Floats vector = normal(random, kDimension);
-        model::normalize(asked);
+        model::normalize(query_vector);
         model::normalize(vector);
-        const Floats back = decoded(codec, vector);
-        relative.push_back(std::sqrt(
-            static_cast<double>(reference_squared_euclid(vector.data(), back.data(), kDimension))));
-        query.set_vector(asked.data());
-        const double wrong = query.raw(encoded(codec, vector).data()) -
-                             reference_dot(asked.data(), vector.data(), kDimension);
-        errors.largest_of_scores = std::max(errors.largest_of_scores, std::fabs(wrong));
+        const Floats restored = decoded(codec, vector);
+        relative.push_back(std::sqrt(static_cast<double>(
+            reference_squared_euclid(vector.data(), restored.data(), kDimension))));
+        query.set_vector(query_vector.data());
+        const double score_error = query.raw(encoded(codec, vector).data()) -
+                                   reference_dot(query_vector.data(), vector.data(), kDimension);
+        errors.max_score_error = std::max(errors.max_score_error, std::fabs(score_error));
     }
     std::nth_element(relative.begin(), relative.begin() + kRows / 2, relative.end());
-    errors.median_of_rows = relative[kRows / 2];
+    errors.median_vector_error = relative[kRows / 2];
     return errors;
 }
 
 TEST(VectorCodec, ErrorsStayWithinTheBoundsOfEachDatatype) {
     const Errors half = errors_of(Datatype::kFloat16);
-    EXPECT_LE(half.median_of_rows, 2.2e-4);
-    EXPECT_LE(half.largest_of_scores, 1e-4);
+    EXPECT_LE(half.median_vector_error, 2.2e-4);
+    EXPECT_LE(half.max_score_error, 1e-4);
     const Errors four = errors_of(Datatype::kTurbo4);
-    EXPECT_LE(four.median_of_rows, 0.094);
-    EXPECT_LE(four.largest_of_scores, 3.5e-2);
+    EXPECT_LE(four.median_vector_error, 0.094);
+    EXPECT_LE(four.max_score_error, 3.5e-2);
     const Errors eight = errors_of(Datatype::kTurbo8);
-    EXPECT_LE(eight.median_of_rows, 6.4e-3);
-    EXPECT_LE(eight.largest_of_scores, 2e-3);
+    EXPECT_LE(eight.median_vector_error, 6.4e-3);
+    EXPECT_LE(eight.max_score_error, 2e-3);
     const Errors sixteen = errors_of(Datatype::kTurbo16);
-    EXPECT_LE(sixteen.median_of_rows, 2.5e-5);
-    EXPECT_LE(sixteen.largest_of_scores, 1e-5);
+    EXPECT_LE(sixteen.median_vector_error, 2.5e-5);
+    EXPECT_LE(sixteen.max_score_error, 1e-5);
 }
 
-TEST(VectorCodec, RowsShrink) {
+TEST(VectorCodec, EncodedSizeDependsOnDatatype) {
     const auto bytes = [](Datatype datatype, Distance distance = Distance::kDot) {
         return VectorCodec(384, distance, datatype).encoded_bytes();
     };
@@ -173,7 +174,7 @@ TEST(VectorCodec, RowsShrink) {
     EXPECT_EQ(bytes(Datatype::kTurbo4, Distance::kEuclid), 200U);
 }
 
-TEST(VectorCodec, BytesAreCutAndBounded) {
+TEST(VectorCodec, Uint8TruncatesAndSaturates) {
     const VectorCodec codec(7, Distance::kDot, Datatype::kUint8);
     EXPECT_EQ(decoded(codec, {-10, 0.99F, 1.81F, 255, 256.19F, 1e30F, std::nanf("")}),
               (Floats{0, 0, 1, 255, 255, 255, 0}));
@@ -204,7 +205,7 @@ TEST(VectorCodec, ZeroVectorsStayZero) {
     }
 }
 
-TEST(VectorCodec, HugeAndTinyNumbersStayFinite) {
+TEST(VectorCodec, HugeAndTinyValuesStayFinite) {
     for (const auto datatype : kDatatypes) {
         for (const auto distance : kDistances) {
             for (const float size : {3e38F, 1e-40F}) {
@@ -220,7 +221,7 @@ TEST(VectorCodec, HugeAndTinyNumbersStayFinite) {
     }
 }
 
-TEST(Rotation, KeepsLengthsAndTurnsBack) {
+TEST(Rotation, PreservesLengthAndIsInvertible) {
     Random random(3);
     for (const std::size_t n : {16U, 32U, 96U, 128U, 384U, 1000U / 16 * 16, 1536U}) {
         const Rotation rotation(n);
@@ -231,11 +232,11 @@ TEST(Rotation, KeepsLengthsAndTurnsBack) {
         rotation.invert(values.data());
         for (std::size_t i = 0; i < n; ++i)
             EXPECT_NEAR(values[i], before[i], 1e-5F);
-        // A vector of one large number is spread over all.
-        Floats one(n);
-        one[n / 3] = 1;
-        rotation.apply(one.data());
-        for (const float value : one)
+        // A one-hot vector is spread over all coordinates.
+        Floats one_hot(n);
+        one_hot[n / 3] = 1;
+        rotation.apply(one_hot.data());
+        for (const float value : one_hot)
             EXPECT_LE(std::fabs(value), 5.5F / std::sqrt(static_cast<float>(n)) + 1e-6F);
     }
 }

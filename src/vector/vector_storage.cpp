@@ -14,15 +14,15 @@ namespace qdrantd::vec {
 namespace {
 
 constexpr std::size_t kChunkBytes = std::size_t{4} << 20;
-constexpr std::size_t kMinRows = 64;
+constexpr std::size_t kVectorsPerChunkMin = 64;
 constexpr std::size_t kPage = 4096;
-/// Addresses in a chunk of rows that lie elsewhere: enough that there are chunks for all slots.
-constexpr std::size_t kListedRows = std::size_t{1} << 16;
+/// Pointers per chunk of an indirect storage, enough for kMaxChunks chunks to cover all slots.
+constexpr std::size_t kPointersPerChunk = std::size_t{1} << 16;
 
 class AnonymousChunks final : public ChunkSource {
   public:
     Result<std::span<std::byte>> chunk(std::size_t /*index*/, std::size_t size) override {
-        // Whole pages, so that a mapping of the chunk's file can take their place.
+        // Allocate whole pages, so that a mapping of the chunk's file can replace them.
         QD_ASSIGN(const auto memory, arena_.allocate((size + kPage - 1) / kPage * kPage));
         return memory.first(size);
     }
@@ -36,7 +36,7 @@ class AnonymousChunks final : public ChunkSource {
 std::unique_ptr<ChunkSource> make_anonymous_chunks() { return std::make_unique<AnonymousChunks>(); }
 
 std::size_t VectorStorage::vectors_per_chunk(const VectorCodec& codec) {
-    return std::max(kMinRows, std::bit_floor(kChunkBytes / codec.encoded_bytes()));
+    return std::max(kVectorsPerChunkMin, std::bit_floor(kChunkBytes / codec.encoded_bytes()));
 }
 
 VectorStorage::VectorStorage(std::uint32_t dimension, std::unique_ptr<ChunkSource> source)
@@ -53,7 +53,7 @@ VectorStorage::VectorStorage(VectorCodec codec, std::unique_ptr<ChunkSource> sou
       indirect_(indirect),
       entry_bytes_(indirect ? sizeof(const std::byte*) : codec_.encoded_bytes()),
       shift_(static_cast<std::uint32_t>(
-          std::countr_zero(indirect ? kListedRows : vectors_per_chunk(codec_)))),
+          std::countr_zero(indirect ? kPointersPerChunk : vectors_per_chunk(codec_)))),
       mask_((1U << shift_) - 1),
       source_(std::move(source)) {
     auto table = table_memory_.allocate(kMaxChunks * sizeof(std::atomic<std::byte*>));
@@ -68,7 +68,8 @@ Status VectorStorage::reserve(Slot slot) {
     const std::size_t index = slot >> shift_;
     if (index >= kMaxChunks) {
         return Error{ErrorCode::kInsufficientStorage,
-                     fmt::format("slot {} is past the last of {} chunks", slot, kMaxChunks)};
+                     fmt::format("slot {} exceeds the vector storage's limit of {} chunks", slot,
+                                 kMaxChunks)};
     }
     if (chunks_[index].load(std::memory_order_relaxed) != nullptr) return {};
     QD_ASSIGN(const std::span<std::byte> memory, new_chunk(slot));

@@ -64,7 +64,7 @@ TEST(VectorStorage, RowsAreAlignedPaddedAndStayInPlace) {
     EXPECT_FALSE(rows.has_chunk(kNoSlot));
 }
 
-TEST(VectorStorage, RowsThatLieElsewhereAreReadInTheirPlace) {
+TEST(VectorStorage, IndirectStorageReadsVectorsInPlace) {
     const VectorCodec codec(2, model::Distance::kDot);
     VectorStorage rows(codec);
     std::vector<std::byte> memory(3 * codec.encoded_bytes());
@@ -83,7 +83,7 @@ TEST(VectorStorage, RowsThatLieElsewhereAreReadInTheirPlace) {
     ASSERT_TRUE(rows.reserve(kNoSlot - 1).ok());
 }
 
-TEST(VectorStorage, RefusesASlotPastTheLastChunk) {
+TEST(VectorStorage, RejectsSlotPastTheLastChunk) {
     VectorStorage rows(65536, make_anonymous_chunks());
     const Status status = rows.reserve(kNoSlot - 1);
     ASSERT_FALSE(status.ok());
@@ -101,7 +101,7 @@ TEST(VectorStorage, AFewRowsCostLittleMemory) {
             owners.back()->mutable_row(slot)[0] = 1.0F;
     }
     const std::size_t after = resident_bytes();
-    // Ten rows are 15 KiB; the sanitizers' shadow memory may double what is touched.
+    // Ten vectors take 15 KiB. The sanitizers' shadow memory may double that.
     EXPECT_LT(after - std::min(before, after), kOwners * (std::size_t{96} << 10));
 }
 

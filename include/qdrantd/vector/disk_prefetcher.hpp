@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rows in files that memory has no room for. Who scores rows here and there would wait for the disk
-// at each of them, and the system reads a hundred KiB around each, which drive out others that are
-// needed. Asked for together, they are read side by side and alone. How to use: one DiskPrefetcher for
-// each turn of scoring; read_ahead() the rows, then read them. Costs next to nothing where memory has
-// all of them: rows are asked for only after a start, and once some turn, of late and anywhere in
-// the process, has waited for the disk. Thread safety: an object belongs to the thread that made
-// it.
+// Prefetches memory-mapped vectors that do not fit into RAM. Scoring scattered vectors would
+// otherwise take one major page fault each, and the kernel's read-ahead of about 100 KiB per fault
+// would evict useful pages. Requesting a batch up front reads only those vectors, in parallel.
+//
+// Create one DiskPrefetcher per scoring batch, call read_ahead() for each vector, then read the
+// vectors. The cost is negligible when everything is cached: prefetching is active only after
+// start-up and after a recent batch anywhere in the process took a major fault.
+// Thread safety: an object belongs to the thread that created it.
 #pragma once
 
 #include <cstddef>
@@ -20,14 +21,14 @@ class DiskPrefetcher {
     DiskPrefetcher(const DiskPrefetcher&) = delete;
     DiskPrefetcher& operator=(const DiskPrefetcher&) = delete;
 
-    /// Whether it is worth asking.
+    /// Whether prefetching is active.
     [[nodiscard]] bool from_disk() const { return from_disk_; }
-    /// Has the pages of a row read, and does not wait for them.
+    /// Starts reading the pages of a vector without waiting for them.
     void read_ahead(std::span<const std::byte> row) const noexcept;
 
   private:
     const bool from_disk_;
-    const long major_faults_;  // of this thread, before the turn
+    const long major_faults_;  // this thread's count before the batch
 };
 
 }  // namespace qdrantd::vec

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Metrics: what "close" means. Raw similarity: larger is closer (spec search.md §1.4): dot product,
-// minus squared Euclid, minus Manhattan. Cosine is the dot product of vectors normalised when they
-// were written. Sums of finite vectors may overflow: a raw similarity is bounded to ±FLT_MAX, and
-// the worst, -FLT_MAX, where it is no number, so that hits have an order and scores can be told in
-// JSON. The reference kernels here are portable, slow and trusted; kernel_table.hpp has the
-// fast ones. Thread safety: pure functions.
+// Distance metrics. Search works with raw similarities, where larger is closer: the dot product,
+// the negated squared Euclidean distance or the negated Manhattan distance. Cosine is the dot
+// product of vectors that were normalized when they were written.
+//
+// Sums over finite vectors can overflow, so a raw similarity is clamped to ±FLT_MAX, and NaN
+// becomes -FLT_MAX. This keeps hits ordered and scores representable in JSON.
+//
+// The reference kernels here are portable and slow; kernel_table.hpp has the fast ones.
+// Thread safety: pure functions.
 #pragma once
 
 #include <cfloat>
@@ -18,17 +21,17 @@ float reference_dot(const float* a, const float* b, std::size_t n) noexcept;
 float reference_squared_euclid(const float* a, const float* b, std::size_t n) noexcept;
 float reference_manhattan(const float* a, const float* b, std::size_t n) noexcept;
 
-/// `raw` within ±FLT_MAX; -FLT_MAX for no number. The fast kernels do this themselves.
+/// Clamps `raw` to ±FLT_MAX and maps NaN to -FLT_MAX. The fast kernels already do this.
 inline float clamp_similarity(float raw) noexcept {
     const float from_below = raw > -FLT_MAX ? raw : -FLT_MAX;
     return from_below < FLT_MAX ? from_below : FLT_MAX;
 }
 
-/// The score a client sees for a raw similarity: square root and sign for Euclid and Manhattan.
+/// Converts a raw similarity to the score that clients see: a distance for Euclid and Manhattan.
 float score_from_raw(model::Distance distance, float raw) noexcept;
 /// Inverse of score_from_raw.
 float raw_from_score(model::Distance distance, float score) noexcept;
-/// Cosine and Dot: larger scores are better; Euclid and Manhattan: smaller.
+/// True for Cosine and Dot, false for Euclid and Manhattan.
 bool larger_is_better(model::Distance distance) noexcept;
 
 }  // namespace qdrantd::vec

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The distance kernels, chosen once at start from the CPU's features (SSE2 baseline, AVX2+FMA and
-// AVX-512, both with and without VNNI), then immutable. QDRANTD_SIMD=sse2|avx2|avxvnni|avx512bw
-// lowers the level, for tests and measurements. Thread safety: all. Units: `n` counts floats and is
-// a multiple of 16 (rows are padded with zeros, so the result is that of the vector). Memory need
-// not be aligned; rows on 64-byte borders are read fastest.
+// The distance kernels. They are selected once from the CPU's features: the SSE2 baseline, AVX2+FMA
+// or AVX-512, the last two with or without VNNI. QDRANTD_SIMD=sse2|avx2|avxvnni|avx512bw lowers the
+// level for tests and benchmarks. A "row" is one stored vector.
+//
+// Thread safety: the tables are immutable.
+// Units: `n` counts dimensions and is a multiple of 16; rows are padded with zeros, which do not
+// affect the result. Memory need not be aligned, but 64-byte alignment is fastest.
 #pragma once
 
 #include <cstddef>
@@ -19,21 +21,25 @@ enum class SimdLevel : std::uint8_t { kSse2, kAvx2, kAvxVnni, kAvx512Bw, kAvx512
 inline constexpr SimdLevel kSimdLevels[] = {SimdLevel::kSse2, SimdLevel::kAvx2, SimdLevel::kAvxVnni,
                                             SimdLevel::kAvx512Bw, SimdLevel::kAvx512};
 
-/// Numbers smaller than floats, as rows hold them: IEEE half floats; bytes 0..255; codes of rotated
-/// rows: two of 4 bits a byte, that of number i beside that of number i + n / 2, each standing for
-/// an entry of a table (src/vector/kernels.hpp); bytes less 128; 16-bit integers.
+/// Component types narrower than float.
+///   kHalf:   IEEE half-precision floats.
+///   kByte:   unsigned bytes.
+///   kCode4:  4-bit indexes into kCode4Values (src/vector/kernels.hpp). Byte i holds
+///            components i and i + n / 2.
+///   kCode8:  bytes with an offset of 128.
+///   kCode16: signed 16-bit integers.
 enum class Packing : std::uint8_t { kHalf, kByte, kCode4, kCode8, kCode16 };
 inline constexpr std::size_t kPackings = 5;
 
 struct KernelTable {
-    /// Raw similarity, larger is closer; always finite (distance.hpp).
+    /// Returns the raw similarity, which is always finite (distance.hpp).
     using Similarity = float (*)(const float* a, const float* b, std::size_t n) noexcept;
-    /// out[i] = similarity of `query` and rows[i], for `count` rows. Faster than one by one, and
-    /// the same to the bit.
+    /// Sets out[i] to the similarity of `query` and rows[i], for `count` rows. The results are
+    /// bit-identical to those of Similarity, and faster to compute.
     using SimilarityMany = void (*)(const float* query, const float* const* rows, std::size_t count,
                                     std::size_t n, float* out) noexcept;
 
-    /// As SimilarityMany, for rows of packed numbers; `n` is a multiple of 32 with kCode4.
+    /// Like SimilarityMany, for packed rows. With kCode4, `n` must be a multiple of 32.
     using PackedMany = void (*)(const float* query, const std::byte* const* rows, std::size_t count,
                                 std::size_t n, float* out) noexcept;
 
@@ -44,40 +50,44 @@ struct KernelTable {
     SimilarityMany dot_many;
     SimilarityMany negative_squared_euclid_many;
     SimilarityMany negative_manhattan_many;
-    /// out[i] = integer dot product of the codes query[..] (-127..127) and those of rows[i], which
-    /// have 8, 4, 2 or 1 bits, exact. `bytes`: of a row, a multiple of 16, of 64 with 8 bits; at
-    /// most 65536. Byte i has number i in its lowest bits, above it number i + bytes, and so on.
+    /// Sets out[i] to the exact integer dot product of the query codes (-127..127) and the 8-, 4-,
+    /// 2- or 1-bit codes of rows[i]. `bytes` is the size of a row: a multiple of 16 (of 64 for
+    /// 8-bit codes), at most 65536. Byte i holds component i in its lowest bits, then component i +
+    /// bytes, and so on.
     using CodeDotMany = void (*)(const std::int8_t* query, const std::uint8_t* const* rows,
                                  std::size_t count, std::size_t bytes, std::int32_t* out) noexcept;
     CodeDotMany dot_s8_u8_many;
-    /// The same for queries of small codes, -small_code_max..small_code_max: twice as fast where
-    /// the instruction set has products of bytes whose sums may overflow.
+    /// The same for query codes within ±small_code_max. This is twice as fast on instruction sets
+    /// whose byte products could overflow with the full range.
     CodeDotMany dot_small_u8_many;
     std::int32_t small_code_max;
     CodeDotMany dot_s8_u4_many;
     CodeDotMany dot_s8_u2_many;
     CodeDotMany dot_s8_u1_many;
-    /// All pairs, at the speed of the processor, not of memory: out[q * others.size + i] = the
-    /// similarity of row first + q, q < 4, to row i of `others`. Of `rows` no tiles are read.
+    /// Compares four rows with a whole block, which is bound by the CPU rather than by memory. Sets
+    /// out[q * others.size + i] to the similarity of row first + q (q < 4) and row i of `others`.
+    /// Does not read `rows.tiles`.
     void (*compare_block)(const CodeBlock& rows, std::size_t first, const CodeBlock& others,
                           float* out) noexcept;
-    /// out[i * block.size + row] = the similarity of `row` to its i-th nearest other row, whose
-    /// place takes the bits below CodeBlock::kBlockVectorsMax; -FLT_MAX where there is none. Of others
-    /// whose places differ by a multiple of 16, all but the nearest may be passed over. Tiles that
-    /// lie behind the first `compared` rows are compared with the tiles of these alone.
+    /// Sets out[i * block.size + row] to the similarity of `row` and its i-th nearest neighbour, or
+    /// to -FLT_MAX if there is none. The bits below CodeBlock::kBlockVectorsMax hold the
+    /// neighbour's index. The result is approximate: among neighbours whose indexes differ by a
+    /// multiple of 16, all but the nearest may be missed. Tiles after the first `compared` rows are
+    /// compared only with the tiles of those rows.
     void (*find_nearest_in_block)(const CodeBlock& block, std::size_t compared, float* scratch,
-                             float* out) noexcept;
-    /// The Walsh-Hadamard transform that keeps lengths, in place; `n` is a power of two. It and the
-    /// next two give the same bits on every level.
+                                  float* out) noexcept;
+    /// The orthonormal Walsh-Hadamard transform, in place; `n` is a power of two. This kernel and
+    /// the next two give bit-identical results on every SIMD level.
     void (*hadamard)(float* values, std::size_t n) noexcept;
     double (*squared_length)(const float* numbers, std::size_t n) noexcept;
     double (*dot_f32_i16)(const float* numbers, const std::int16_t* values, std::size_t n) noexcept;
-    /// Adds to each of 2 * `bytes` sums, up to 255, what four columns of codes of 4 bits have for
-    /// it, by a table of 16 bytes for each column. Codes lie as those of CodeDotMany; `bytes` is a
-    /// multiple of 64. Null where the processor cannot look up many at once.
+    /// For each of the 2 * `bytes` sums, looks up its 4-bit code in each of four columns in that
+    /// column's 16-byte table and adds the values, saturating at 255. Codes are laid out as for
+    /// CodeDotMany, and `bytes` is a multiple of 64. Null if the CPU has no byte shuffle.
     void (*add_table_lookups)(const std::uint8_t* const* columns, const std::uint8_t* tables,
-                          std::size_t bytes, std::uint8_t* sums) noexcept;
-    /// Dot, negative squared Euclid, negative Manhattan; codes have the first only.
+                              std::size_t bytes, std::uint8_t* sums) noexcept;
+    /// Indexed by packing, then by dot product, negated squared Euclid and negated Manhattan. The
+    /// code packings have only the dot product.
     PackedMany packed[kPackings][3];
 
     [[nodiscard]] PackedMany packed_many(Packing packing, model::Distance distance) const noexcept;
@@ -92,7 +102,7 @@ struct KernelTable {
 };
 
 const KernelTable& kernels();
-/// The table of one level, for tests and benchmarks; nullptr when the CPU lacks it.
+/// Returns the table of one level, for tests and benchmarks, or nullptr if the CPU lacks it.
 const KernelTable* kernels_of(SimdLevel level);
 std::string_view simd_level_name(SimdLevel level);
 

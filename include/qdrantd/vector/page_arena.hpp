@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Anonymous memory for large arrays that are read at random: handed out piece by piece,
-// zero-filled, 64-byte aligned, given back only as a whole. The first region begins with pages of
-// 4 KiB, so that a small owner costs only what it touches; what small pieces have filled of it, and
-// later regions of 64 MiB, have 2 MiB pages (Linux madvise(2), MADV_HUGEPAGE), which make random
-// reads cheaper. With a folder the memory is that of nameless files there instead, which the system
-// may write out and read again as it needs room; what the disk does not give back is zeros then
-// (common/file_pages.hpp).
-// Thread safety: all methods. Ownership: pieces live as long as the arena. Errors:
-// kInsufficientStorage when the system gives no memory or no space, kIo.
+// An arena for large, randomly accessed arrays. Allocations are zero-filled and 64-byte aligned,
+// and are freed only together with the arena.
+//
+// The first region starts with 4 KiB pages, so a small owner pays only for what it touches. Parts
+// of it that small allocations have filled, and all later 64 MiB regions, use 2 MiB pages
+// (MADV_HUGEPAGE), which make random reads cheaper.
+//
+// Given a directory, the arena maps unlinked files there instead, which the kernel can page out
+// under memory pressure. Pages that cannot be read back appear as zeros (see MappingGuard).
+//
+// Thread safety: all methods are thread-safe.
+// Ownership: allocations live as long as the arena.
+// Errors: kInsufficientStorage if memory or disk space runs out; kIo.
 #pragma once
 
 #include <atomic>
@@ -25,7 +29,8 @@ namespace qdrantd::vec {
 
 class PageArena {
   public:
-    /// kHuge: a first piece that fills a huge page has such pages, too; for who touches all of it.
+    /// With kHuge, a first allocation of at least 2 MiB gets huge pages too. Use it if the whole
+    /// allocation will be touched.
     enum class Pages : bool { kSmallThenHuge, kHuge };
 
     PageArena() = default;
@@ -36,16 +41,16 @@ class PageArena {
     PageArena& operator=(const PageArena&) = delete;
 
     Result<std::span<std::byte>> allocate(std::size_t size);
-    /// Bytes handed out; untouched ones cost no memory yet.
+    /// Bytes allocated. Untouched pages are not resident yet.
     [[nodiscard]] std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
-    /// Of an arena in files: those that are in the system's cache.
+    /// For a file-backed arena, the bytes that are in the page cache.
     [[nodiscard]] std::uint64_t cached() const;
 
   private:
     struct Region {
         std::byte* base = nullptr;
         std::size_t size = 0;
-        MappingGuard cover = {};  // of a file
+        MappingGuard guard = {};  // only for file-backed regions
     };
 
     Status open_region(std::size_t at_least);
@@ -55,7 +60,7 @@ class PageArena {
     const Pages pages_ = Pages::kSmallThenHuge;
     mutable std::mutex mutex_;  // guards regions_ and used_
     std::vector<Region> regions_;
-    std::size_t used_ = 0;  // of the last region
+    std::size_t used_ = 0;  // bytes allocated from the last region
     std::atomic<std::size_t> bytes_{0};
 };
 

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A fixed random rotation of vectors, so that no coordinate is much larger than the others and few
-// bits for each serve all alike. Four rounds of random signs and a fast Hadamard transform over a
-// power of two of the coordinates, in turn the first and the last ones, whose halves are then mixed
-// (the Kac walk of the RaBitQ library; Gao and Long, 2024). O(n log n). Stored rows depend on it: a
-// change of signs, rounds or order makes them unreadable. Thread safety: const methods.
+// A fixed random rotation that spreads a vector's energy evenly over its coordinates, so that all
+// of them quantize equally well. It runs four rounds of random sign flips and a fast Hadamard
+// transform. The transform covers a power of two of the coordinates, alternately the first and the
+// last ones, and the two halves are then mixed (the Kac walk of the RaBitQ library; Gao and Long,
+// 2024). The cost is O(n log n).
+//
+// Invariants: the rotation is part of the storage format. Changing the signs, the rounds or their
+// order makes stored vectors unreadable.
+// Thread safety: const methods are thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -13,11 +17,11 @@ namespace qdrantd::vec {
 
 class Rotation {
   public:
-    /// For vectors of `size` numbers, a multiple of 16.
+    /// `size` is the dimension, a multiple of 16.
     explicit Rotation(std::size_t size);
 
     [[nodiscard]] std::size_t size() const { return size_; }
-    /// Turns `size` numbers in place; lengths and dot products stay.
+    /// Rotates `size` values in place. Lengths and dot products are preserved.
     void apply(float* values) const noexcept;
     void invert(float* values) const noexcept;
 
@@ -27,8 +31,8 @@ class Rotation {
     void transform(float* values, std::size_t round) const noexcept;
 
     const std::size_t size_;
-    const std::size_t span_;    // the largest power of two that is not above size_
-    std::vector<float> signs_;  // of each round, +1 or -1
+    const std::size_t span_;    // the largest power of two that does not exceed size_
+    std::vector<float> signs_;  // +1 or -1 for each round and coordinate
 };
 
 }  // namespace qdrantd::vec

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// One row of floats as a datatype stores it (spec search.md §8, new-in-1.20.md §8.1), and its
-// similarity to a query. Formats: docs/formats/vector-chunks.md.
-// How to use: encode() a vector into encoded_bytes() bytes; decode() gives what clients read back; a
-// VectorScorer scores encoded rows, one or many. Cosine rows are normalised before they are encoded,
-// those of uint8 never; a query is prepared as its datatype asks for.
-// Thread safety: VectorCodec: const methods; VectorScorer: one thread. Ownership: a codec copies cheaply;
-// a VectorScorer keeps one of its own. Errors: none; numbers too large for a datatype are cut to its
-// largest. Memory need not be aligned.
+// Encodes dense vectors in their storage datatype and scores them against a query. An encoded
+// vector is called a row; docs/formats/vector-chunks.md describes the formats.
+//
+// encode() writes encoded_bytes() bytes, decode() returns what clients read back, and a
+// VectorScorer scores one or many rows. Callers pass Cosine vectors through scale_for_cosine()
+// before encoding them; VectorScorer prepares queries itself. Memory need not be aligned.
+//
+// Thread safety: VectorCodec's const methods are thread-safe; a VectorScorer belongs to one thread.
+// Ownership: a codec is cheap to copy, and a VectorScorer holds its own copy.
+// Errors: none. Values that are too large for the datatype saturate.
 #pragma once
 
 #include <cstddef>
@@ -31,40 +33,40 @@ class VectorCodec {
   public:
     /// REQUIRES: dimension > 0.
     VectorCodec(std::uint32_t dimension, model::Distance distance,
-             model::Datatype datatype = model::Datatype::kFloat32);
+                model::Datatype datatype = model::Datatype::kFloat32);
 
     [[nodiscard]] std::uint32_t dimension() const { return dimension_; }
     [[nodiscard]] model::Distance distance() const { return distance_; }
     [[nodiscard]] model::Datatype datatype() const { return datatype_; }
-    /// Bytes of an encoded row, a multiple of 4.
+    /// The size of an encoded vector, a multiple of 4.
     [[nodiscard]] std::size_t encoded_bytes() const { return encoded_bytes_; }
 
-    /// From dimension() floats. Unused bytes of `row` become zero.
+    /// Reads dimension() floats. Padding bytes of `row` are zeroed.
     void encode(const float* vector, std::byte* row) const;
-    /// Into dimension() floats.
+    /// Writes dimension() floats.
     void decode(const std::byte* row, float* vector) const;
 
   private:
     friend class VectorScorer;
-    /// What follows the numbers of a row. A row is decoded by `factor` times its codes.
+    /// Follows the codes of a rotated row. The rotated vector is `factor` times the codes.
     struct Trailer {
         float factor = 0;
-        float squared_length = 0;  // of Euclid only
+        float squared_length = 0;  // stored only for Euclid
     };
 
     [[nodiscard]] bool is_rotated() const { return rotation_ != nullptr; }
     void encode_rotated(const float* vector, std::byte* row) const;
-    /// The codes of a rotated row as numbers.
+    /// Converts the codes of a rotated row to floats.
     void unpack_codes(const std::byte* row, float* codes) const;
     [[nodiscard]] Trailer trailer_of(const std::byte* row) const;
 
     std::uint32_t dimension_;
     model::Distance distance_;
     model::Datatype datatype_;
-    std::size_t padded_dimension_;  // of a row, zeros at the end included
-    std::size_t trailer_offset_;  // bytes of the numbers
+    std::size_t padded_dimension_;  // includes the trailing zeros
+    std::size_t trailer_offset_;    // the size of the components in bytes
     std::size_t encoded_bytes_;
-    std::shared_ptr<const Rotation> rotation_;  // of turbo types
+    std::shared_ptr<const Rotation> rotation_;  // only for the turbo datatypes
 };
 
 class VectorScorer {
@@ -72,21 +74,21 @@ class VectorScorer {
     explicit VectorScorer(VectorCodec codec);
 
     [[nodiscard]] const VectorCodec& codec() const { return codec_; }
-    /// A vector as a client sends it, of codec().dimension() floats.
+    /// Sets the query to a vector of codec().dimension() floats, as a client sent it.
     void set_vector(const float* vector);
-    /// An encoded row, which must stay as long as it is the query.
+    /// Sets the query to an encoded vector, which must stay valid while it is the query.
     void set_stored_vector(const std::byte* row);
-    /// The same for whoever links rows: where rows are rotated and padded it takes no rotation, and
-    /// similarities are off by less than the codes are.
+    /// A faster set_stored_vector() for index construction. It skips the rotation of padded turbo
+    /// vectors, which adds less error than the quantization itself.
     void set_stored_for_indexing(const std::byte* row);
 
-    /// Raw similarity, larger is closer; always finite (distance.hpp).
+    /// Returns the raw similarity, which is always finite (distance.hpp).
     [[nodiscard]] float raw(const std::byte* row) const {
         float out = 0;
         score_batch(&row, 1, &out);
         return out;
     }
-    /// out[i] = raw(rows[i]), to the bit, and faster.
+    /// Sets out[i] to exactly raw(rows[i]), faster than separate calls.
     void score_batch(const std::byte* const* rows, std::size_t count, float* out) const;
 
   private:
@@ -96,7 +98,7 @@ class VectorScorer {
     using Floats = std::unique_ptr<float, Free>;
     static Floats floats(std::size_t count);
 
-    /// Own numbers are there.
+    /// Finishes preparing the query once query_buffer_ holds its components.
     void finish_query();
     void finish_rotated(const std::byte* const* rows, std::size_t count, float* out) const;
     void manhattan_rotated(const std::byte* const* rows, std::size_t count, float* out) const;
@@ -104,10 +106,10 @@ class VectorScorer {
     VectorCodec codec_;
     KernelTable::SimilarityMany float_kernel_;
     KernelTable::PackedMany packed_kernel_ = nullptr;
-    Floats query_buffer_;                    // of set_vector(), and of rows that are not floats
-    const float* query_ = nullptr;  // query_buffer_, or a row of floats
-    Floats decoded_;                // a row, for what needs it whole
-    // The query is scale_ times query_ where rows are rotated.
+    Floats query_buffer_;           // holds the query unless it is a stored float32 vector
+    const float* query_ = nullptr;  // points to query_buffer_ or to a stored float32 vector
+    Floats decoded_;                // scratch space for Manhattan over rotated vectors
+    // For rotated vectors, the query is scale_ times query_.
     float scale_ = 1;
     float squared_length_ = 0;
 };
