@@ -27,7 +27,7 @@ bool any_is(const Examples& examples) {
                        [](const auto& value) { return std::holds_alternative<T>(value); });
 }
 
-/// Empty for no examples.
+/// Returns an empty vector if there are no examples.
 Result<model::DenseVector> mean_of_dense(const Examples& examples, std::size_t dimension) {
     model::DenseVector mean;
     for (const auto& example : examples) {
@@ -70,7 +70,7 @@ model::SparseVector sparse_target(const Examples& positive, const Examples& nega
     return sparse;
 }
 
-/// A dense vector counts as one row.
+/// A dense vector counts as a multivector with one inner vector.
 Status join_rows(const Examples& examples, float sign, model::MultiVector& target) {
     for (const auto& example : examples) {
         const auto* dense = std::get_if<model::DenseVector>(&example);
@@ -105,9 +105,9 @@ Result<model::VectorValue> average_target(const Examples& positive, const Exampl
     }
     const auto dimension = std::get<model::DenseVector>(positive.front()).size();
     QD_ASSIGN(auto target, mean_of_dense(positive, dimension));
-    QD_ASSIGN(const auto away, mean_of_dense(negative, dimension));
-    for (std::size_t i = 0; i < away.size(); ++i)
-        target[i] = target[i] + target[i] - away[i];
+    QD_ASSIGN(const auto negative_mean, mean_of_dense(negative, dimension));
+    for (std::size_t i = 0; i < negative_mean.size(); ++i)
+        target[i] = target[i] + target[i] - negative_mean[i];
     return model::VectorValue(std::move(target));
 }
 

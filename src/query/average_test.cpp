@@ -10,7 +10,7 @@ using model::DenseVector;
 using model::MultiVector;
 using model::SparseVector;
 
-TEST(Average, PositiveExamplesAloneGiveTheirMean) {
+TEST(Average, AveragesPositiveExamples) {
     const auto target = average_target({DenseVector{1, 2}, DenseVector{3, 6}}, {});
     ASSERT_TRUE(target.ok());
     EXPECT_EQ(std::get<DenseVector>(*target), (DenseVector{2, 4}));
@@ -29,14 +29,14 @@ TEST(Average, SparseExamplesShareOneListOfIndices) {
     EXPECT_EQ(std::get<SparseVector>(*target), (SparseVector{{1, 5, 7}, {2, 6, -1}}));
 }
 
-TEST(Average, RowsOfMultivectorsAreJoined) {
+TEST(Average, ConcatenatesMultivectors) {
     const auto target = average_target({MultiVector{2, {1, 2, 3, 4}}, DenseVector{5, 6}},
                                        {MultiVector{2, {7, -8}}});
     ASSERT_TRUE(target.ok());
     EXPECT_EQ(std::get<MultiVector>(*target), (MultiVector{2, {1, 2, 3, 4, 5, 6, -7, 8}}));
 }
 
-TEST(Average, ExamplesMustBeAlike) {
+TEST(Average, RejectsMismatchedExamples) {
     const auto longer = average_target({DenseVector{1, 2}, DenseVector{1, 2, 3}}, {});
     ASSERT_FALSE(longer.ok());
     EXPECT_EQ(longer.error().code, ErrorCode::kBadInput);

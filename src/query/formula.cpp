@@ -30,8 +30,8 @@ Error formula_timed_out() {
     return {ErrorCode::kTimeout, "Timeout error: Operation 'Query' timed out"};
 }
 
-/// As clients know it from messages: never with an exponent.
-std::string shown(double value) {
+/// Formats a number as Qdrant's error messages do, never with an exponent.
+std::string format_number(double value) {
     if (std::isnan(value)) return "NaN";
     if (std::isinf(value)) return value > 0 ? "inf" : "-inf";
     std::array<char, 1200> digits{};
@@ -40,9 +40,9 @@ std::string shown(double value) {
     return {digits.data(), end.ptr};
 }
 
-Error not_finite(const std::string& what, double value) {
-    return {ErrorCode::kBadInput,
-            fmt::format("The expression {} = {} produced a non-finite number", what, shown(value))};
+Error not_finite(const std::string& expression_text, double value) {
+    return {ErrorCode::kBadInput, fmt::format("The expression {} = {} produced a non-finite number",
+                                              expression_text, format_number(value))};
 }
 
 std::string_view name_of(FieldUsage use) {
@@ -50,15 +50,15 @@ std::string_view name_of(FieldUsage use) {
     return use == FieldUsage::kDatetime ? "datetime" : "number";
 }
 
-Error unusable(const model::JsonPath& key, FieldUsage use, std::string_view reason) {
+Error invalid_field_value(const model::JsonPath& key, FieldUsage use, std::string_view reason) {
     return {ErrorCode::kBadInput,
             fmt::format("Expected {} value for {} in the payload and/or in the formula defaults. "
                         "Error: {}",
                         name_of(use), key.to_string(), reason)};
 }
 
-/// Does an index of this type hold the value?
-bool is_held(model::FieldType type, const ValueView& value) {
+/// Whether a payload index of this type would store the value.
+bool is_indexable(model::FieldType type, const ValueView& value) {
     using Kind = ValueView::Kind;
     switch (type) {
         case model::FieldType::kInteger:
@@ -80,7 +80,7 @@ bool is_held(model::FieldType type, const ValueView& value) {
     return value.kind == Kind::kString;
 }
 
-/// An index of integers has each value of a point once.
+/// An integer index stores each value only once per point.
 void drop_repeated(std::vector<ValueView>& numbers) {
     const auto smaller = [](const auto& a, const auto& b) { return a.number < b.number; };
     const auto same = [](const auto& a, const auto& b) { return a.number == b.number; };
@@ -88,7 +88,7 @@ void drop_repeated(std::vector<ValueView>& numbers) {
     numbers.erase(std::unique(numbers.begin(), numbers.end(), same), numbers.end());
 }
 
-/// The source whose score `name` means: `$score` or `$score[1]`; none for other names.
+/// Parses the prefetch index from `$score` or `$score[1]`. Returns nullopt for other names.
 std::optional<std::uint64_t> source_of(std::string_view name) {
     constexpr std::string_view kScore = "$score";
     if (!name.starts_with(kScore)) return std::nullopt;
@@ -105,8 +105,9 @@ std::optional<std::uint64_t> source_of(std::string_view name) {
 }  // namespace
 
 struct FormulaEvaluator::Impl {
-    Impl(const model::Formula& given, const model::FieldSchemas& fields, Deadline until)
-        : formula(given), schema(fields), deadline(std::move(until)) {
+    Impl(const model::Formula& source_formula, const model::FieldSchemas& fields,
+         Deadline query_deadline)
+        : formula(source_formula), schema(fields), deadline(std::move(query_deadline)) {
         const auto filters = formula_inputs(formula).conditions;
         const auto indexed = filters.empty() ? nullptr : model::indexed_fields_of(schema);
         for (const auto* filter : filters)
@@ -114,44 +115,45 @@ struct FormulaEvaluator::Impl {
         read_defaults();
     }
 
-    /// One object of them all, by their places, so that they are values like those of payloads.
+    /// Parses the defaults as one JSON object keyed by position, so that they have the same
+    /// representation as payload values.
     void read_defaults() {
         std::string json = "{";
-        std::size_t place = 0;
+        std::size_t position = 0;
         for (const auto& [name, value] : formula.defaults) {
-            json += fmt::format("{}\"{}\":{}", place == 0 ? "" : ",", place, value);
-            ++place;
+            json += fmt::format("{}\"{}\":{}", position == 0 ? "" : ",", position, value);
+            ++position;
         }
         json += '}';
-        if (!defaults.read(json)) return;  // decoded from JSON, so it is some
-        place = 0;
+        if (!defaults.read(json)) return;  // cannot fail: each default was decoded from JSON
+        position = 0;
         for (const auto& [name, value] : formula.defaults) {
-            defaults.values_at(model::JsonPath::key(std::to_string(place++)), values);
+            defaults.values_at(model::JsonPath::key(std::to_string(position++)), values);
             if (values.elements.size() != 1) continue;
             const auto& element = values.elements.front();
             if (const auto source = source_of(name)) {
-                if (element.is_number()) scores_of[*source] = element.number;
+                if (element.is_number()) score_defaults[*source] = element.number;
                 continue;
             }
             if (const auto path = model::JsonPath::parse(name); path.ok())
-                values_of.emplace(*path, element);
+                field_defaults.emplace(*path, element);
         }
     }
 
-    /// The values of a field that count; the default where there is none.
+    /// Returns the usable values of a field, or its default if there are none.
     Result<std::vector<ValueView>*> look_up(const model::JsonPath& key, FieldUsage use) {
         payload.values_at(key, values);
         auto& found = values.elements;
         if (const auto indexed = schema.find(key); indexed != schema.end()) {
             const auto type = indexed->second.type;
-            std::erase_if(found, [type](const auto& value) { return !is_held(type, value); });
+            std::erase_if(found, [type](const auto& value) { return !is_indexable(type, value); });
             if (type == model::FieldType::kInteger) drop_repeated(found);
         }
         if (found.empty()) {
-            const auto standing_in = values_of.find(key);
-            if (standing_in == values_of.end())
-                return unusable(key, use, "No value found in a payload nor defaults");
-            found.push_back(standing_in->second);
+            const auto fallback = field_defaults.find(key);
+            if (fallback == field_defaults.end())
+                return invalid_field_value(key, use, "No value found in a payload nor defaults");
+            found.push_back(fallback->second);
         }
         return &found;
     }
@@ -159,7 +161,7 @@ struct FormulaEvaluator::Impl {
     Result<ValueView> only_value(const model::JsonPath& key, FieldUsage use) {
         QD_ASSIGN(const auto* found, look_up(key, use));
         if (found->size() == 1) return found->front();
-        return unusable(key, use, fmt::format("Value is not a {}", name_of(use)));
+        return invalid_field_value(key, use, fmt::format("Value is not a {}", name_of(use)));
     }
 
     Result<double> evaluate(const model::Expression& expression) {
@@ -174,14 +176,14 @@ struct FormulaEvaluator::Impl {
         const auto source = variable.prefetch;
         if (source < scores->size() && (*scores)[source])
             return static_cast<double>(*(*scores)[source]);
-        const auto standing_in = scores_of.find(source);
-        return standing_in == scores_of.end() ? 0.0 : standing_in->second;
+        const auto fallback = score_defaults.find(source);
+        return fallback == score_defaults.end() ? 0.0 : fallback->second;
     }
 
     Result<double> value(const model::PayloadVariable& variable) {
         QD_ASSIGN(const auto found, only_value(variable.key, FieldUsage::kNumber));
         if (found.is_number()) return found.number;
-        return unusable(variable.key, FieldUsage::kNumber, "Value is not a number");
+        return invalid_field_value(variable.key, FieldUsage::kNumber, "Value is not a number");
     }
 
     Result<double> value(const model::ConditionValue& condition) {
@@ -194,10 +196,11 @@ struct FormulaEvaluator::Impl {
     Result<double> value(const model::GeoDistance& distance) {
         QD_ASSIGN(const auto* found, look_up(distance.to, FieldUsage::kGeoPoint));
         auto nearest = std::numeric_limits<double>::infinity();
-        for (const auto& one : *found) {
-            if (!one.place)
-                return unusable(distance.to, FieldUsage::kGeoPoint, "Value is not a geo point");
-            nearest = std::min(nearest, model::geo_distance(distance.origin, *one.place));
+        for (const auto& location : *found) {
+            if (!location.place)
+                return invalid_field_value(distance.to, FieldUsage::kGeoPoint,
+                                           "Value is not a geo point");
+            nearest = std::min(nearest, model::geo_distance(distance.origin, *location.place));
         }
         return nearest;
     }
@@ -212,7 +215,7 @@ struct FormulaEvaluator::Impl {
                                 ? model::parse_datetime(found.string)
                                 : std::nullopt;
         if (micros) return static_cast<double>(*micros) / kMicros;
-        return unusable(variable.key, FieldUsage::kDatetime, "Value is not a datetime");
+        return invalid_field_value(variable.key, FieldUsage::kDatetime, "Value is not a datetime");
     }
 
     Result<double> value(const model::ListExpression& list) {
@@ -220,20 +223,20 @@ struct FormulaEvaluator::Impl {
         double result = list.kind == Kind::kMult ? 1 : 0;
         bool first = true;
         for (const auto& part : list.parts) {
-            QD_ASSIGN(const double one, evaluate(part));
+            QD_ASSIGN(const double operand, evaluate(part));
             switch (list.kind) {
                 case Kind::kSum:
-                    result += one;
+                    result += operand;
                     break;
                 case Kind::kMult:
-                    if (one == 0) return 0.0;
-                    result *= one;
+                    if (operand == 0) return 0.0;
+                    result *= operand;
                     break;
                 case Kind::kMax:
-                    result = first ? one : std::max(result, one);
+                    result = first ? operand : std::max(result, operand);
                     break;
                 case Kind::kMin:
-                    result = first ? one : std::min(result, one);
+                    result = first ? operand : std::min(result, operand);
                     break;
             }
             first = false;
@@ -246,7 +249,7 @@ struct FormulaEvaluator::Impl {
         QD_ASSIGN(const double x, evaluate(*unary.of));
         const auto finite = [x](std::string_view form, double result) -> Result<double> {
             if (std::isfinite(result)) return result;
-            return not_finite(fmt::format(fmt::runtime(form), shown(x)), result);
+            return not_finite(fmt::format(fmt::runtime(form), format_number(x)), result);
         };
         switch (unary.kind) {
             case Kind::kNeg:
@@ -274,7 +277,7 @@ struct FormulaEvaluator::Impl {
         if (right == 0 && division.by_zero_default) return *division.by_zero_default;
         const double result = left / right;
         if (std::isfinite(result)) return result;
-        return not_finite(fmt::format("{}/{}", shown(left), shown(right)), result);
+        return not_finite(fmt::format("{}/{}", format_number(left), format_number(right)), result);
     }
 
     Result<double> value(const model::Power& power) {
@@ -282,7 +285,8 @@ struct FormulaEvaluator::Impl {
         QD_ASSIGN(const double exponent, evaluate(*power.exponent));
         const double result = std::pow(base, exponent);
         if (std::isfinite(result)) return result;
-        return not_finite(fmt::format("{}^{}", shown(base), shown(exponent)), result);
+        return not_finite(fmt::format("{}^{}", format_number(base), format_number(exponent)),
+                          result);
     }
 
     Result<double> value(const model::Decay& decay) {
@@ -310,10 +314,10 @@ struct FormulaEvaluator::Impl {
     std::size_t expressions = 0;  // evaluated so far
     std::map<const model::Filter*, model::FilterEvaluator> conditions;
     model::PayloadReader defaults;
-    std::map<model::JsonPath, ValueView> values_of;  // defaults
-    std::map<std::uint64_t, double> scores_of;       // defaults, by source
+    std::map<model::JsonPath, ValueView> field_defaults;  // by payload key
+    std::map<std::uint64_t, double> score_defaults;       // by prefetch index
 
-    // Of the point at hand.
+    // State for the point being scored.
     model::PayloadReader payload;
     model::PathValues values;
     const model::PointView* point = nullptr;
@@ -330,13 +334,13 @@ Result<double> FormulaEvaluator::score(const model::PointView& point,
                                        const std::vector<std::optional<float>>& scores) {
     auto& impl = *impl_;
     if (!impl.payload.read(point.payload_json))
-        return Error{ErrorCode::kInternal, "the payload of a point is no JSON"};
+        return Error{ErrorCode::kInternal, "the payload of a point is not valid JSON"};
     impl.point = &point;
     impl.scores = &scores;
     QD_ASSIGN(const double result, impl.evaluate(impl.formula.root));
     if (std::abs(result) <= FLT_MAX) return result;
-    const double beyond = std::isnan(result) ? result : std::copysign(HUGE_VAL, result);
-    return not_finite(shown(result) + " as f32", beyond);
+    const double overflowed = std::isnan(result) ? result : std::copysign(HUGE_VAL, result);
+    return not_finite(format_number(result) + " as f32", overflowed);
 }
 
 }  // namespace qdrantd::query

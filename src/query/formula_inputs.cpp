@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a formula is made of, whatever the points are.
+// Static analysis of formulas: validation, and the inputs that they read.
 #include <set>
 
 #include <fmt/core.h>
@@ -10,21 +10,21 @@ namespace qdrantd::query {
 
 namespace {
 
-Error invalid(std::string_view what) {
-    return {ErrorCode::kBadInput, fmt::format("Validation failed: {}", what)};
+Error invalid(std::string_view problem) {
+    return {ErrorCode::kBadInput, fmt::format("Validation failed: {}", problem)};
 }
 
-/// Calls `visit` for an expression and all inside it; ends with its first error.
+/// Calls `visit` for an expression and all its subexpressions. Stops at the first error.
 template <typename Visit>
-Status each_expression(const model::Expression& expression, const Visit& visit) {
+Status for_each_expression(const model::Expression& expression, const Visit& visit) {
     QD_TRY(visit(expression));
     const auto inner = [&](const model::ExpressionPtr& part) {
-        return part ? each_expression(*part, visit) : Status();
+        return part ? for_each_expression(*part, visit) : Status();
     };
     const auto& node = expression.node;
     if (const auto* list = std::get_if<model::ListExpression>(&node)) {
         for (const auto& part : list->parts)
-            QD_TRY(each_expression(part, visit));
+            QD_TRY(for_each_expression(part, visit));
     }
     if (const auto* unary = std::get_if<model::UnaryExpression>(&node)) QD_TRY(inner(unary->of));
     if (const auto* division = std::get_if<model::Division>(&node)) {
@@ -73,7 +73,7 @@ model::JsonPath top_key(const model::JsonPath& path) {
     return model::JsonPath::key(std::get<model::JsonPath::Key>(path.steps().front()).name);
 }
 
-/// What the conditions of a filter read.
+/// Collects the payload keys and vector names that a filter reads.
 struct FilterReads {
     std::set<model::JsonPath>* keys;
     std::set<std::string>* vectors;
@@ -102,7 +102,7 @@ struct FilterReads {
 }  // namespace
 
 Status check_formula(const model::Formula& formula) {
-    return each_expression(formula.root, check_expression);
+    return for_each_expression(formula.root, check_expression);
 }
 
 FormulaInputs formula_inputs(const model::Formula& formula) {
@@ -120,7 +120,7 @@ FormulaInputs formula_inputs(const model::Formula& formula) {
             inputs.conditions.push_back(condition->filter.get());
         return {};
     };
-    ignore_result(each_expression(formula.root, visit), "looking does not fail");
+    ignore_result(for_each_expression(formula.root, visit), "the visitor never fails");
     return inputs;
 }
 

@@ -55,7 +55,7 @@ class FormulaTest : public ::testing::Test {
     model::FieldSchemas schema;
 };
 
-TEST_F(FormulaTest, ScoresOfSourcesAreVariables) {
+TEST_F(FormulaTest, ReadsPrefetchScores) {
     const Expression second{model::ScoreVariable{1}};
     EXPECT_FLOAT_EQ(*score({model::ScoreVariable{0}}, "{}", {0.5F, 0.25F}), 0.5F);
     EXPECT_FLOAT_EQ(*score(second, "{}", {0.5F, 0.25F}), 0.25F);
@@ -80,7 +80,7 @@ TEST_F(FormulaTest, FieldsHaveExactlyOneNumber) {
     EXPECT_EQ(error(field("a"), R"({"a":null})"), start + "Value is not a number");
 }
 
-TEST_F(FormulaTest, IndexedFieldsHaveTheValuesOfTheirIndex) {
+TEST_F(FormulaTest, IndexedFieldsUseOnlyIndexableValues) {
     defaults = {{"a", "3"}};
     schema[*JsonPath::parse("a")].type = model::FieldType::kInteger;
     EXPECT_FLOAT_EQ(*score(field("a"), R"({"a":null})"), 3);
@@ -92,7 +92,7 @@ TEST_F(FormulaTest, IndexedFieldsHaveTheValuesOfTheirIndex) {
     EXPECT_FALSE(score(field("a"), R"({"a":[5,5]})").ok());
 }
 
-TEST_F(FormulaTest, ArithmeticIsThatOfDoubles) {
+TEST_F(FormulaTest, EvaluatesArithmetic) {
     EXPECT_FLOAT_EQ(*score(list(List::kSum, {number(1), number(2.5F)})), 3.5F);
     EXPECT_FLOAT_EQ(*score(list(List::kSum, {})), 0);
     EXPECT_FLOAT_EQ(*score(list(List::kMult, {number(2), number(2.5F)})), 5);
@@ -106,7 +106,7 @@ TEST_F(FormulaTest, ArithmeticIsThatOfDoubles) {
     EXPECT_FLOAT_EQ(*score({model::Power{share(number(2)), share(number(10))}}), 1024);
 }
 
-TEST_F(FormulaTest, LargestAndSmallestLookAtAllOperands) {
+TEST_F(FormulaTest, MaxAndMinEvaluateAllOperands) {
     const std::string payload = R"({"a":0.5})";
     EXPECT_FLOAT_EQ(*score(list(List::kMax, {number(1), field("a")}), payload), 1);
     EXPECT_FLOAT_EQ(*score(list(List::kMin, {number(1), field("a")}), payload), 0.5F);
@@ -117,16 +117,16 @@ TEST_F(FormulaTest, LargestAndSmallestLookAtAllOperands) {
     EXPECT_EQ(error(list(List::kMin, {})), "Validation failed: `min` needs at least one operand");
 }
 
-TEST_F(FormulaTest, ZeroEndsProductsAndQuotientsEarly) {
+TEST_F(FormulaTest, ZeroShortCircuitsProductsAndQuotients) {
     EXPECT_FLOAT_EQ(*score(list(List::kMult, {number(0), field("missing")})), 0);
     EXPECT_FALSE(score(list(List::kMult, {field("missing"), number(0)})).ok());
     EXPECT_FLOAT_EQ(*score(divide(number(0), field("missing"))), 0);
     EXPECT_FLOAT_EQ(*score(divide(number(1), number(0), 3.0F)), 3);
 }
 
-TEST_F(FormulaTest, ResultsAreFinite) {
-    const auto text = [](const std::string& what) {
-        return "The expression " + what + " produced a non-finite number";
+TEST_F(FormulaTest, RejectsNonFiniteResults) {
+    const auto text = [](const std::string& description) {
+        return "The expression " + description + " produced a non-finite number";
     };
     EXPECT_EQ(error(divide(number(1), number(0))), text("1/0 = inf"));
     EXPECT_EQ(error(unary(Unary::kSqrt, number(-3))), text("√-3 = NaN"));
@@ -166,7 +166,7 @@ TEST_F(FormulaTest, DecaysAreHalfAtTheirScale) {
     EXPECT_TRUE(decay(Kind::kLinear, 1, 1, 1).ok());
 }
 
-TEST_F(FormulaTest, DatesAreSecondsAndPlacesAreMetres) {
+TEST_F(FormulaTest, UsesSecondsForDatesAndMetresForDistances) {
     const auto path = *JsonPath::parse("x");
     EXPECT_FLOAT_EQ(*score({model::DatetimeConstant{1'735'689'600'000'000}}), 1'735'689'600.0F);
     EXPECT_FLOAT_EQ(*score({model::DatetimeVariable{path}}, R"({"x":"2025-01-01"})"),
@@ -174,7 +174,7 @@ TEST_F(FormulaTest, DatesAreSecondsAndPlacesAreMetres) {
     EXPECT_FALSE(score({model::DatetimeVariable{path}}, R"({"x":5})").ok());
     const Expression distance{model::GeoDistance{{0, 0}, path}};
     EXPECT_NEAR(*score(distance, R"({"x":{"lat":1,"lon":1}})"), 157249.59F, 1);
-    // The nearest of several.
+    // With several locations, the nearest one counts.
     EXPECT_NEAR(*score(distance, R"({"x":[{"lat":9,"lon":9},{"lat":1,"lon":1}]})"), 157249.59F, 1);
     EXPECT_FALSE(score(distance, R"({"x":{"lat":1}})").ok());
     defaults = {{"x", R"({"lat":0,"lon":0})"}};

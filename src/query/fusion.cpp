@@ -15,38 +15,39 @@ namespace {
 
 using Points = std::vector<model::ScoredPoint>;
 
-float rank_score(std::size_t place, std::uint64_t k, float weight) {
+float rank_score(std::size_t rank, std::uint64_t k, float weight) {
     if (!(weight > 0)) return 0;
-    return 1.0F / ((static_cast<float>(place) + 1.0F) / weight + static_cast<float>(k) - 1.0F);
+    return 1.0F / ((static_cast<float>(rank) + 1.0F) / weight + static_cast<float>(k) - 1.0F);
 }
 
 void score_by_rank(Points& list, std::uint64_t k, float weight) {
-    for (std::size_t place = 0; place < list.size(); ++place)
-        list[place].score = rank_score(place, k, weight);
+    for (std::size_t rank = 0; rank < list.size(); ++rank)
+        list[rank].score = rank_score(rank, k, weight);
 }
 
-/// Three standard deviations around the mean become 0 to 1; what lies beyond is not cut.
+/// Maps the range of three standard deviations around the mean to 0..1. Outliers are not clamped.
 void score_by_distribution(Points& list) {
     float mean = 0;
-    float squares = 0;  // of the differences from the mean (Welford, 1962)
+    float squares = 0;  // sum of squared deviations (Welford, 1962)
     float count = 0;
     for (const auto& point : list) {
         count += 1;
-        const float before = point.score - mean;
-        mean += before / count;
-        squares += before * (point.score - mean);
+        const float delta = point.score - mean;
+        mean += delta / count;
+        squares += delta * (point.score - mean);
     }
     const float deviation = count > 1 ? std::sqrt(squares / (count - 1)) : 0;
     const float low = mean - 3 * deviation;
     const float width = mean + 3 * deviation - low;
     for (auto& point : list) {
-        const float place = (point.score - low) / width;
-        // Equal scores have no width; that of the largest has no float.
-        point.score = width > 0 && std::isfinite(width) && std::isfinite(place) ? place : 0.5F;
+        const float normalized = (point.score - low) / width;
+        // The width is zero for equal scores, and overflows for huge ones.
+        point.score =
+            width > 0 && std::isfinite(width) && std::isfinite(normalized) ? normalized : 0.5F;
     }
 }
 
-/// An `order_by` list has a point once for each of its values.
+/// An `order_by` list contains a point once for each of its values.
 void drop_repeated_points(Points& list) {
     if (list.empty() || !list.front().order_value) return;
     std::unordered_set<model::PointKey> seen;
@@ -74,7 +75,7 @@ Points fuse(std::vector<Points> lists, const model::FusionInput& fusion,
             const std::vector<bool>& holds_distances) {
     const bool by_rank = fusion.kind == model::FusionInput::Kind::kRrf;
     std::vector<FusedPoint> fused;
-    std::unordered_map<model::PointKey, std::size_t> places;
+    std::unordered_map<model::PointKey, std::size_t> index_by_key;
     for (std::size_t i = 0; i < lists.size(); ++i) {
         auto& list = lists[i];
         drop_repeated_points(list);
@@ -89,9 +90,10 @@ Points fuse(std::vector<Points> lists, const model::FusionInput& fusion,
         }
         for (std::size_t rank = 0; rank < list.size(); ++rank) {
             auto& point = list[rank];
-            const auto [found, fresh] = places.try_emplace(model::point_key(point), fused.size());
-            auto& entry = fresh ? fused.emplace_back(FusedPoint{&point}) : fused[found->second];
-            if (!fresh) entry.point->score += point.score;
+            const auto [found, inserted] =
+                index_by_key.try_emplace(model::point_key(point), fused.size());
+            auto& entry = inserted ? fused.emplace_back(FusedPoint{&point}) : fused[found->second];
+            if (!inserted) entry.point->score += point.score;
             if (!by_rank && point.order_value) entry.order_rank = std::min(entry.order_rank, rank);
         }
     }

@@ -28,7 +28,7 @@ std::map<std::uint64_t, float> scores(const std::vector<ScoredPoint>& points) {
     return all;
 }
 
-TEST(Fusion, RanksGiveScoresWhateverTheScoresWere) {
+TEST(Fusion, RrfUsesOnlyRanks) {
     const auto fused = fuse({{hit(1, 3), hit(2, 9), hit(3, 1)}, {hit(2, 0.1F)}}, {});
     ASSERT_EQ(fused.size(), 3U);
     EXPECT_EQ(fused[0].id, PointId(2));
@@ -46,20 +46,20 @@ TEST(Fusion, WeightsStretchRanks) {
     EXPECT_FLOAT_EQ(fused[2].score, 0.5F);
 }
 
-TEST(Fusion, ListWithoutWeightKeepsItsPoints) {
+TEST(Fusion, ZeroWeightListKeepsItsPoints) {
     FusionInput fusion;
     fusion.weights = {1.0F, 0.0F};
     const auto fused = fuse({{hit(1, 0)}, {hit(2, 0)}}, fusion);
     EXPECT_EQ(scores(fused), (std::map<std::uint64_t, float>{{1, 0.5F}, {2, 0.0F}}));
 }
 
-TEST(Fusion, ScoresWithoutMeasurableDistancesAreEqual) {
+TEST(Fusion, DbsfHandlesOverflowingDeviation) {
     FusionInput fusion;
     fusion.kind = FusionInput::Kind::kDbsf;
-    constexpr float kMost = std::numeric_limits<float>::max();
+    constexpr float kLargest = std::numeric_limits<float>::max();
     std::vector<ScoredPoint> list;
     for (std::uint64_t id = 0; id < 100; ++id)
-        list.push_back(hit(id, id % 2 == 0 ? kMost : -kMost));
+        list.push_back(hit(id, id % 2 == 0 ? kLargest : -kLargest));
     for (const auto& point : fuse({list, {hit(1, 1), hit(2, 1)}}, fusion))
         EXPECT_EQ(point.score, point.id.number() == 1 || point.id.number() == 2 ? 1.0F : 0.5F);
 }
@@ -72,17 +72,17 @@ TEST(Fusion, LargeKFlattensRanks) {
     EXPECT_FLOAT_EQ(fused[1].score, 1.0F / 61);
 }
 
-TEST(Fusion, DistributionsBecomeOneScale) {
+TEST(Fusion, DbsfNormalizesEachList) {
     const FusionInput fusion{FusionInput::Kind::kDbsf, 2, {}};
     const auto fused = fuse({{hit(1, 0.9F), hit(2, 0.8F), hit(3, 0.7F)}, {hit(3, 100)}}, fusion);
     const auto all = scores(fused);
     EXPECT_NEAR(all.at(1), 0.6667F, 1e-4F);
     EXPECT_NEAR(all.at(2), 0.5F, 1e-4F);
-    EXPECT_NEAR(all.at(3), 0.3333F + 0.5F, 1e-4F);  // alone in a list: the middle
+    EXPECT_NEAR(all.at(3), 0.3333F + 0.5F, 1e-4F);  // a single point scores 0.5
     EXPECT_EQ(fused.front().id, PointId(3));
 }
 
-TEST(Fusion, EqualScoresAreInTheMiddle) {
+TEST(Fusion, DbsfMapsEqualScoresToOneHalf) {
     const FusionInput fusion{FusionInput::Kind::kDbsf, 2, {}};
     for (const auto& [id, score] : scores(fuse({{hit(1, 7), hit(2, 7)}, {}}, fusion)))
         EXPECT_FLOAT_EQ(score, 0.5F) << id;
@@ -127,7 +127,7 @@ TEST(Fusion, EqualIdsUnderDifferentShardKeysAreDifferentPoints) {
     EXPECT_EQ(fuse({{hit(1, 1)}, {other}}, {}).size(), 2U);
 }
 
-TEST(Fusion, FirstListTellsWhatElseIsKnownOfAPoint) {
+TEST(Fusion, TakesOtherFieldsFromTheFirstList) {
     const auto fused = fuse({{hit(1, 1, 4)}, {hit(1, 1, 9)}}, {});
     ASSERT_EQ(fused.size(), 1U);
     EXPECT_EQ(fused.front().version, 4U);

@@ -10,15 +10,15 @@ namespace qdrantd::query {
 
 namespace {
 
-/// Queries of one phase; groups that are not full then stay so.
+/// The maximum number of queries per phase. Groups that are not full by then stay incomplete.
 constexpr std::size_t kRoundsMax = 10;
 /// MMR takes quadratic time, so without a `candidates_limit` its list doubles only a few times.
-constexpr std::size_t kUnlimitedDiverseRoundsMax = 4;
+constexpr std::size_t kUnlimitedMmrRoundsMax = 4;
 
-void widen_prefetches(model::QueryStage& stage, std::uint64_t times) {
+void widen_prefetches(model::QueryStage& stage, std::uint64_t factor) {
     for (auto& prefetch : stage.prefetch) {
-        prefetch.limit = saturating_product(prefetch.limit, times);
-        widen_prefetches(prefetch, times);
+        prefetch.limit = saturating_product(prefetch.limit, factor);
+        widen_prefetches(prefetch, factor);
     }
 }
 
@@ -34,18 +34,18 @@ bool has_fused_scores(const model::QueryStage& stage) {
            std::any_of(stage.prefetch.begin(), stage.prefetch.end(), has_fused_scores);
 }
 
-/// What of a payload has all values of `path`.
-model::JsonPath part_with(const model::JsonPath& path) {
+/// Returns the payload selector that covers all values of `path`.
+model::JsonPath path_to_fetch(const model::JsonPath& path) {
     const auto& steps = path.steps();
-    // A part of an array would count its elements anew.
-    const bool by_place = std::any_of(steps.begin(), steps.end(), [](const auto& step) {
+    // Selecting part of an array would renumber its elements.
+    const bool has_array_index = std::any_of(steps.begin(), steps.end(), [](const auto& step) {
         return std::holds_alternative<model::JsonPath::Index>(step);
     });
-    if (!by_place) return path;
+    if (!has_array_index) return path;
     return model::JsonPath::key(std::get<model::JsonPath::Key>(steps.front()).name);
 }
 
-/// The values of groups, as conditions list them.
+/// Group ids in the form that match conditions need.
 struct GroupValues {
     std::vector<std::string> strings;
     std::vector<std::int64_t> integers;
@@ -53,7 +53,7 @@ struct GroupValues {
     void add(const model::GroupId& id) {
         if (const auto* text = std::get_if<std::string>(&id)) strings.push_back(*text);
         if (const auto* number = std::get_if<std::int64_t>(&id)) integers.push_back(*number);
-        // Conditions know no larger integers: their points are told apart by their ids.
+        // Conditions cannot express larger integers, so those points are excluded only by id.
     }
     template <typename MatchList>
     void append(const model::JsonPath& key, std::vector<model::Condition>& to) const {
@@ -79,15 +79,15 @@ std::optional<model::Query> GroupSearch::next() {
     if (phase_ == Phase::kDone) return std::nullopt;
     auto query = query_.query;
     query.offset = 0;
-    query.with_payload = {model::PayloadSelector::Kind::kInclude, {part_with(query_.group_by)}};
+    query.with_payload = {model::PayloadSelector::Kind::kInclude, {path_to_fetch(query_.group_by)}};
     query.with_vector = {};
     if (!query.root.filter) query.root.filter.emplace();
     if (strategy_ == Strategy::kFusedList) {
         query.root.limit = UINT64_MAX;  // the limits of the prefetches bound the list
         return query;
     }
-    requested_ =
-        saturating_product(saturating_product(query_.query.root.limit, query_.group_size), limit_multiplier_);
+    requested_ = saturating_product(saturating_product(query_.query.root.limit, query_.group_size),
+                                    limit_multiplier_);
     query.root.limit = requested_;
     widen_prefetches(query.root, query_.group_size);
     add_conditions(*query.root.filter);
@@ -131,7 +131,7 @@ std::vector<model::GroupId> GroupSearch::groups_of(const model::ScoredPoint& hit
         } else if (value.kind == Kind::kUnsigned) {
             ids.emplace(value.large);
         } else {
-            return {};  // one value that names no group keeps the point out of all
+            return {};  // one value that is not a valid group id excludes the point from all groups
         }
     }
     return {ids.begin(), ids.end()};
@@ -139,47 +139,49 @@ std::vector<model::GroupId> GroupSearch::groups_of(const model::ScoredPoint& hit
 
 void GroupSearch::take(std::vector<model::ScoredPoint> hits) {
     if (strategy_ == Strategy::kMmrList) return take_mmr_list(std::move(hits));
-    // Without prefetches all that there is came; with them, all that they lead to.
-    const bool is_all = strategy_ == Strategy::kFusedList || hits.empty() ||
-                        (query_.query.root.prefetch.empty() && hits.size() < requested_);
+    // A short result proves that nothing is left only if no prefetch limits the candidates.
+    const bool exhausted = strategy_ == Strategy::kFusedList || hits.empty() ||
+                           (query_.query.root.prefetch.empty() && hits.size() < requested_);
     if (!add(std::move(hits))) limit_multiplier_ = saturating_product(limit_multiplier_, 2);
-    const bool ends = ++rounds_ == kRoundsMax;
+    const bool is_last_round = ++rounds_ == kRoundsMax;
     const bool enough = groups_.size() >= query_.query.root.limit;
-    if (is_all || (enough && top_groups_are_full())) {
+    if (exhausted || (enough && top_groups_are_full())) {
         phase_ = Phase::kDone;
     } else if (phase_ == Phase::kFill) {
-        if (ends || top_groups_are_full()) phase_ = Phase::kDone;
-    } else if (enough || ends) {
+        if (is_last_round || top_groups_are_full()) phase_ = Phase::kDone;
+    } else if (enough || is_last_round) {
         phase_ = Phase::kFill;
         rounds_ = 0;
     }
 }
 
 void GroupSearch::take_mmr_list(std::vector<model::ScoredPoint> hits) {
-    const bool is_all = hits.size() < requested_;
+    const bool exhausted = hits.size() < requested_;
     seen_.clear();
     groups_.clear();
     group_indexes_.clear();
     add(std::move(hits));
     limit_multiplier_ = saturating_product(limit_multiplier_, 2);
     const auto& mmr = *query_as<model::NearestInput>(query_.query.root)->mmr;
-    const bool ends = ++rounds_ == (mmr.candidates_limit ? kRoundsMax : kUnlimitedDiverseRoundsMax);
-    if (is_all || ends || (groups_.size() >= query_.query.root.limit && top_groups_are_full()))
+    const bool is_last_round =
+        ++rounds_ == (mmr.candidates_limit ? kRoundsMax : kUnlimitedMmrRoundsMax);
+    if (exhausted || is_last_round ||
+        (groups_.size() >= query_.query.root.limit && top_groups_are_full()))
         phase_ = Phase::kDone;
 }
 
-/// False when no group grew.
+/// Returns false if no group grew.
 bool GroupSearch::add(std::vector<model::ScoredPoint> hits) {
     bool added = false;
     for (auto& hit : hits) {
-        // An order shows a point once for each value.
+        // An `order_by` query returns a point once for each of its values.
         if (!seen_.insert(model::point_key(hit)).second) continue;
         const auto ids = groups_of(hit);
         hit.payload_json.reset();
         for (const auto& id : ids) {
-            const auto [place, fresh] = group_indexes_.try_emplace(id, groups_.size());
-            if (fresh) groups_.push_back({id, {}, {}});
-            auto& group = groups_[place->second];
+            const auto [entry, inserted] = group_indexes_.try_emplace(id, groups_.size());
+            if (inserted) groups_.push_back({id, {}, {}});
+            auto& group = groups_[entry->second];
             if (is_full(group)) continue;
             group.hits.push_back(hit);
             added = true;
@@ -197,12 +199,14 @@ std::size_t GroupSearch::top_group_count() const {
 }
 
 bool GroupSearch::top_groups_are_full() const {
-    return std::all_of(groups_.begin(), groups_.begin() + static_cast<std::ptrdiff_t>(top_group_count()),
+    return std::all_of(groups_.begin(),
+                       groups_.begin() + static_cast<std::ptrdiff_t>(top_group_count()),
                        [this](const auto& group) { return is_full(group); });
 }
 
 std::vector<model::PointGroup> GroupSearch::take_groups(Order order) {
-    // A later query may find a better point, because another filter leads a graph search to it.
+    // A later query may find a better point, because its filter changes the path of the graph
+    // search.
     if (order != Order::kDiscoveryOrder) sort(order);
     groups_.resize(top_group_count());
     return std::move(groups_);

@@ -14,7 +14,7 @@ namespace {
 using model::GroupId;
 using model::PointId;
 
-/// Points by score, as a collection would give them: id 1 is the best.
+/// Simulates a collection in which scores descend with the id, so id 1 is the best hit.
 class GroupsTest : public ::testing::Test {
   protected:
     void add(const std::string& group) { payloads_.push_back(R"({"g":)" + group + "}"); }
@@ -37,15 +37,15 @@ class GroupsTest : public ::testing::Test {
         }
         return hits;
     }
-    /// The ids in each group, by its id as text.
+    /// Returns each group's id as text, with the ids of its points.
     std::vector<std::pair<std::string, std::vector<std::uint64_t>>> groups(
         std::uint64_t limit, std::uint64_t size, std::optional<model::QueryInput> query = {}) {
-        model::GroupsQuery wanted;
-        wanted.query.root.limit = limit;
-        wanted.query.root.query = std::move(query);
-        wanted.group_by = model::JsonPath::key("g");
-        wanted.group_size = size;
-        GroupSearch search(wanted);
+        model::GroupsQuery request;
+        request.query.root.limit = limit;
+        request.query.root.query = std::move(query);
+        request.group_by = model::JsonPath::key("g");
+        request.group_size = size;
+        GroupSearch search(request);
         while (const auto next = search.next()) {
             search.take(run(*next, search.excluded()));
             ++queries_;
@@ -91,7 +91,7 @@ TEST_F(GroupsTest, TheBestGroupsAreFilled) {
     EXPECT_EQ(groups(2, 2), (Groups{{"1", {1, 57}}, {"2", {2, 58}}}));
 }
 
-TEST_F(GroupsTest, PointsWithValuesThatNameNoGroupAreLeftOut) {
+TEST_F(GroupsTest, SkipsPointsWithInvalidGroupValues) {
     for (int i = 0; i < 300; ++i)
         add("1.5");
     for (const auto* group : {"true", "null", R"({"x":1})", "[[1]]", R"(["a",1.5])", "[]"})
@@ -106,7 +106,7 @@ TEST_F(GroupsTest, NumbersAndTextsAreDifferentGroups) {
     EXPECT_EQ(groups(5, 2), (Groups{{"1", {1}}, {"1", {2}}}));
 }
 
-TEST_F(GroupsTest, FusedScoresOfOneAnswerStayTogether) {
+TEST_F(GroupsTest, FusionNeedsOnlyOneQuery) {
     for (int i = 0; i < 20; ++i)
         add(R"("a")");
     add(R"("b")");
@@ -115,16 +115,16 @@ TEST_F(GroupsTest, FusedScoresOfOneAnswerStayTogether) {
 }
 
 TEST_F(GroupsTest, FusionKeepsTheLimitsOfItsPrefetches) {
-    model::GroupsQuery wanted;
-    wanted.query.root.query = model::FusionInput{};
-    wanted.query.root.prefetch.emplace_back().limit = 20;
-    wanted.group_by = model::JsonPath::key("g");
-    const auto query = GroupSearch(wanted).next();
+    model::GroupsQuery request;
+    request.query.root.query = model::FusionInput{};
+    request.query.root.prefetch.emplace_back().limit = 20;
+    request.group_by = model::JsonPath::key("g");
+    const auto query = GroupSearch(request).next();
     EXPECT_EQ(query->root.prefetch.front().limit, 20U);
     EXPECT_TRUE(query->root.filter->empty());
 }
 
-TEST_F(GroupsTest, DiverseListsStopGrowingWhenNoGroupCanBeFilled) {
+TEST_F(GroupsTest, MmrListsStopGrowingWhenNoGroupCanBeFilled) {
     for (int i = 0; i < 5000; ++i)
         add(std::to_string(i));
     model::NearestInput diverse;

@@ -7,12 +7,12 @@
 namespace qdrantd::query {
 
 Result<std::vector<std::size_t>> select_mmr(const PairwiseScorer& vectors, float diversity,
-                                              std::uint64_t limit,
-                                              const std::function<Status()>& check_cancelled) {
+                                            std::uint64_t limit,
+                                            const std::function<Status()>& check_cancelled) {
     struct Candidate {
-        std::size_t place = 0;
+        std::size_t index = 0;
         float relevance = 0;
-        float likeness = -FLT_MAX;  // to the most similar one that was picked
+        float max_similarity = -FLT_MAX;  // to the candidates selected so far
     };
     // With multivectors the comparisons for a single pick can take seconds.
     constexpr std::size_t kCostPerCheck = std::size_t{1} << 20;
@@ -23,33 +23,35 @@ Result<std::vector<std::size_t>> select_mmr(const PairwiseScorer& vectors, float
         cost = 0;
         return check_cancelled();
     };
-    std::vector<Candidate> left;
+    std::vector<Candidate> remaining;
     for (std::size_t i = 1; i < vectors.size(); ++i) {
         QD_TRY(charge(0, i));
-        left.push_back({i, vectors.similarity(0, i)});
+        remaining.push_back({i, vectors.similarity(0, i)});
     }
-    const float closeness = 1.0F - diversity;
+    const float relevance_weight = 1.0F - diversity;
     std::vector<std::size_t> picked;
-    while (!left.empty() && picked.size() < limit) {
+    while (!remaining.empty() && picked.size() < limit) {
         QD_TRY(check_cancelled());
-        const auto value = [&](const Candidate& one) {
-            return picked.empty() ? one.relevance
-                                  : closeness * one.relevance - diversity * one.likeness;
+        const auto value = [&](const Candidate& candidate) {
+            return picked.empty() ? candidate.relevance
+                                  : relevance_weight * candidate.relevance -
+                                        diversity * candidate.max_similarity;
         };
-        // Of equal ones the last, whose place then goes to the one at the end: the choice among
-        // equals that clients know.
+        // Ties go to the last candidate, and the winner is removed by swapping. This matches
+        // Qdrant's choice among equal candidates.
         std::size_t best = 0;
-        for (std::size_t i = 1; i < left.size(); ++i) {
-            if (!(value(left[i]) < value(left[best]))) best = i;
+        for (std::size_t i = 1; i < remaining.size(); ++i) {
+            if (!(value(remaining[i]) < value(remaining[best]))) best = i;
         }
-        const auto place = left[best].place;
-        left[best] = left.back();
-        left.pop_back();
-        picked.push_back(place - 1);
+        const auto index = remaining[best].index;
+        remaining[best] = remaining.back();
+        remaining.pop_back();
+        picked.push_back(index - 1);
         if (picked.size() == limit) break;
-        for (auto& one : left) {
-            QD_TRY(charge(one.place, place));
-            one.likeness = std::max(one.likeness, vectors.similarity(one.place, place));
+        for (auto& candidate : remaining) {
+            QD_TRY(charge(candidate.index, index));
+            candidate.max_similarity =
+                std::max(candidate.max_similarity, vectors.similarity(candidate.index, index));
         }
     }
     return picked;

@@ -12,9 +12,11 @@ namespace qdrantd::query {
 
 namespace {
 
-constexpr std::size_t kRowStep = 16;  // floats; what the kernels ask for
+constexpr std::size_t kRowStep = 16;  // the kernels need a multiple of this many floats
 
-Error mixed() { return {ErrorCode::kInternal, "vectors of one name differ in kind or dimension"}; }
+Error incompatible_vectors() {
+    return {ErrorCode::kInternal, "vectors of one name differ in kind or dimension"};
+}
 
 float sparse_dot(const model::SparseVector& a, const model::SparseVector& b) {
     float sum = 0;
@@ -36,12 +38,12 @@ Status PairwiseScorer::add(const model::VectorValue& vector) {
     if (const auto* dense = std::get_if<model::DenseVector>(&vector))
         return add_rows(dense->data(), 1, dense->size());
     if (const auto* multi = std::get_if<model::MultiVector>(&vector)) {
-        if (multi->dimension == 0) return mixed();
+        if (multi->dimension == 0) return incompatible_vectors();
         return add_rows(multi->values.data(), multi->values.size() / multi->dimension,
                         multi->dimension);
     }
     const auto* sparse = std::get_if<model::SparseVector>(&vector);
-    if (sparse == nullptr || dimension_ != 0) return mixed();
+    if (sparse == nullptr || dimension_ != 0) return incompatible_vectors();
     extents_.push_back({sparse_.size(), 1});
     sparse_.push_back(*sparse);
     return {};
@@ -49,7 +51,7 @@ Status PairwiseScorer::add(const model::VectorValue& vector) {
 
 Status PairwiseScorer::add_rows(const float* values, std::size_t rows, std::size_t dimension) {
     if (dimension == 0 || !sparse_.empty() || (dimension_ != 0 && dimension_ != dimension))
-        return mixed();
+        return incompatible_vectors();
     dimension_ = dimension;
     width_ = (dimension + kRowStep - 1) / kRowStep * kRowStep;
     extents_.push_back({values_.size() / width_, rows});

@@ -13,10 +13,11 @@ namespace qdrantd::query {
 namespace {
 
 Error bad_request(std::string message) { return {ErrorCode::kBadRequest, std::move(message)}; }
-Error refused(std::string message) { return {ErrorCode::kBadInput, std::move(message)}; }
+Error invalid_input(std::string message) { return {ErrorCode::kBadInput, std::move(message)}; }
 
-Error without_prefetches(std::string_view what) {
-    return refused(fmt::format("Validation failed: cannot apply {} without prefetches", what));
+Error without_prefetches(std::string_view query_kind) {
+    return invalid_input(
+        fmt::format("Validation failed: cannot apply {} without prefetches", query_kind));
 }
 
 model::VectorValue vector_of(model::VectorInput input) {
@@ -37,7 +38,7 @@ class Planner {
   public:
     Planner(bool lenient, std::uint64_t seed) : lenient_(lenient), seed_(seed) {}
 
-    /// The place of the stage's step. `offset`: of the root.
+    /// Plans a stage and returns the index of its step. `offset` is nonzero only for the root.
     Result<std::size_t> add(model::QueryStage stage, OuterFilters outer, std::uint64_t offset) {
         QD_TRY(check(stage));
         if (!stage.prefetch.empty() && stage.filter && !stage.filter->empty())
@@ -56,13 +57,13 @@ class Planner {
         request_.score_threshold = stage.score_threshold;
         request_.offset = offset;
         request_.limit = stage.limit;
-        // With sources the filter was applied where they were found.
+        // With sources, the filter has already been applied in the prefetches.
         if (step.sources.empty()) request_.filter = merge_filters(outer, std::move(stage.filter));
         if (stage.query) {
             QD_TRY(std::visit([&](auto& query) { return plan(step, std::move(query)); },
                               *stage.query));
         } else {
-            ask(step);
+            query_shards(step);
         }
         steps_.push_back(std::move(step));
         return steps_.size() - 1;
@@ -90,24 +91,24 @@ class Planner {
         return {};
     }
 
-    void ask(Step& step) { step.work = ShardQueryStep{std::move(request_)}; }
+    void query_shards(Step& step) { step.work = ShardQueryStep{std::move(request_)}; }
     void rank(Step& step, model::Ranking ranking) {
         request_.ranking = std::move(ranking);
-        ask(step);
+        query_shards(step);
     }
 
     Status plan(Step& step, model::NearestInput query) {
         request_.nearest = model::NearestQuery{vector_of(std::move(query.vector))};
         if (!query.mmr) {
-            ask(step);
+            query_shards(step);
             return {};
         }
-        const auto wanted = saturating_sum(step.limit, step.offset);
-        request_.limit = query.mmr->candidates_limit.value_or(wanted);
+        const auto needed = saturating_sum(step.limit, step.offset);
+        request_.limit = query.mmr->candidates_limit.value_or(needed);
         request_.offset = 0;
         request_.with_vector = {model::VectorSelector::Kind::kNames, {request_.using_vector}};
         step.work = MmrStep{std::move(request_), query.mmr->diversity};
-        step.score_threshold.reset();  // the shards' work
+        step.score_threshold.reset();  // the shards apply it
         return {};
     }
 
@@ -125,10 +126,10 @@ class Planner {
         if (positive.empty() && lenient_)
             return bad_request("At least one positive vector ID required with this strategy");
         if (positive.empty())
-            return refused("Positive vectors should not be empty with `average` strategy");
+            return invalid_input("Positive vectors should not be empty with `average` strategy");
         QD_ASSIGN(auto target, average_target(positive, negative));
         request_.nearest = model::NearestQuery{std::move(target)};
-        ask(step);
+        query_shards(step);
         return {};
     }
 
@@ -164,7 +165,7 @@ class Planner {
 
     Status plan(Step& step, model::TextScore query) {
         if (request_.using_vector.empty())
-            return refused("Validation failed: a text query needs `using` to name its field");
+            return invalid_input("Validation failed: a text query needs `using` to name its field");
         rank(step, std::move(query));
         return {};
     }
@@ -176,7 +177,7 @@ class Planner {
             step.work = SampleStep{seed};
             return {};
         }
-        // One part of a random choice is as good as another.
+        // An offset into a random sample is meaningless.
         request_.offset = 0;
         request_.score_threshold.reset();
         rank(step, model::SampleOrder{seed});
@@ -188,7 +189,7 @@ class Planner {
             return bad_request("Fusion queries cannot be combined with the 'using' field.");
         if (step.sources.empty()) return without_prefetches("Fusion");
         if (query.weights && query.weights->size() != step.sources.size()) {
-            return refused(fmt::format(
+            return invalid_input(fmt::format(
                 "Validation failed: RRF weights length ({}) does not match number of prefetches "
                 "({})",
                 query.weights->size(), step.sources.size()));
@@ -206,7 +207,7 @@ class Planner {
 
     const bool lenient_;
     const std::uint64_t seed_;
-    model::QueryRequest request_;  // of the stage at hand
+    model::QueryRequest request_;  // for the stage being planned
     std::vector<Step> steps_;
 };
 

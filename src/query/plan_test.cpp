@@ -41,14 +41,14 @@ Result<Plan> plan_of(QueryStage root, bool lenient = false) {
     query.lenient_examples = lenient;
     return make_plan(std::move(query), {}, 1);
 }
-void expect_refused(QueryStage root, ErrorCode code, const std::string& text) {
+void expect_rejected(QueryStage root, ErrorCode code, const std::string& text) {
     const auto plan = plan_of(std::move(root));
     ASSERT_FALSE(plan.ok()) << text;
     EXPECT_EQ(plan.error().code, code) << text;
     EXPECT_EQ(plan.error().message, text);
 }
 
-TEST(Plan, SearchOfOneStageIsOneQuestionToTheShards) {
+TEST(Plan, SingleStageBecomesOneShardQuery) {
     model::Query query;
     query.root = nearest(3);
     query.root.score_threshold = 0.5F;
@@ -67,7 +67,7 @@ TEST(Plan, SearchOfOneStageIsOneQuestionToTheShards) {
     EXPECT_EQ(plan->excluded.at(model::ShardKey("a")), std::vector{PointId(9)});
 }
 
-TEST(Plan, FiltersApplyWherePointsAreFound) {
+TEST(Plan, PushesFiltersDownToLeafStages) {
     auto inner = nearest();
     inner.filter.emplace().should = {has("inner")};
     auto root = over(model::FusionInput{}, {over(model::SampleInput{}, {inner}), nearest()});
@@ -86,7 +86,7 @@ TEST(Plan, FiltersApplyWherePointsAreFound) {
     EXPECT_FALSE(matches(*other, R"({"outer":1})"));
 }
 
-TEST(Plan, ScoringAgainAsksForThePointsOfTheSources) {
+TEST(Plan, RescoringStageHasNoFilter) {
     auto root = over(model::NearestInput{VectorValue(DenseVector{0, 1}), {}}, {nearest()});
     root.filter.emplace().must = {has("a")};
     const auto plan = plan_of(std::move(root));
@@ -94,7 +94,7 @@ TEST(Plan, ScoringAgainAsksForThePointsOfTheSources) {
     EXPECT_FALSE(std::get<ShardQueryStep>(plan->steps.back().work).request.filter.has_value());
 }
 
-TEST(Plan, DiverseResultsAreWantedForAllPages) {
+TEST(Plan, MmrCandidatesIncludeTheOffset) {
     model::Query query;
     query.root = nearest(3);
     std::get<model::NearestInput>(*query.root.query).mmr.emplace();
@@ -107,41 +107,41 @@ TEST(Plan, DiverseResultsAreWantedForAllPages) {
     EXPECT_EQ(step.limit, 3U);
 }
 
-TEST(Plan, RefusesWhatMeansNothing) {
+TEST(Plan, RejectsInvalidQueries) {
     QueryStage unmerged;
     unmerged.prefetch = {nearest()};
-    expect_refused(unmerged, ErrorCode::kBadRequest,
-                   "A query is needed to merge the prefetches. Can't have prefetches without "
-                   "defining a query.");
+    expect_rejected(unmerged, ErrorCode::kBadRequest,
+                    "A query is needed to merge the prefetches. Can't have prefetches without "
+                    "defining a query.");
     QueryStage scroll;
     scroll.score_threshold = 1.0F;
-    expect_refused(scroll, ErrorCode::kBadRequest,
-                   "A query is needed to use the score_threshold. Can't have score_threshold "
-                   "without defining a query.");
+    expect_rejected(scroll, ErrorCode::kBadRequest,
+                    "A query is needed to use the score_threshold. Can't have score_threshold "
+                    "without defining a query.");
     auto ordered = over(model::OrderBy{model::JsonPath::key("k"), false, {}}, {});
     ordered.score_threshold = 1.0F;
-    expect_refused(ordered, ErrorCode::kBadRequest,
-                   "Can't use score_threshold with an order_by query.");
+    expect_rejected(ordered, ErrorCode::kBadRequest,
+                    "Can't use score_threshold with an order_by query.");
     auto named = over(model::FusionInput{}, {nearest()});
     named.using_vector = "v";
-    expect_refused(named, ErrorCode::kBadRequest,
-                   "Fusion queries cannot be combined with the 'using' field.");
-    expect_refused(over(model::FusionInput{}, {}), ErrorCode::kBadInput,
-                   "Validation failed: cannot apply Fusion without prefetches");
+    expect_rejected(named, ErrorCode::kBadRequest,
+                    "Fusion queries cannot be combined with the 'using' field.");
+    expect_rejected(over(model::FusionInput{}, {}), ErrorCode::kBadInput,
+                    "Validation failed: cannot apply Fusion without prefetches");
     const auto formula =
         std::make_shared<const model::Formula>(model::Formula{model::Expression{1.0}, {}});
-    expect_refused(over(formula, {}), ErrorCode::kBadInput,
-                   "Validation failed: cannot apply Formula without prefetches");
+    expect_rejected(over(formula, {}), ErrorCode::kBadInput,
+                    "Validation failed: cannot apply Formula without prefetches");
     model::FusionInput weighted;
     weighted.weights = {1.0F, 2.0F};
-    expect_refused(over(weighted, {nearest(), nearest(), nearest()}), ErrorCode::kBadInput,
-                   "Validation failed: RRF weights length (2) does not match number of prefetches "
-                   "(3)");
-    expect_refused(over(model::RecommendInput{}, {}), ErrorCode::kBadInput,
-                   "Positive vectors should not be empty with `average` strategy");
+    expect_rejected(over(weighted, {nearest(), nearest(), nearest()}), ErrorCode::kBadInput,
+                    "Validation failed: RRF weights length (2) does not match number of prefetches "
+                    "(3)");
+    expect_rejected(over(model::RecommendInput{}, {}), ErrorCode::kBadInput,
+                    "Positive vectors should not be empty with `average` strategy");
 }
 
-TEST(Plan, OlderEndpointsLeaveExamplesOut) {
+TEST(Plan, LegacyEndpointsDropUnresolvedExamples) {
     model::RecommendInput recommend;
     recommend.positive = {PointId(1), VectorValue(DenseVector{1, 0})};
     recommend.negative = {PointId(2)};
@@ -153,9 +153,9 @@ TEST(Plan, OlderEndpointsLeaveExamplesOut) {
     recommend.positive.pop_back();
     stage = over(recommend, {});
     drop_unresolved_ids(stage);
-    const auto refused = plan_of(stage, true);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().message,
+    const auto rejected = plan_of(stage, true);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().message,
               "At least one positive vector ID required with this strategy");
 }
 

@@ -7,35 +7,35 @@ namespace {
 
 using model::VectorInput;
 
-/// Calls `one` for the vectors of a query of each kind.
+/// Calls `visit_input` for each input of a query of any kind.
 struct InputVisit {
-    const std::function<Status(VectorInput&)>& one;
+    const std::function<Status(VectorInput&)>& visit_input;
 
-    Status operator()(model::NearestInput& query) const { return one(query.vector); }
+    Status operator()(model::NearestInput& query) const { return visit_input(query.vector); }
     Status operator()(model::RecommendInput& query) const {
-        QD_TRY(all(query.positive));
-        return all(query.negative);
+        QD_TRY(visit_all(query.positive));
+        return visit_all(query.negative);
     }
     Status operator()(model::DiscoverInput& query) const {
-        if (query.target) QD_TRY(one(*query.target));
+        if (query.target) QD_TRY(visit_input(*query.target));
         for (auto& pair : query.pairs) {
-            QD_TRY(one(pair.positive));
-            QD_TRY(one(pair.negative));
+            QD_TRY(visit_input(pair.positive));
+            QD_TRY(visit_input(pair.negative));
         }
         return {};
     }
     Status operator()(model::FeedbackInput& query) const {
-        QD_TRY(one(query.target));
+        QD_TRY(visit_input(query.target));
         for (auto& item : query.items)
-            QD_TRY(one(item.example));
+            QD_TRY(visit_input(item.example));
         return {};
     }
     Status operator()(auto& /*without vectors*/) const { return {}; }
 
   private:
-    [[nodiscard]] Status all(std::vector<VectorInput>& inputs) const {
+    [[nodiscard]] Status visit_all(std::vector<VectorInput>& inputs) const {
         for (auto& input : inputs)
-            QD_TRY(one(input));
+            QD_TRY(visit_input(input));
         return {};
     }
 };
@@ -46,10 +46,10 @@ bool is_id(const VectorInput& input) { return std::holds_alternative<model::Poin
 
 Status for_each_input(model::QueryStage& stage, const InputVisitor& visit) {
     if (stage.query) {
-        const std::function<Status(VectorInput&)> one = [&](VectorInput& input) {
+        const std::function<Status(VectorInput&)> visit_input = [&](VectorInput& input) {
             return visit(stage, input);
         };
-        QD_TRY(std::visit(InputVisit{one}, *stage.query));
+        QD_TRY(std::visit(InputVisit{visit_input}, *stage.query));
     }
     for (auto& prefetch : stage.prefetch)
         QD_TRY(for_each_input(prefetch, visit));
@@ -74,7 +74,7 @@ void drop_unresolved_ids(model::QueryStage& stage) {
 }
 
 Status for_each_stage(const model::QueryStage& stage,
-                  const std::function<Status(const model::QueryStage&)>& visit) {
+                      const std::function<Status(const model::QueryStage&)>& visit) {
     QD_TRY(visit(stage));
     for (const auto& prefetch : stage.prefetch)
         QD_TRY(for_each_stage(prefetch, visit));

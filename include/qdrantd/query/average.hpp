@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one vector that stands for several examples (spec search.md §2.2, `average_vector`): twice
-// the mean of the positive ones minus the mean of the negative ones, or the positive mean alone.
-// Multivectors are not averaged but joined, negative rows with their signs turned. Pure. Thread
-// safety: free function. Errors: kBadInput for examples of different kinds or dimensions.
+// Computes the query vector of the `average_vector` recommendation strategy: twice the mean of the
+// positive examples minus the mean of the negative ones, or just the positive mean if there are no
+// negative examples. Multivectors are concatenated instead, with negative examples negated.
+//
+// Thread safety: pure function.
+// Errors: kBadInput if the examples differ in kind or dimension.
 #pragma once
 
 #include <vector>
@@ -12,7 +14,7 @@
 
 namespace qdrantd::query {
 
-/// REQUIRES: there are positive examples.
+/// REQUIRES: `positive` is not empty.
 Result<model::VectorValue> average_target(const std::vector<model::VectorValue>& positive,
                                           const std::vector<model::VectorValue>& negative);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The filter that applies where a stage reads points: its own and those of all stages above it
-// (spec search.md §2.11). Pure. Thread safety: free function.
+// Combines the filter of a query stage with those of all enclosing stages.
+// Thread safety: pure function.
 #pragma once
 
 #include <memory>
@@ -15,9 +15,9 @@ namespace qdrantd::query {
 /// inherit a large one.
 using OuterFilters = std::vector<std::shared_ptr<const model::Filter>>;
 
-/// A filter that matches the points that `own` and every outer filter match. Each outer filter
-/// stays whole: joining two `should` lists would accept a point that only one of the filters
-/// accepts.
+/// Returns a filter that matches the points that `own` and every outer filter match. Each outer
+/// filter is nested intact, because joining two `should` lists would accept a point that only one
+/// of the filters accepts.
 std::optional<model::Filter> merge_filters(const OuterFilters& outer,
                                            std::optional<model::Filter> own);
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scores by a formula over payload values and the scores of sources (spec search.md §2.9,
-// new-in-1.20.md §7). How to use: check_formula() once, formula_inputs() for what to fetch, then
-// one FormulaEvaluator for any number of points. Thread safety: free functions are pure; an
-// evaluator has one user. Ownership: an evaluator borrows the formula and the schema. Errors:
-// kBadInput with the texts of the spec; one point that cannot be scored is an error of the query.
+// Evaluates score formulas over payload values and prefetch scores. Call check_formula() once, use
+// formula_inputs() to learn what to fetch, then score any number of points with one
+// FormulaEvaluator.
+//
+// Thread safety: the free functions are pure; an evaluator belongs to one thread.
+// Ownership: an evaluator borrows the formula and the schema.
+// Errors: kBadInput with Qdrant's messages. A point that cannot be scored fails the whole query.
 #pragma once
 
 #include <memory>
@@ -13,16 +15,16 @@
 
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/model/query/expression.hpp>
-#include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
+#include <qdrantd/model/filter/filter_eval.hpp>
+#include <qdrantd/model/query/expression.hpp>
 
 namespace qdrantd::query {
 
-/// What is wrong with it whatever the points are: ranges of decays, empty lists.
+/// Performs the checks that do not depend on any point: decay parameters and empty operand lists.
 Status check_formula(const model::Formula& formula);
 
-/// What a formula reads of points. Borrows from the formula.
+/// The point data that a formula reads. Borrows from the formula.
 struct FormulaInputs {
     struct Field {
         const model::JsonPath* key = nullptr;
@@ -31,24 +33,24 @@ struct FormulaInputs {
     std::vector<Field> fields;
     std::vector<const model::Filter*> conditions;
 
-    /// The top-level keys of payloads that hold all of it, sorted and unique.
+    /// The top-level payload keys that cover all fields and conditions, sorted and unique.
     [[nodiscard]] std::vector<model::JsonPath> payload_keys() const;
-    /// The vectors whose presence conditions ask for, sorted and unique.
+    /// The vector names in `has_vector` conditions, sorted and unique.
     [[nodiscard]] std::vector<std::string> vector_names() const;
 };
 FormulaInputs formula_inputs(const model::Formula& formula);
 
 class FormulaEvaluator {
   public:
-    /// `schema`: a field with an index has the values that the index holds, so null is none there.
-    /// score() ends with kTimeout once `deadline` has passed.
+    /// For a field that is indexed in `schema`, only values of the index's type count, so null
+    /// counts as missing. score() fails with kTimeout once `deadline` has passed.
     FormulaEvaluator(const model::Formula& formula, const model::FieldSchemas& schema,
                      Deadline deadline);
     ~FormulaEvaluator();
     FormulaEvaluator(FormulaEvaluator&&) noexcept;
 
-    /// `scores`: of the point in each source; none where that source lacks it. The result
-    /// is within the range of a float, but not yet rounded to one.
+    /// `scores` holds the point's score in each prefetch, or nullopt if that prefetch did not
+    /// return it. The result is within the range of a float, but not yet rounded to one.
     Result<double> score(const model::PointView& point,
                          const std::vector<std::optional<float>>& scores);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One ranking out of several (spec search.md §2.6): reciprocal rank fusion (Cormack et al., 2009)
-// with k and weights, and distribution-based score fusion (Mazzeschi, 2023). Pure. Thread safety:
-// free function.
+// Merges several rankings for hybrid search, by reciprocal rank fusion with k and weights (Cormack
+// et al., 2009) or by distribution-based score fusion (Mazzeschi, 2023).
+// Thread safety: pure function.
 #pragma once
 
 #include <vector>
@@ -10,9 +10,9 @@
 
 namespace qdrantd::query {
 
-/// All points of the lists, each once, by descending fused score. Each list is sorted best first,
-/// and `holds_distances` says for each whether smaller scores are better (empty: for none). A point
-/// counts once per list, at its best rank.
+/// Returns each point of the lists once, by descending fused score. Each list must be sorted best
+/// first. `holds_distances` says for each list whether smaller scores are better; if it is empty,
+/// larger scores are better in all. A point counts once per list, at its best rank.
 ///
 /// The points of an `order_by` list all have the same score. Distribution-based fusion therefore
 /// breaks ties by the rank in such a list; other ties go to the larger id. The fields of a point

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Groups of results by the values of a payload field (spec search.md §6.1), found by a few plain
-// queries one after the other: each leaves out what is known already, until the best groups are
-// full. Where scores depend on the other results (fusion, MMR), leaving points out would change
-// them, so all groups come from one list.
-// How to use: run what next() gives and take() its answer, until next() gives none; then
-// take_groups(). Pure. Thread safety: none.
+// Groups search results by the values of a payload field. It runs a few ordinary queries in
+// sequence, each excluding the known points and the full groups, until the best groups are full. If
+// scores depend on the other results (fusion, MMR), excluding points would change them, so all
+// groups come from a single list.
+//
+// Run the query from next() and pass its hits to take(), until next() returns nullopt. Then call
+// take_groups().
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -22,29 +24,29 @@ namespace qdrantd::query {
 
 class GroupSearch {
   public:
-    /// How hits of several queries compare.
+    /// How hits from different queries are ordered.
     enum class Order : std::uint8_t {
-        kDiscoveryOrder,  // those of later queries come behind
+        kDiscoveryOrder,  // hits of later queries rank last
         kScoreAscending,
         kScoreDescending,
     };
 
-    /// Of `query` the selectors of payload and vectors mean nothing here.
+    /// The payload and vector selectors of `query` are ignored.
     explicit GroupSearch(model::GroupsQuery query);
 
-    /// The next query; it shows the payload that groups are made by.
+    /// Returns the next query, which selects the payload field to group by.
     std::optional<model::Query> next();
-    /// The points that the next query must not find.
+    /// The points that the next query must exclude.
     [[nodiscard]] std::vector<model::PointKey> excluded() const;
     void take(std::vector<model::ScoredPoint> hits);
-    /// Best first, as are the hits of each; without payload.
+    /// Returns the groups and their hits best first, without payloads.
     std::vector<model::PointGroup> take_groups(Order order);
 
   private:
     enum class Strategy : std::uint8_t {
-        kRounds,       // each query excludes the points and full groups that are known
-        kFusedList,    // one query for the whole fused list, exactly as it is without groups
-        kMmrList,  // longer and longer MMR lists, of which only the last one counts
+        kRounds,     // each query excludes the known points and the full groups
+        kFusedList,  // one query returns the same fused list as without grouping
+        kMmrList,    // increasingly long MMR lists, of which only the last one counts
     };
     enum class Phase : std::uint8_t { kCollect, kFill, kDone };
 
@@ -53,7 +55,7 @@ class GroupSearch {
     bool add(std::vector<model::ScoredPoint> hits);
     [[nodiscard]] std::vector<model::GroupId> groups_of(const model::ScoredPoint& hit);
     [[nodiscard]] bool is_full(const model::PointGroup& group) const;
-    /// Of the groups that the answer will have.
+    /// Considers only the groups that the response will contain.
     [[nodiscard]] bool top_groups_are_full() const;
     [[nodiscard]] std::size_t top_group_count() const;
     void add_conditions(model::Filter& filter) const;
@@ -65,11 +67,11 @@ class GroupSearch {
     model::PathValues values_;
 
     Phase phase_ = Phase::kCollect;
-    std::size_t rounds_ = 0;   // of the phase
-    std::uint64_t limit_multiplier_ = 1;  // as many points are asked for as at first
-    std::uint64_t requested_ = 0;  // points, by the last query
+    std::size_t rounds_ = 0;              // in the current phase
+    std::uint64_t limit_multiplier_ = 1;  // relative to the limit of the first query
+    std::uint64_t requested_ = 0;         // the limit of the last query
     std::unordered_set<model::PointKey> seen_;
-    std::vector<model::PointGroup> groups_;  // in the order they were found
+    std::vector<model::PointGroup> groups_;  // in discovery order
     std::map<model::GroupId, std::size_t> group_indexes_;
 };
 

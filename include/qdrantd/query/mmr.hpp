@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Maximal marginal relevance (Carbonell and Goldstein, 1998): picks results that are close to the
-// query and far from each other (spec search.md §2.7). Pure. Thread safety: free function.
+// Maximal marginal relevance (Carbonell and Goldstein, 1998) selects results that are close to the
+// query and far from each other.
+// Thread safety: pure function.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +14,12 @@
 
 namespace qdrantd::query {
 
-/// Candidates by their place, 0 being the first, in the order they are picked; at most `limit`. The
-/// query is at place 0 of `vectors`, the candidates follow. `diversity`: 0 picks by closeness
-/// alone, 1 by distance from what was picked. Calls `check_cancelled` before each pick and
-/// between expensive comparisons, and ends with its error.
+/// Returns the zero-based indexes of at most `limit` candidates, in selection order. `vectors`
+/// holds the query at index 0, followed by the candidates. A `diversity` of 0 selects by relevance
+/// alone, and 1 by the distance from the selected candidates alone. Calls `check_cancelled` before
+/// each selection and between expensive comparisons, and returns its error.
 Result<std::vector<std::size_t>> select_mmr(const PairwiseScorer& vectors, float diversity,
-                                              std::uint64_t limit,
-                                              const std::function<Status()>& check_cancelled);
+                                            std::uint64_t limit,
+                                            const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::query

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The plan of a query tree: which steps ask the shards, and which are worked out from the answers
-// of earlier ones (spec search.md §2). How to use: resolve ids and models first (references.hpp),
-// then make_plan(), and run the steps in their order or as their sources allow. Pure. Thread
-// safety: values. Errors: classes and texts of search.md §1.3.
+// Turns a query tree into a plan: steps that query the shards, and steps that are computed from the
+// results of earlier steps. Resolve point ids and inference objects first (references.hpp), call
+// make_plan(), then run the steps in order or as soon as their sources have finished.
+//
+// Thread safety: plain values and pure functions.
+// Errors: kBadRequest and kBadInput with Qdrant's messages.
 #pragma once
 
 #include <cstddef>
@@ -18,13 +20,13 @@
 
 namespace qdrantd::query {
 
-/// The shards rank the points that pass the filter; with sources, the points of those.
+/// The shards rank the points that match the filter or, if the step has sources, their results.
 struct ShardQueryStep {
     model::QueryRequest request;
 };
-/// The same for candidates, from which diverse ones are picked.
+/// The shards return candidates, from which MMR selects.
 struct MmrStep {
-    model::QueryRequest candidates;  // with their vectors
+    model::QueryRequest candidates;  // also returns the vectors
     float diversity = 0.5F;
 };
 struct FusionStep {
@@ -33,26 +35,26 @@ struct FusionStep {
 struct FormulaStep {
     std::shared_ptr<const model::Formula> formula;
 };
-/// Some of the sources' points: those with the lowest model::sample_hash().
+/// Samples the results of the sources by keeping those with the lowest model::sample_hash().
 struct SampleStep {
     std::uint64_t seed = 0;
 };
 
 struct Step {
-    std::vector<std::size_t> sources;  // places of earlier steps, in the order of the prefetches
+    std::vector<std::size_t> sources;  // indexes of earlier steps, in prefetch order
     std::variant<ShardQueryStep, MmrStep, FusionStep, FormulaStep, SampleStep> work;
-    /// What is kept of the result; of ShardQueryStep they are in the request.
-    std::optional<float> score_threshold;  // that score is kept, too
+    /// These trim the result. A ShardQueryStep has them in its request.
+    std::optional<float> score_threshold;  // inclusive
     std::uint64_t offset = 0;
     std::uint64_t limit = 10;
 };
 
 struct Plan {
-    std::vector<Step> steps;  // the last one gives the answer
-    /// What the answer shows of its points; shards that give the answer show it themselves.
+    std::vector<Step> steps;  // the last step produces the response
+    /// The fields to return. If the last step is a ShardQueryStep, its request has them instead.
     model::PayloadSelector with_payload;
     model::VectorSelector with_vector;
-    /// Points that no step may find.
+    /// Points that no step may return.
     model::IdsByShardKey excluded;
 
     [[nodiscard]] bool shards_fetch_fields() const {
@@ -60,12 +62,13 @@ struct Plan {
     }
 };
 
-/// `excluded`: points that no step may find, in any order. `seed`: of random samples.
-/// REQUIRES: every input is a vector.
+/// `excluded` lists the points that no step may return, in any order. `seed` drives random
+/// sampling.
+/// REQUIRES: every input has been resolved to a vector.
 Result<Plan> make_plan(model::Query query, std::vector<model::PointKey> excluded,
                        std::uint64_t seed);
 
-/// A limit and what is skipped before it, both from clients.
+/// Adds values such as a limit and an offset, which come from clients and may overflow.
 inline std::uint64_t saturating_sum(std::uint64_t a, std::uint64_t b) {
     return a > UINT64_MAX - b ? UINT64_MAX : a + b;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a query refers to instead of saying it: points whose vectors it means, and objects that
-// models turn into vectors (spec search.md §2.1, §5). How to use: for_each_input() to collect and to
-// replace them. Pure. Thread safety: free functions.
+// Traverses the inputs of a query, so that the caller can collect the indirect ones (point ids and
+// inference objects) and replace them with vectors.
+// Thread safety: pure functions.
 #pragma once
 
 #include <functional>
@@ -11,17 +11,18 @@
 
 namespace qdrantd::query {
 
-/// Calls `visit` for every vector of the stage and of its prefetches, with the stage that has it;
-/// ends with its first error.
+/// Calls `visit` for every input of the stage and its prefetches, together with the stage that
+/// contains it. Stops at the first error.
 using InputVisitor = std::function<Status(const model::QueryStage&, model::VectorInput&)>;
 Status for_each_input(model::QueryStage& stage, const InputVisitor& visit);
 
-/// Leaves out examples that are still ids, as older endpoints do with points that lack the vector
-/// (search.md §2.1). A pair goes with either side. The vector of a nearest search stays.
+/// Removes the examples that are still ids, as the legacy endpoints do for points that lack the
+/// vector. A context pair is removed if either side is an id. The input of a nearest-neighbour
+/// query is never removed.
 void drop_unresolved_ids(model::QueryStage& stage);
 
-/// Calls `visit` for the stage and each of its prefetches; ends with its first error.
+/// Calls `visit` for the stage and, recursively, its prefetches. Stops at the first error.
 Status for_each_stage(const model::QueryStage& stage,
-                  const std::function<Status(const model::QueryStage&)>& visit);
+                      const std::function<Status(const model::QueryStage&)>& visit);
 
 }  // namespace qdrantd::query
