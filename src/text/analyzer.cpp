@@ -7,20 +7,20 @@
 
 #include <fmt/core.h>
 
+#include "text/case_folding.hpp"
 #include "text/characters.hpp"
 #include "text/identifiers.hpp"
-#include "text/case_folding.hpp"
-#include "text/word_segmenter.hpp"
+#include "text/normalization.hpp"
 #include "text/stemmer.hpp"
 #include "text/stopwords.hpp"
-#include "text/normalization.hpp"
+#include "text/word_segmenter.hpp"
 
 namespace qdrantd::text {
 
 namespace {
 
-/// Longer words are found by this many characters: all prefixes of a word take the square of its
-/// length.
+/// Prefixes are capped at this many characters, because all prefixes of a word take quadratic
+/// space.
 constexpr std::uint64_t kLongestPrefix = 128;
 
 struct Hash {
@@ -32,20 +32,20 @@ struct Hash {
 
 using WordSet = std::unordered_set<std::string, Hash, std::equal_to<>>;
 
-/// Gives every longest run of characters that `belongs` accepts. With `keeps_marks`, combining
-/// marks continue a run, but never start one.
+/// Passes every maximal run of characters that `belongs` accepts to `sink`. With `keeps_marks`,
+/// combining marks continue a run but never start one.
 template <typename Belongs, typename TokenSink>
-void split(std::string_view text, bool keeps_marks, const Belongs& belongs, const TokenSink& take) {
+void split(std::string_view text, bool keeps_marks, const Belongs& belongs, const TokenSink& sink) {
     std::size_t start = 0;
     for (std::size_t at = 0; at < text.size();) {
         const std::size_t here = at;
         const auto character = next_character(text, at);
         if (belongs(character)) continue;
         if (keeps_marks && here > start && is_combining_mark(character)) continue;
-        if (here > start) take(text.substr(start, here - start));
+        if (here > start) sink(text.substr(start, here - start));
         start = at;
     }
-    if (start < text.size()) take(text.substr(start));
+    if (start < text.size()) sink(text.substr(start));
 }
 
 }  // namespace
@@ -55,9 +55,9 @@ struct Analyzer::Impl {
     WordSet stopwords;
     std::optional<Stemmer> stemmer;
 
-    /// One pass over a text: what it counts and writes on.
+    /// The state and scratch buffers of one pass over a text.
     struct Pass {
-        const TokenSink& take;
+        const TokenSink& sink;
         std::uint32_t position = 0;
         std::string folded, lower;
     };
@@ -86,16 +86,17 @@ struct Analyzer::Impl {
         if (options.tokenizer != Tokenizer::kMultilingual) return;
         std::vector<std::string> segments;
         for_each_word(word, NumberPolicy::kKept,
-                     [&](std::string_view segment) { segments.emplace_back(segment); });
+                      [&](std::string_view segment) { segments.emplace_back(segment); });
         // The parts of a stop word are not stop words themselves.
         if (segments.size() == 1) stopwords.emplace(fold(segments.front(), pass));
     }
 
     Status read_stopwords() {
         const TokenSink unused;
-        Pass pass{.take = unused};
+        Pass pass{.sink = unused};
         for (const auto& language : options.stopwords.languages) {
-            if (!for_each_stopword(language, [&](std::string_view word) { add_stopword(word, pass); }))
+            if (!for_each_stopword(language,
+                                   [&](std::string_view word) { add_stopword(word, pass); }))
                 return Error{ErrorCode::kBadInput,
                              fmt::format("unknown stopwords language `{}`", language)};
         }
@@ -107,7 +108,8 @@ struct Analyzer::Impl {
         return {};
     }
 
-    /// What a word becomes, or nothing when it is dropped. Valid until the next one.
+    /// Returns the token for a word, or an empty view if the word is dropped. The result is valid
+    /// until the next call.
     [[nodiscard]] std::string_view normal_form(std::string_view word, bool with_stopwords,
                                                Pass& pass) const {
         word = fold(word, pass);
@@ -126,39 +128,40 @@ struct Analyzer::Impl {
         return character_count(to_nfc(token, buffer)) <= longest;
     }
 
-    void take_word(std::string_view word, Pass& pass) const {
+    void emit_word(std::string_view word, Pass& pass) const {
         const auto token = normal_form(word, true, pass);
-        if (!token.empty() && length_fits(token)) pass.take(token, pass.position++);
+        if (!token.empty() && length_fits(token)) pass.sink(token, pass.position++);
     }
 
-    void take_joined(std::string_view word, Pass& pass) const {
+    void emit_joined(std::string_view word, Pass& pass) const {
         const auto token = normal_form(word, true, pass);
-        if (!token.empty() && length_fits(token)) pass.take(token, Token::kNoPosition);
+        if (!token.empty() && length_fits(token)) pass.sink(token, Token::kNoPosition);
     }
 
-    void take_prefixes(std::string_view word, bool all, bool with_stopwords, Pass& pass) const {
+    void emit_prefixes(std::string_view word, bool all_prefixes, bool with_stopwords,
+                       Pass& pass) const {
         const auto token = normal_form(word, with_stopwords, pass);
         const auto shortest = std::max<std::uint64_t>(options.min_token_len.value_or(1), 1);
         const auto longest =
             std::min(options.max_token_len.value_or(kLongestPrefix), kLongestPrefix);
-        const auto cut = first_characters(token, longest);
-        if (character_count(cut) < shortest) return;
-        if (!all) {
-            pass.take(cut, pass.position++);
+        const auto truncated = first_characters(token, longest);
+        if (character_count(truncated) < shortest) return;
+        if (!all_prefixes) {
+            pass.sink(truncated, pass.position++);
             return;
         }
-        for (auto end = first_characters(cut, shortest).size();;) {
-            pass.take(cut.substr(0, end), pass.position++);
-            if (end == cut.size()) return;
-            end += first_characters(cut.substr(end), 1).size();
+        for (auto end = first_characters(truncated, shortest).size();;) {
+            pass.sink(truncated.substr(0, end), pass.position++);
+            if (end == truncated.size()) return;
+            end += first_characters(truncated.substr(end), 1).size();
         }
     }
 
-    void take_identifier(std::string_view identifier, bool joined, Pass& pass) const {
+    void emit_identifier(std::string_view identifier, bool joined, Pass& pass) const {
         split_identifier(
-            identifier, [&](std::string_view word) { take_word(word, pass); },
+            identifier, [&](std::string_view word) { emit_word(word, pass); },
             [&](std::string_view word) {
-                if (joined) take_joined(word, pass);
+                if (joined) emit_joined(word, pass);
             });
     }
 };
@@ -178,56 +181,60 @@ Result<Analyzer> Analyzer::make(AnalyzerOptions options) {
     return Analyzer(std::move(impl));
 }
 
-void Analyzer::for_each_token(std::string_view text, AnalysisMode use, const TokenSink& take) const {
+void Analyzer::for_each_token(std::string_view text, AnalysisMode mode,
+                              const TokenSink& sink) const {
     const bool legacy = impl_->options.legacy_tokens;
     std::string buffer;
     if (!legacy) text = to_nfc(text, buffer);
-    Impl::Pass pass{.take = take};
-    const auto word = [&](std::string_view one) { impl_->take_word(one, pass); };
+    Impl::Pass pass{.sink = sink};
+    const auto word = [&](std::string_view run) { impl_->emit_word(run, pass); };
     switch (impl_->options.tokenizer) {
         case Tokenizer::kWord:
             split(text, !legacy, is_letter_or_number, word);
             return;
         case Tokenizer::kWhitespace:
             split(
-                text, !legacy, [](UChar32 c) { return c != kInvalidCharacter && !is_white_space(c); }, word);
+                text, !legacy,
+                [](UChar32 c) { return c != kInvalidCharacter && !is_white_space(c); }, word);
             return;
         case Tokenizer::kPrefix: {
-            const bool all = use == AnalysisMode::kDocument || use == AnalysisMode::kPhrase;
-            const auto take_all = [&](bool with_stopwords) {
-                split(text, !legacy, is_letter_or_number, [&](std::string_view one) {
-                    impl_->take_prefixes(one, all, with_stopwords, pass);
+            const bool all_prefixes =
+                mode == AnalysisMode::kDocument || mode == AnalysisMode::kPhrase;
+            const auto emit_all = [&](bool with_stopwords) {
+                split(text, !legacy, is_letter_or_number, [&](std::string_view run) {
+                    impl_->emit_prefixes(run, all_prefixes, with_stopwords, pass);
                 });
             };
             // Documents lack their stop words, so a filter must not require them. Where that is
             // harmless, a stop word counts as the start of a longer word: "the" finds "theory".
-            take_all(all || use == AnalysisMode::kFilter);
-            if (use == AnalysisMode::kFilter && pass.position == 0) take_all(false);
+            emit_all(all_prefixes || mode == AnalysisMode::kFilter);
+            if (mode == AnalysisMode::kFilter && pass.position == 0) emit_all(false);
             return;
         }
         case Tokenizer::kMultilingual:
             for_each_word(text, legacy ? NumberPolicy::kDropped : NumberPolicy::kKept, word);
             return;
         case Tokenizer::kCode: {
-            // Joined identifiers are for queries that do not mind the case.
-            const bool joined =
-                impl_->options.lowercase && (use == AnalysisMode::kDocument || use == AnalysisMode::kRanking);
+            // Joined identifiers only help case-insensitive queries.
+            const bool joined = impl_->options.lowercase &&
+                                (mode == AnalysisMode::kDocument || mode == AnalysisMode::kRanking);
             split(text, !legacy, is_identifier_character,
-                  [&](std::string_view one) { impl_->take_identifier(one, joined, pass); });
+                  [&](std::string_view run) { impl_->emit_identifier(run, joined, pass); });
             return;
         }
     }
 }
 
-void Analyzer::analyze(std::string_view text, AnalysisMode use, std::vector<Token>& out) const {
-    for_each_token(text, use, [&out](std::string_view token, std::uint32_t position) {
+void Analyzer::analyze(std::string_view text, AnalysisMode mode, std::vector<Token>& out) const {
+    for_each_token(text, mode, [&out](std::string_view token, std::uint32_t position) {
         out.push_back({std::string(token), position});
     });
 }
 
-std::vector<std::string> Analyzer::tokens(std::string_view text, AnalysisMode use) const {
+std::vector<std::string> Analyzer::tokens(std::string_view text, AnalysisMode mode) const {
     std::vector<std::string> out;
-    for_each_token(text, use, [&out](std::string_view token, std::uint32_t) { out.emplace_back(token); });
+    for_each_token(text, mode,
+                   [&out](std::string_view token, std::uint32_t) { out.emplace_back(token); });
     return out;
 }
 

@@ -12,28 +12,29 @@ using testing::IsEmpty;
 using testing::UnorderedElementsAre;
 using Words = std::vector<std::string>;
 
-Words cut(const AnalyzerOptions& options, std::string_view text, AnalysisMode use = AnalysisMode::kDocument) {
+Words tokenize(const AnalyzerOptions& options, std::string_view text,
+               AnalysisMode mode = AnalysisMode::kDocument) {
     auto analyzer = Analyzer::make(options);
     EXPECT_TRUE(analyzer.ok());
-    return analyzer ? analyzer->tokens(text, use) : Words{};
+    return analyzer ? analyzer->tokens(text, mode) : Words{};
 }
 
-Words code(std::string_view text, AnalysisMode use = AnalysisMode::kDocument) {
-    return cut({.tokenizer = Tokenizer::kCode}, text, use);
+Words code(std::string_view text, AnalysisMode mode = AnalysisMode::kDocument) {
+    return tokenize({.tokenizer = Tokenizer::kCode}, text, mode);
 }
 
-TEST(WordTokenizer, SplitsAtAllThatIsNoLetterOrNumber) {
-    EXPECT_THAT(cut({}, "Don't stop: x_y, 3.14!"),
+TEST(WordTokenizer, SplitsAtNonAlphanumerics) {
+    EXPECT_THAT(tokenize({}, "Don't stop: x_y, 3.14!"),
                 ElementsAre("don", "t", "stop", "x", "y", "3", "14"));
-    EXPECT_THAT(cut({}, "½ Ⅷ ⓐ 你好"), ElementsAre("½", "ⅷ", "ⓐ", "你好"));
-    EXPECT_THAT(cut({}, " .,- "), IsEmpty());
-    EXPECT_THAT(cut({}, ""), IsEmpty());
+    EXPECT_THAT(tokenize({}, "½ Ⅷ ⓐ 你好"), ElementsAre("½", "ⅷ", "ⓐ", "你好"));
+    EXPECT_THAT(tokenize({}, " .,- "), IsEmpty());
+    EXPECT_THAT(tokenize({}, ""), IsEmpty());
 }
 
 TEST(WordTokenizer, KeepsCombiningMarksInsideWords) {
-    EXPECT_THAT(cut({}, "cafe\u0301x กำลัง น้ำ हिन्दी தமிழ்"),
+    EXPECT_THAT(tokenize({}, "cafe\u0301x กำลัง น้ำ हिन्दी தமிழ்"),
                 ElementsAre("caf\u00e9x", "กำลัง", "น้ำ", "हिन्दी", "தமிழ்"));
-    EXPECT_THAT(cut({}, "\u0301a \u2764\ufe0fb 1\ufe0f\u20e3"), ElementsAre("a", "b", "1"));
+    EXPECT_THAT(tokenize({}, "\u0301a \u2764\ufe0fb 1\ufe0f\u20e3"), ElementsAre("a", "b", "1"));
 }
 
 TEST(Analyzer, FindsATextByItsOwnWordsWithAllOptionsAndInBothNormalForms) {
@@ -52,11 +53,11 @@ TEST(Analyzer, FindsATextByItsOwnWordsWithAllOptionsAndInBothNormalForms) {
             if ((flags & 4U) != 0) options.stopwords.languages = {"english", "german"};
             if ((flags & 8U) != 0) options.stemmer = "german";
             if ((flags & 16U) != 0) options.min_token_len = 2, options.max_token_len = 4;
-            const auto stored = cut(options, kComposed);
-            EXPECT_EQ(cut(options, kDecomposed), stored) << flags;
-            const auto asked = cut(options, kDecomposed, AnalysisMode::kFilter);
-            EXPECT_THAT(asked, testing::Contains("404")) << flags;
-            EXPECT_THAT(asked, testing::IsSubsetOf(stored)) << flags;
+            const auto stored = tokenize(options, kComposed);
+            EXPECT_EQ(tokenize(options, kDecomposed), stored) << flags;
+            const auto queried = tokenize(options, kDecomposed, AnalysisMode::kFilter);
+            EXPECT_THAT(queried, testing::Contains("404")) << flags;
+            EXPECT_THAT(queried, testing::IsSubsetOf(stored)) << flags;
         }
     }
 }
@@ -68,82 +69,85 @@ TEST(Analyzer, FoldsStopwordsLikeTheText) {
                 .tokenizer = tokenizer,
                 .ascii_folding = folds,
                 .stopwords = {{"german", "russian"}, {"E\u0301te\u0301"}}};
-            EXPECT_THAT(cut(options, "Futter für Katzen мой été"), ElementsAre("futter", "katzen"));
+            EXPECT_THAT(tokenize(options, "Futter für Katzen мой été"),
+                        ElementsAre("futter", "katzen"));
         }
     }
 }
 
-TEST(Analyzer, ProducesTheTokensOfQdrantOnRequest) {
-    EXPECT_THAT(cut({.legacy_tokens = true}, "cafe\u0301x हिन्दी"),
+TEST(Analyzer, ProducesLegacyTokensOnRequest) {
+    EXPECT_THAT(tokenize({.legacy_tokens = true}, "cafe\u0301x हिन्दी"),
                 ElementsAre("cafe", "x", "हिन", "दी"));
-    EXPECT_THAT(cut({.tokenizer = Tokenizer::kMultilingual, .legacy_tokens = true}, "error 404"),
-                ElementsAre("error"));
+    EXPECT_THAT(
+        tokenize({.tokenizer = Tokenizer::kMultilingual, .legacy_tokens = true}, "error 404"),
+        ElementsAre("error"));
 }
 
-TEST(WhitespaceTokenizer, SplitsAtWhiteSpaceOfUnicode) {
+TEST(WhitespaceTokenizer, SplitsAtUnicodeWhitespace) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kWhitespace};
-    EXPECT_THAT(cut(options, "a\u00a0b-c\u3000D\u200be\tf\n"),
+    EXPECT_THAT(tokenize(options, "a\u00a0b-c\u3000D\u200be\tf\n"),
                 ElementsAre("a", "b-c", "d\u200be", "f"));
 }
 
-TEST(Analyzer, BrokenBytesSeparateWords) {
+TEST(Analyzer, InvalidBytesSeparateWords) {
     for (const auto tokenizer : {Tokenizer::kWord, Tokenizer::kWhitespace, Tokenizer::kCode})
-        EXPECT_THAT(cut({.tokenizer = tokenizer}, "ab\xff\x63\xc3"), ElementsAre("ab", "c"));
+        EXPECT_THAT(tokenize({.tokenizer = tokenizer}, "ab\xff\x63\xc3"), ElementsAre("ab", "c"));
 }
 
-TEST(Analyzer, LowersByTheFullMappingsOfUnicode) {
-    EXPECT_THAT(cut({}, "ÀÉ ΣΑΣ İx"), ElementsAre("àé", "σας", "i̇x"));
-    EXPECT_THAT(cut({.lowercase = false}, "ÀÉ The"), ElementsAre("ÀÉ", "The"));
+TEST(Analyzer, LowercasesWithFullUnicodeMappings) {
+    EXPECT_THAT(tokenize({}, "ÀÉ ΣΑΣ İx"), ElementsAre("àé", "σας", "i̇x"));
+    EXPECT_THAT(tokenize({.lowercase = false}, "ÀÉ The"), ElementsAre("ÀÉ", "The"));
 }
 
-TEST(Analyzer, FoldsBeforeItLowersAndDropsStopwords) {
+TEST(Analyzer, FoldsBeforeLowercasingAndStopwords) {
     AnalyzerOptions options{.ascii_folding = true};
-    EXPECT_THAT(cut(options, "Æther Straße ǥǧ Ə ﬃ"),
+    EXPECT_THAT(tokenize(options, "Æther Straße ǥǧ Ə ﬃ"),
                 ElementsAre("aether", "strasse", "gg", "ə", "ffi"));
-    EXPECT_THAT(cut(options, "\u1eb9\u0301ko\u0323\u0300"), ElementsAre("eko"));
+    EXPECT_THAT(tokenize(options, "\u1eb9\u0301ko\u0323\u0300"), ElementsAre("eko"));
     options.stopwords.custom = {"été", "cafe"};
-    EXPECT_THAT(cut(options, "été ete café cafe thé"), ElementsAre("the"));
+    EXPECT_THAT(tokenize(options, "été ete café cafe thé"), ElementsAre("the"));
 }
 
-TEST(Analyzer, DropsStopwordsAfterLowering) {
+TEST(Analyzer, DropsStopwordsAfterLowercasing) {
     AnalyzerOptions options{.stopwords = {.languages = {"english"}, .custom = {"Foo"}}};
-    EXPECT_THAT(cut(options, "The cat, FOO and THE dog"), ElementsAre("cat", "dog"));
+    EXPECT_THAT(tokenize(options, "The cat, FOO and THE dog"), ElementsAre("cat", "dog"));
     options.lowercase = false;
-    EXPECT_THAT(cut(options, "The the Foo foo"), ElementsAre("The", "foo"));
+    EXPECT_THAT(tokenize(options, "The the Foo foo"), ElementsAre("The", "foo"));
 }
 
-TEST(Analyzer, MeasuresTokensInCharactersBehindTheStemmer) {
+TEST(Analyzer, MeasuresLengthInCharactersAfterStemming) {
     const AnalyzerOptions options{.stemmer = "english", .min_token_len = 3, .max_token_len = 4};
-    EXPECT_THAT(cut(options, "running as éàü éàüöä xyzzy"), ElementsAre("run", "éàü"));
+    EXPECT_THAT(tokenize(options, "running as éàü éàüöä xyzzy"), ElementsAre("run", "éàü"));
 }
 
 TEST(PrefixTokenizer, GivesDocumentsAllPrefixesAndQueriesTheLongest) {
     AnalyzerOptions options{.tokenizer = Tokenizer::kPrefix};
-    EXPECT_THAT(cut(options, "Hello yo"),
+    EXPECT_THAT(tokenize(options, "Hello yo"),
                 ElementsAre("h", "he", "hel", "hell", "hello", "y", "yo"));
-    EXPECT_THAT(cut(options, "Hello yo", AnalysisMode::kFilter), ElementsAre("hello", "yo"));
+    EXPECT_THAT(tokenize(options, "Hello yo", AnalysisMode::kFilter), ElementsAre("hello", "yo"));
     options.min_token_len = 2;
     options.max_token_len = 3;
-    EXPECT_THAT(cut(options, "Hello a éàüö"), ElementsAre("he", "hel", "éà", "éàü"));
-    EXPECT_THAT(cut(options, "Hello a éàüö", AnalysisMode::kRanking), ElementsAre("hel", "éàü"));
-    EXPECT_THAT(cut(options, "Hello", AnalysisMode::kPhrase), ElementsAre("he", "hel"));
+    EXPECT_THAT(tokenize(options, "Hello a éàüö"), ElementsAre("he", "hel", "éà", "éàü"));
+    EXPECT_THAT(tokenize(options, "Hello a éàüö", AnalysisMode::kRanking),
+                ElementsAre("hel", "éàü"));
+    EXPECT_THAT(tokenize(options, "Hello", AnalysisMode::kPhrase), ElementsAre("he", "hel"));
 }
 
 TEST(PrefixTokenizer, DoesNotRequireStopwordsThatDocumentsLack) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kPrefix, .stopwords = {{"english"}, {}}};
-    EXPECT_THAT(cut(options, "the ox"), ElementsAre("o", "ox"));
-    EXPECT_THAT(cut(options, "the ox", AnalysisMode::kFilter), ElementsAre("ox"));
-    EXPECT_THAT(cut(options, "the", AnalysisMode::kFilter), ElementsAre("the"));
-    EXPECT_THAT(cut(options, "the ox", AnalysisMode::kAnyWord), ElementsAre("the", "ox"));
-    EXPECT_THAT(cut(options, "the ox", AnalysisMode::kPhrase), ElementsAre("o", "ox"));
+    EXPECT_THAT(tokenize(options, "the ox"), ElementsAre("o", "ox"));
+    EXPECT_THAT(tokenize(options, "the ox", AnalysisMode::kFilter), ElementsAre("ox"));
+    EXPECT_THAT(tokenize(options, "the", AnalysisMode::kFilter), ElementsAre("the"));
+    EXPECT_THAT(tokenize(options, "the ox", AnalysisMode::kAnyWord), ElementsAre("the", "ox"));
+    EXPECT_THAT(tokenize(options, "the ox", AnalysisMode::kPhrase), ElementsAre("o", "ox"));
 }
 
-TEST(PrefixTokenizer, FindsEndlessWordsByTheirBeginning) {
+TEST(PrefixTokenizer, TruncatesVeryLongWords) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kPrefix};
     const std::string word(100'000, 'a');
-    const auto stored = cut(options, word);
+    const auto stored = tokenize(options, word);
     EXPECT_EQ(stored.size(), 128);
-    EXPECT_THAT(cut(options, word, AnalysisMode::kFilter), ElementsAre(stored.back()));
+    EXPECT_THAT(tokenize(options, word, AnalysisMode::kFilter), ElementsAre(stored.back()));
 }
 
 struct CodeCase {
@@ -151,7 +155,7 @@ struct CodeCase {
     Words tokens;
 };
 
-TEST(CodeTokenizer, CutsIdentifiersAndJoinsThem) {
+TEST(CodeTokenizer, SplitsAndJoinsIdentifiers) {
     const std::vector<CodeCase> cases{
         {"getUserName", {"get", "user", "name", "getusername"}},
         {"get_user_name", {"get", "user", "name", "getusername"}},
@@ -170,36 +174,38 @@ TEST(CodeTokenizer, CutsIdentifiersAndJoinsThem) {
         {"你好Ab ǅaB", {"你好", "ab", "你好ab", "ǆa", "b", "ǆab"}},
         {"___ ::", {}},
     };
-    for (const auto& one : cases)
-        EXPECT_THAT(code(one.text), testing::UnorderedElementsAreArray(one.tokens)) << one.text;
+    for (const auto& test_case : cases)
+        EXPECT_THAT(code(test_case.text), testing::UnorderedElementsAreArray(test_case.tokens))
+            << test_case.text;
 }
 
 TEST(CodeTokenizer, JoinsForRankingAndNotForFilters) {
-    EXPECT_THAT(code("getUser", AnalysisMode::kRanking), UnorderedElementsAre("get", "user", "getuser"));
+    EXPECT_THAT(code("getUser", AnalysisMode::kRanking),
+                UnorderedElementsAre("get", "user", "getuser"));
     EXPECT_THAT(code("getUser", AnalysisMode::kFilter), ElementsAre("get", "user"));
     EXPECT_THAT(code("getUser", AnalysisMode::kPhrase), ElementsAre("get", "user"));
-    EXPECT_THAT(cut({.tokenizer = Tokenizer::kCode, .lowercase = false}, "getUser a_b"),
+    EXPECT_THAT(tokenize({.tokenizer = Tokenizer::kCode, .lowercase = false}, "getUser a_b"),
                 ElementsAre("get", "User", "a", "b"));
 }
 
-TEST(CodeTokenizer, JoinedTokensStandBesideTheRow) {
+TEST(CodeTokenizer, JoinedTokensHaveNoPosition) {
     const auto analyzer = Analyzer::make({.tokenizer = Tokenizer::kCode});
     ASSERT_TRUE(analyzer.ok());
     std::vector<Analyzer::Token> tokens;
     analyzer->analyze("HashMap::new", AnalysisMode::kDocument, tokens);
-    std::vector<std::pair<std::string, std::uint32_t>> row;
+    std::vector<std::pair<std::string, std::uint32_t>> positions;
     for (const auto& token : tokens)
-        row.emplace_back(token.text, token.position);
-    EXPECT_THAT(row,
+        positions.emplace_back(token.text, token.position);
+    EXPECT_THAT(positions,
                 UnorderedElementsAre(std::pair("hash", 0), std::pair("map", 1), std::pair("new", 2),
                                      std::pair("hashmap", Analyzer::Token::kNoPosition)));
 }
 
 Words multilingual(std::string_view text) {
-    return cut({.tokenizer = Tokenizer::kMultilingual}, text);
+    return tokenize({.tokenizer = Tokenizer::kMultilingual}, text);
 }
 
-TEST(MultilingualTokenizer, KeepsNumbersAndCutsWhereTheScriptChanges) {
+TEST(MultilingualTokenizer, KeepsNumbersAndSplitsAtScriptChanges) {
     EXPECT_THAT(multilingual("Don't x_y 3.14 1a 42 a1"),
                 ElementsAre("don", "t", "x", "y", "3", "14", "1a", "42", "a1"));
     EXPECT_THAT(multilingual("2024年 ４０４ 7\ufe0f\u20e3"), ElementsAre("2024", "年", "404", "7"));
@@ -209,7 +215,7 @@ TEST(MultilingualTokenizer, KeepsNumbersAndCutsWhereTheScriptChanges) {
     EXPECT_THAT(multilingual("한국어 세계"), testing::SizeIs(2));
 }
 
-TEST(MultilingualTokenizer, TakesDifferencesOfWritingAway) {
+TEST(MultilingualTokenizer, NormalizesSpellingVariants) {
     EXPECT_THAT(multilingual("L'Été Straße Æther İstanbul ﬁn x²"),
                 ElementsAre("l", "ete", "straße", "aether", "istanbul", "fin", "x2"));
     EXPECT_THAT(multilingual("Κόσμος ἀλφα"), ElementsAre("κοσμοσ", "αλφα"));
@@ -219,23 +225,23 @@ TEST(MultilingualTokenizer, TakesDifferencesOfWritingAway) {
     EXPECT_EQ(multilingual("ｶﾀｶﾅ ｗｉｄｅ"), multilingual("カタカナ wide"));
 }
 
-TEST(MultilingualTokenizer, FindsWordsWhereNoSpacesAre) {
+TEST(MultilingualTokenizer, SegmentsScriptsWithoutSpaces) {
     EXPECT_THAT(multilingual("今天天气很好"), ElementsAre("今天", "天气", "很好"));
     EXPECT_THAT(multilingual("東京都に2つ。"), testing::Contains("東京"));
     EXPECT_THAT(multilingual("ผมไปตลาด"), ElementsAre("ผม", "ไป", "ตลาด"));
 }
 
-TEST(MultilingualTokenizer, GoesOnWithTheStepsOfTheOthers) {
+TEST(MultilingualTokenizer, AppliesStopwordsStemmingAndLengthLimits) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kMultilingual,
                                   .stopwords = {{"english"}, {}},
                                   .stemmer = "english",
                                   .min_token_len = 3};
-    EXPECT_THAT(cut(options, "The dogs are running to us"), ElementsAre("dog", "run"));
+    EXPECT_THAT(tokenize(options, "The dogs are running to us"), ElementsAre("dog", "run"));
 }
 
 TEST(MultilingualTokenizer, CountsKoreanSyllablesAgainstTheMaximumLength) {
     const AnalyzerOptions options{.tokenizer = Tokenizer::kMultilingual, .max_token_len = 3};
-    EXPECT_EQ(cut(options, "한국어 대한민국"), multilingual("한국어"));
+    EXPECT_EQ(tokenize(options, "한국어 대한민국"), multilingual("한국어"));
 }
 
 TEST(Languages, HaveNamesAndCodes) {
@@ -254,7 +260,7 @@ struct StopwordCase {
     std::string_view language, word;
 };
 
-TEST(Stopwords, AreThereForEveryLanguage) {
+TEST(Stopwords, ExistForEveryLanguage) {
     constexpr StopwordCase kCases[] = {
         {"arabic", "هذا"},      {"azerbaijani", "bu"}, {"basque", "eta"},     {"bengali", "এবং"},
         {"catalan", "amb"},     {"chinese", "我们"},   {"danish", "og"},      {"dutch", "het"},
@@ -268,7 +274,8 @@ TEST(Stopwords, AreThereForEveryLanguage) {
     for (const auto& [language, word] : kCases) {
         const AnalyzerOptions options{.tokenizer = Tokenizer::kWhitespace,
                                       .stopwords = {{std::string(language)}, {}}};
-        EXPECT_THAT(cut(options, std::string(word) + " qdrant"), ElementsAre("qdrant")) << language;
+        EXPECT_THAT(tokenize(options, std::string(word) + " qdrant"), ElementsAre("qdrant"))
+            << language;
     }
 }
 

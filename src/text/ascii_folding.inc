@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What ASCII folding puts in place of characters: the replacement, then the characters that get it. Taken from the
-// class ASCIIFoldingFilter of Apache Lucene 9.12 (Apache-2.0 licence), less its change of U+018F, and with U+01E5 and
-// U+01E7 in lower case.
+// The ASCII folding table. Each line has a replacement, followed by the characters that it
+// replaces. Taken from the class ASCIIFoldingFilter of Apache Lucene 9.12 (Apache-2.0 licence),
+// without its mapping of U+018F, and with U+01E5 and U+01E7 mapped to lower case.
 R"fold(
 ! ！
 !! ‼

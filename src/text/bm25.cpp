@@ -14,7 +14,7 @@ namespace qdrantd::text {
 
 namespace {
 
-std::uint32_t mixed(std::uint32_t block) {
+std::uint32_t mix_block(std::uint32_t block) {
     return std::rotl(block * 0xcc9e2d51U, 15) * 0x1b873593U;
 }
 
@@ -25,12 +25,12 @@ std::uint32_t murmur3(std::string_view bytes) {
     for (; at + 4 <= bytes.size(); at += 4) {
         std::uint32_t block = 0;
         std::memcpy(&block, bytes.data() + at, sizeof block);
-        hash = std::rotl(hash ^ mixed(block), 13) * 5 + 0xe6546b64U;
+        hash = std::rotl(hash ^ mix_block(block), 13) * 5 + 0xe6546b64U;
     }
     std::uint32_t tail = 0;
     for (std::size_t i = at; i < bytes.size(); ++i)
         tail |= std::uint32_t{static_cast<unsigned char>(bytes[i])} << (8 * (i - at));
-    if (at < bytes.size()) hash ^= mixed(tail);
+    if (at < bytes.size()) hash ^= mix_block(tail);
     hash ^= static_cast<std::uint32_t>(bytes.size());
     hash = (hash ^ (hash >> 16)) * 0x85ebca6bU;
     hash = (hash ^ (hash >> 13)) * 0xc2b2ae35U;
@@ -70,15 +70,15 @@ Bm25Embedder::Bm25Embedder(const Bm25Options& options, Analyzer analyzer, Analyz
       legacy_analyzer_(std::move(legacy_analyzer)) {}
 
 Result<Bm25Embedder> Bm25Embedder::make(Bm25Options options) {
-    const auto bad = [](const char* rule, double value) {
+    const auto invalid = [](const char* rule, double value) {
         return Error{ErrorCode::kBadInput, fmt::format("{}, got {}", rule, value)};
     };
     if (!std::isfinite(options.k) || options.k < 0)
-        return bad("BM25 k1 must be finite and >= 0", options.k);
+        return invalid("BM25 k1 must be finite and >= 0", options.k);
     if (!(options.b >= 0 && options.b <= 1))
-        return bad("BM25 b must be finite and within [0, 1]", options.b);
+        return invalid("BM25 b must be finite and within [0, 1]", options.b);
     if (!std::isfinite(options.avg_len) || options.avg_len <= 0)
-        return bad("BM25 avg_len must be finite and > 0", options.avg_len);
+        return invalid("BM25 avg_len must be finite and > 0", options.avg_len);
     QD_ASSIGN(auto analyzer, Analyzer::make(options.analyzer));
     options.analyzer.legacy_tokens = true;
     QD_ASSIGN(auto legacy_analyzer, Analyzer::make(options.analyzer));

@@ -35,7 +35,7 @@ TEST(Bm25Embedder, WeighsDocumentsByFrequencyAndLength) {
     EXPECT_THAT(embedder->document("...").indices, IsEmpty());
 }
 
-TEST(Bm25Embedder, AsksForEachTokenOnce) {
+TEST(Bm25Embedder, QueryHasEachTokenOnce) {
     const auto embedder = Bm25Embedder::make({});
     ASSERT_TRUE(embedder.ok());
     const auto vector = embedder->query("hello Hello world");
@@ -60,10 +60,10 @@ TEST(Bm25Embedder, QueriesMatchVectorsWithCurrentAndLegacyTokens) {
     }
 }
 
-TEST(Bm25Embedder, RefusesNumbersOutOfRange) {
+TEST(Bm25Embedder, RejectsParametersOutOfRange) {
     const auto message = [](const Bm25Options& options) {
-        const auto made = Bm25Embedder::make(options);
-        return made ? std::string() : made.error().message;
+        const auto embedder = Bm25Embedder::make(options);
+        return embedder ? std::string() : embedder.error().message;
     };
     EXPECT_EQ(message({.k = -1}), "BM25 k1 must be finite and >= 0, got -1");
     EXPECT_EQ(message({.b = 1.5}), "BM25 b must be finite and within [0, 1], got 1.5");

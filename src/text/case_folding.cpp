@@ -22,16 +22,16 @@ using Replacement = std::pair<UChar32, std::string_view>;
 
 /// Sorted by character.
 std::vector<Replacement> read_folding() {
-    std::vector<Replacement> all;
+    std::vector<Replacement> replacements;
     for (std::size_t at = kFolding.find('\n') + 1; at < kFolding.size();) {
         const auto line = kFolding.substr(at, kFolding.find('\n', at) - at);
         const auto space = line.find(' ');
         for (std::size_t i = space + 1; i < line.size();)
-            all.emplace_back(next_character(line, i), line.substr(0, space));
+            replacements.emplace_back(next_character(line, i), line.substr(0, space));
         at += line.size() + 1;
     }
-    std::sort(all.begin(), all.end());
-    return all;
+    std::sort(replacements.begin(), replacements.end());
+    return replacements;
 }
 
 void lower_ascii(std::string_view word, std::string& out) {
@@ -52,20 +52,21 @@ void lower_case(std::string_view word, std::string& out) {
     UErrorCode error = U_ZERO_ERROR;
     icu::CaseMap::utf8ToLower("", 0, {word.data(), static_cast<std::int32_t>(word.size())}, sink,
                               nullptr, error);
-    // Fails only where memory is missing or the word has more than 2 GiB.
+    // ICU fails only if memory runs out or the word exceeds 2 GiB.
     if (U_FAILURE(error)) out.assign(word);
 }
 
 void fold_to_ascii(std::string_view word, std::string& out) {
-    static const std::vector<Replacement> kAll = read_folding();
+    static const std::vector<Replacement> kReplacements = read_folding();
     out.clear();
     for (std::size_t at = 0; at < word.size();) {
         const std::size_t start = at;
         const auto character = next_character(word, at);
-        const auto found =
-            std::lower_bound(kAll.begin(), kAll.end(), character,
-                             [](const Replacement& one, UChar32 c) { return one.first < c; });
-        const bool folds = character >= 0x80 && found != kAll.end() && found->first == character;
+        const auto found = std::lower_bound(
+            kReplacements.begin(), kReplacements.end(), character,
+            [](const Replacement& replacement, UChar32 c) { return replacement.first < c; });
+        const bool folds =
+            character >= 0x80 && found != kReplacements.end() && found->first == character;
         out.append(folds ? found->second : word.substr(start, at - start));
     }
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Characters of UTF-8 text and their Unicode classes, by ICU's tables; ASCII is answered without
-// them.
+// Decodes UTF-8 and classifies characters using ICU's tables, with fast paths for ASCII.
 #pragma once
 
 #include <cstddef>
@@ -12,17 +11,17 @@
 
 namespace qdrantd::text {
 
-/// What next_character() gives for bytes that are no UTF-8. It belongs to no class.
+/// Returned by next_character() for invalid UTF-8. It belongs to no character class.
 inline constexpr UChar32 kInvalidCharacter = -1;
 
-/// The character at `at`, which moves behind it. REQUIRES: at < text.size().
+/// Decodes the character at `at` and advances `at` past it. REQUIRES: at < text.size().
 inline UChar32 next_character(std::string_view text, std::size_t& at) {
     const auto first = static_cast<unsigned char>(text[at]);
     if (first < 0x80) {
         ++at;
         return first;
     }
-    // The macro wants indices of a signed type.
+    // U8_NEXT needs signed indices.
     const auto* bytes = reinterpret_cast<const std::uint8_t*>(text.data());
     auto i = static_cast<std::int64_t>(at);
     const auto size = static_cast<std::int64_t>(text.size());
@@ -34,7 +33,7 @@ inline UChar32 next_character(std::string_view text, std::size_t& at) {
 
 inline bool is_ascii_digit(UChar32 c) { return c >= '0' && c <= '9'; }
 
-/// Vowel signs and some other marks are letters, too.
+/// Tests the Unicode Alphabetic property, which includes vowel signs and some other marks.
 inline bool is_letter(UChar32 c) {
     if (c < 0x80) return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
     return u_isUAlphabetic(c) != 0;
@@ -64,13 +63,13 @@ inline bool is_upper_case(UChar32 c) {
 }
 
 inline bool is_ascii(std::string_view text) {
-    unsigned char all = 0;
+    unsigned char combined_bits = 0;
     for (const char c : text)
-        all |= static_cast<unsigned char>(c);
-    return all < 0x80;
+        combined_bits |= static_cast<unsigned char>(c);
+    return combined_bits < 0x80;
 }
 
-/// In characters. REQUIRES: UTF-8.
+/// REQUIRES: valid UTF-8.
 inline std::size_t character_count(std::string_view text) {
     std::size_t length = 0;
     for (const char c : text)
@@ -78,7 +77,7 @@ inline std::size_t character_count(std::string_view text) {
     return length;
 }
 
-/// The first `count` characters, or all when there are fewer. REQUIRES: UTF-8.
+/// Returns the first `count` characters, or the whole text if it is shorter. REQUIRES: valid UTF-8.
 inline std::string_view first_characters(std::string_view text, std::size_t count) {
     std::size_t at = 0;
     while (at < text.size() && count-- > 0) {

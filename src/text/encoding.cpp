@@ -21,7 +21,7 @@ struct Utf8Converter::Impl {
     std::string encoding;
     ConverterHandle from{nullptr, ucnv_close};
     ConverterHandle to{nullptr, ucnv_close};
-    // What is between the two converters when a call ends.
+    // UTF-16 that is pending between the two converters across calls.
     std::array<UChar, kPivotUnits> pivot{};
     UChar* pivot_source = pivot.data();
     UChar* pivot_target = pivot.data();
@@ -36,7 +36,7 @@ Result<Utf8Converter> Utf8Converter::open(const std::string& encoding) {
     auto impl = std::make_unique<Impl>();
     UErrorCode code = U_ZERO_ERROR;
     impl->encoding = encoding;
-    // An empty name would mean the system's.
+    // ICU would take an empty name to mean the system's default encoding.
     impl->from.reset(encoding.empty() ? nullptr : ucnv_open(encoding.c_str(), &code));
     if (impl->from == nullptr || U_FAILURE(code))
         return Error{ErrorCode::kBadInput, fmt::format("unknown encoding '{}'", encoding)};
@@ -48,20 +48,20 @@ Result<Utf8Converter> Utf8Converter::open(const std::string& encoding) {
 }
 
 Status Utf8Converter::convert(std::string_view bytes, bool last, std::string& out) {
-    auto& own = *impl_;
+    auto& impl = *impl_;
     const char* source = bytes.data();
     const char* const end = source + bytes.size();
     std::array<char, kPieceBytes> piece;
     for (;;) {
         UErrorCode code = U_ZERO_ERROR;
         char* target = piece.data();
-        ucnv_convertEx(own.to.get(), own.from.get(), &target, piece.data() + piece.size(), &source,
-                       end, own.pivot.data(), &own.pivot_source, &own.pivot_target,
-                       own.pivot.data() + own.pivot.size(), 0, last ? 1 : 0, &code);
+        ucnv_convertEx(impl.to.get(), impl.from.get(), &target, piece.data() + piece.size(),
+                       &source, end, impl.pivot.data(), &impl.pivot_source, &impl.pivot_target,
+                       impl.pivot.data() + impl.pivot.size(), 0, last ? 1 : 0, &code);
         out.append(piece.data(), target);
         if (code == U_BUFFER_OVERFLOW_ERROR) continue;
         if (U_SUCCESS(code)) return {};
-        return Error{ErrorCode::kBadInput, fmt::format("the text is not {}", own.encoding)};
+        return Error{ErrorCode::kBadInput, fmt::format("the text is not {}", impl.encoding)};
     }
 }
 

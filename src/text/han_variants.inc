@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Han characters and the form that stands for them and their other forms (simplified, old, Japanese), pair by pair. Taken
-// from the crate `irg-kvariants` 0.1.1 of Meilisearch under the MIT licence, a table by hfhchan, as far as it is about
-// characters of the basic plane.
+// Pairs of a Han character and the canonical form of its variants (simplified, old, Japanese).
+// Taken from the crate `irg-kvariants` 0.1.1 of Meilisearch under the MIT licence, a table by
+// hfhchan, restricted to the Basic Multilingual Plane.
 R"han(
 㐀丘㐧第㐪亥㐮襄㐷傌㐽偑㑅作㑇㑳㑈倲㑒僉㑓俊㑔㑯㑨俟㑩儸㑪儕㑴侵㑹會㑺儁㒌𠎽㒗儓㒞儶㒨𠑗㒪錫㒬尪㒮豗㒳兩㒵皃㒶公㒺罔㓂寇㓆𠗣㓒漆㓥劏㓰劃㓻剛㔉劚㔐𠠃㔚劶㔜勃㔟勢
 㔫左㔲㔳㔺世㔽卣㕀㽕㕁卻㕑廚㕔廳㕘參㕜史㕝吏㕥以㕻咅㕼哅㖁𠳺㖊噚㖞喎㖴𦮶㖾咢㗋喉㗐嗑㗷𫬐㘍𡁶㘎㘚㘘轡㘟囪㘯塲㘴坐㙧塯㚄疐㚆复㚏夰㚑灵㚩姌㚯㜄㚷妳㛀媰㛂𡛖㛆㛊㛋妳

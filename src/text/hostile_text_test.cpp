@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Any bytes may come: what an analyzer does with them has bounds.
+// Analyzers must take bounded time and space on arbitrary input.
 #include <array>
 #include <cstdlib>
 #include <string>
@@ -15,15 +15,15 @@ namespace {
 
 constexpr std::array kTokenizers{Tokenizer::kWord, Tokenizer::kWhitespace, Tokenizer::kPrefix,
                                  Tokenizer::kMultilingual, Tokenizer::kCode};
-constexpr std::array kUses{AnalysisMode::kDocument, AnalysisMode::kFilter, AnalysisMode::kAnyWord, AnalysisMode::kRanking,
-                           AnalysisMode::kPhrase};
+constexpr std::array kModes{AnalysisMode::kDocument, AnalysisMode::kFilter, AnalysisMode::kAnyWord,
+                            AnalysisMode::kRanking, AnalysisMode::kPhrase};
 constexpr std::array<std::string_view, 20> kPieces{
     "a",  "B",  "_",      "9",      " ",    "\u0301",   "\u00df", "\u0130", "\u05d0", "\u0643",
     "漢", "カ", "\u0e01", "\u0e33", "\xff", "\xe2\x82", "\xf0",   "\u200d", "\ufdfa", "\U0001d400"};
 
 std::uint64_t text_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given == nullptr ? Random::entropy() : std::strtoull(given, nullptr, 10);
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured == nullptr ? Random::entropy() : std::strtoull(configured, nullptr, 10);
 }
 
 std::string random_text(Random& random) {
@@ -47,7 +47,7 @@ AnalyzerOptions random_options(Random& random, Tokenizer tokenizer) {
     return options;
 }
 
-TEST(HostileText, GivesNoMoreTokensThanBytesAndJoinedOnes) {
+TEST(HostileText, TokenCountIsBoundedByInputSize) {
     const auto seed = text_seed();
     SCOPED_TRACE(
         fmt::format("replay: QDRANTD_SEED={} text_test --gtest_filter=HostileText.*", seed));
@@ -59,12 +59,13 @@ TEST(HostileText, GivesNoMoreTokensThanBytesAndJoinedOnes) {
         ASSERT_TRUE(analyzer.ok());
         for (int i = 0; i < 20; ++i) {
             const auto text = random_text(random);
-            for (const auto use : kUses) {
+            for (const auto mode : kModes) {
                 std::size_t tokens = 0, joined = 0;
-                analyzer->for_each_token(text, use, [&](std::string_view token, std::uint32_t position) {
-                    EXPECT_FALSE(token.empty());
-                    ++(position == Analyzer::Token::kNoPosition ? joined : tokens);
-                });
+                analyzer->for_each_token(
+                    text, mode, [&](std::string_view token, std::uint32_t position) {
+                        EXPECT_FALSE(token.empty());
+                        ++(position == Analyzer::Token::kNoPosition ? joined : tokens);
+                    });
                 ASSERT_LE(tokens, text.size());
                 ASSERT_LE(joined, tokens);
             }
@@ -72,8 +73,8 @@ TEST(HostileText, GivesNoMoreTokensThanBytesAndJoinedOnes) {
     }
 }
 
-/// In quadratic time one of them would take minutes.
-TEST(HostileText, TakesLinearTimeForEndlessWords) {
+/// A quadratic algorithm would take minutes on these inputs.
+TEST(HostileText, TakesLinearTimeForVeryLongWords) {
     constexpr std::size_t kSize = 1 << 18;
     for (const std::string_view piece : {"a", "aB", "a_", "\u00df", "e\u0301", "\u0301\u0323", "a ",
                                          "漢", "カ", "\u0e01", "\u0643", "\xff"}) {
@@ -85,7 +86,7 @@ TEST(HostileText, TakesLinearTimeForEndlessWords) {
             ASSERT_TRUE(analyzer.ok());
             std::size_t tokens = 0;
             analyzer->for_each_token(text, AnalysisMode::kDocument,
-                           [&](std::string_view, std::uint32_t) { ++tokens; });
+                                     [&](std::string_view, std::uint32_t) { ++tokens; });
             EXPECT_LE(tokens, 2 * text.size());
         }
     }

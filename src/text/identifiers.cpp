@@ -9,21 +9,22 @@ namespace qdrantd::text {
 
 namespace {
 
-/// Where the first word of `part` ends: before an upper-case letter that follows another character,
-/// or before the last letter of an upper-case run that a word follows.
+/// Returns the end of the first word of `part`: before an upper-case letter that follows any other
+/// character, or before the last letter of an upper-case run that is followed by a word.
 std::size_t end_of_word(std::string_view part) {
     std::size_t at = 0;
     bool was_upper = is_upper_case(next_character(part, at));
-    std::size_t last = 0;  // where the character before `at` starts
+    std::size_t last = 0;  // offset of the character before `at`
     while (at < part.size()) {
         const std::size_t here = at;
         const auto character = next_character(part, at);
         const bool upper = is_upper_case(character);
         if (upper && !was_upper) return here;
         if (!upper && was_upper && last > 0 && is_letter(character)) {
-            std::size_t behind = at;
+            std::size_t lookahead = at;
             // The plural of an abbreviation, as in `getURLs`.
-            const auto next = at < part.size() ? next_character(part, behind) : kInvalidCharacter;
+            const auto next =
+                at < part.size() ? next_character(part, lookahead) : kInvalidCharacter;
             const bool plural = character == 's' && (!is_letter(next) || is_upper_case(next));
             if (!plural) return last;
         }
@@ -39,9 +40,10 @@ bool is_identifier_character(std::int32_t character) {
     return character == '_' || is_letter_or_number(character);
 }
 
-void split_identifier(std::string_view identifier, const std::function<void(std::string_view)>& word,
-                    const std::function<void(std::string_view)>& joined) {
-    std::string whole;
+void split_identifier(std::string_view identifier,
+                      const std::function<void(std::string_view)>& word,
+                      const std::function<void(std::string_view)>& joined) {
+    std::string concatenated;
     std::size_t parts = 0;
     const bool number = !identifier.empty() && is_ascii_digit(identifier.front());
     while (!identifier.empty()) {
@@ -49,7 +51,7 @@ void split_identifier(std::string_view identifier, const std::function<void(std:
         identifier.remove_prefix(std::min(part.size() + 1, identifier.size()));
         if (part.empty()) continue;
         ++parts;
-        whole += part;
+        concatenated += part;
         if (number) continue;
         auto rest = part;
         while (!rest.empty()) {
@@ -59,8 +61,8 @@ void split_identifier(std::string_view identifier, const std::function<void(std:
             if (rest.empty() && first.size() < part.size()) joined(part);
         }
     }
-    if (number) word(whole);
-    if (!number && parts > 1) joined(whole);
+    if (number) word(concatenated);
+    if (!number && parts > 1) joined(concatenated);
 }
 
 }  // namespace qdrantd::text

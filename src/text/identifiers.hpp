@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Cuts identifiers of source code into their words, for the tokenizer `code` (spec new-in-1.20.md
-// §6).
+// Splits source code identifiers into words, for the `code` tokenizer.
 #pragma once
 
 #include <functional>
@@ -9,13 +8,14 @@
 
 namespace qdrantd::text {
 
-/// Is it part of an identifier: a letter, a digit, `_`?
+/// True for letters, digits and `_`.
 bool is_identifier_character(std::int32_t character);
 
-/// Gives the words of one identifier (`getUser_id`: `get`, `User`, `id`) to `word`, and what they
-/// are joined (`getUser`, `getUserid`) to `joined`. REQUIRES: UTF-8 of characters that belong to
-/// one.
-void split_identifier(std::string_view identifier, const std::function<void(std::string_view)>& word,
-                    const std::function<void(std::string_view)>& joined);
+/// Passes the words of an identifier to `word` (`getUser_id` gives `get`, `User` and `id`) and
+/// their joined forms to `joined` (`getUser` and `getUserid`).
+/// REQUIRES: valid UTF-8 that contains only identifier characters.
+void split_identifier(std::string_view identifier,
+                      const std::function<void(std::string_view)>& word,
+                      const std::function<void(std::string_view)>& joined);
 
 }  // namespace qdrantd::text

@@ -10,8 +10,8 @@
 #include <unicode/bytestream.h>
 #include <unicode/normalizer2.h>
 
-#include "text/characters.hpp"
 #include "text/case_folding.hpp"
+#include "text/characters.hpp"
 
 namespace qdrantd::text {
 
@@ -38,9 +38,9 @@ std::vector<Pair> read_variants() {
 }
 
 UChar32 main_variant(UChar32 character) {
-    static const std::vector<Pair> kAll = read_variants();
-    const auto found = std::lower_bound(kAll.begin(), kAll.end(), Pair{character, 0});
-    return found != kAll.end() && found->first == character ? found->second : character;
+    static const std::vector<Pair> kVariants = read_variants();
+    const auto found = std::lower_bound(kVariants.begin(), kVariants.end(), Pair{character, 0});
+    return found != kVariants.end() && found->first == character ? found->second : character;
 }
 
 void append(UChar32 character, std::string& out) {
@@ -68,29 +68,29 @@ void normalize(const icu::Normalizer2* form, UErrorCode error, std::string_view 
         start = at;
         marks = 0;
     }
-    // The tables are the library's own, so only memory can be missing.
+    // The tables are built into ICU, so it can only fail by running out of memory.
     if (U_FAILURE(error) != 0) throw std::bad_alloc();
 }
 
-/// Do its readers know a word without its accents or vowel points?
-bool reads_without_marks(UScriptCode script) {
+/// Whether words of the script are recognizable without their accents or vowel points.
+bool has_optional_marks(UScriptCode script) {
     return script == USCRIPT_LATIN || script == USCRIPT_GREEK || script == USCRIPT_ARABIC ||
            script == USCRIPT_HEBREW || script == USCRIPT_THAI;
 }
 
-/// Zero for a letter that falls away.
-UChar32 one_letter(UChar32 character) {
+/// Returns zero for a letter that is dropped.
+UChar32 canonical_letter(UChar32 character) {
     switch (character) {
         case 0x3C2:
-            return 0x3C3;  // the sigma at the end of a word
+            return 0x3C3;  // final sigma to sigma
         case 0x629:
-            return 0x647;  // teh marbuta: heh
+            return 0x647;  // teh marbuta to heh
         case 0x649:
-            return 0x64A;  // alef maksura: yeh
+            return 0x64A;  // alef maksura to yeh
         case 0x671:
-            return 0x627;  // alef wasla: alef
+            return 0x627;  // alef wasla to alef
         case 0x640:
-            return 0;  // tatweel, which only stretches
+            return 0;  // tatweel only elongates a word
         default:
             return character;
     }
@@ -141,10 +141,10 @@ void normalize_word(std::string_view word, UScriptCode script, std::string& out)
     }
     UErrorCode error = U_ZERO_ERROR;
     const auto* form = icu::Normalizer2::getNFKDInstance(error);
-    std::string apart, lower;
-    normalize(form, error, word, apart);
-    lower_case(apart, lower);
-    const bool drops_marks = reads_without_marks(script);
+    std::string decomposed, lower;
+    normalize(form, error, word, decomposed);
+    lower_case(decomposed, lower);
+    const bool drops_marks = has_optional_marks(script);
     for (std::size_t at = 0; at < lower.size();) {
         const auto character = next_character(lower, at);
         if (drops_marks && u_charType(character) == U_NON_SPACING_MARK) continue;
@@ -152,7 +152,7 @@ void normalize_word(std::string_view word, UScriptCode script, std::string& out)
             out += character == 0xE6 ? "ae" : "oe";
             continue;
         }
-        const auto letter = one_letter(character);
+        const auto letter = canonical_letter(character);
         if (letter != 0) append(letter, out);
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scripts, and forms of words without differences of writing, for the tokenizer `multilingual`.
+// Script detection and Unicode normalization for the tokenizers.
 #pragma once
 
 #include <string>
@@ -9,19 +9,20 @@
 
 namespace qdrantd::text {
 
-/// The script of a character, where Han and both kana count as one (USCRIPT_JAPANESE) since they
-/// stand in one sentence. USCRIPT_COMMON for digits and marks, which take the script around them.
+/// Returns the script of a character. Han, Hiragana and Katakana all count as USCRIPT_JAPANESE,
+/// because they mix within a sentence. Digits and marks are USCRIPT_COMMON and take the surrounding
+/// script.
 UScriptCode script_of(UChar32 character);
-/// Has it no spaces between words?
+/// Whether the script is written without spaces between words.
 bool is_unspaced_script(UScriptCode script);
 
 /// Returns `text` in Unicode normal form C: either `text` itself or a view of `buffer`. Bytes that
 /// are not UTF-8 are kept.
 std::string_view to_nfc(std::string_view text, std::string& buffer);
-/// Kana and Han in their usual width. Writes to `out`. REQUIRES: UTF-8.
+/// Writes `text` to `out` with kana and Han in their standard width (NFKC). REQUIRES: valid UTF-8.
 void normalize_width(std::string_view text, std::string& out);
-/// Writes `word` to `out` in lower case, with one letter for those that the readers of `script`
-/// take for one. REQUIRES: UTF-8.
+/// Writes `word` to `out` in lower case, unifying the letters that readers of `script` treat as
+/// equivalent. REQUIRES: valid UTF-8.
 void normalize_word(std::string_view word, UScriptCode script, std::string& out);
 
 }  // namespace qdrantd::text

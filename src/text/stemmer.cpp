@@ -42,41 +42,41 @@ constexpr std::array<Language, 19> kLanguages{{{"arabic", "ar"},
                                                {"turkish", "tr"}}};
 constexpr std::size_t kLongestWord = 1024;
 
-/// Letters that the library's version of a stemmer reads in another way than the one that clients
-/// make sparse vectors with. It is shown others of the same class and size, which none of its rules
-/// names.
-struct Disguise {
-    std::string_view language, letter, shown;
+/// libstemmer treats these letters differently from the Snowball version with which clients compute
+/// sparse vectors. To get the same stems, each is replaced by a placeholder of the same class and
+/// byte length that no stemming rule mentions.
+struct Substitution {
+    std::string_view language, letter, placeholder;
 };
-constexpr std::array<Disguise, 4> kDisguises{
+constexpr std::array<Substitution, 4> kSubstitutions{
     {{"french", "ë", "û"}, {"french", "ï", "ô"}, {"french", "H", "X"}, {"russian", "ё", "ѐ"}}};
 
-/// Puts disguises on; false when the word needs none.
-bool disguise(std::string_view language, std::string_view word, std::string& out) {
+/// Writes `word` with placeholders to `out`. Returns false, leaving `out` alone, if none is needed.
+bool substitute_letters(std::string_view language, std::string_view word, std::string& out) {
     bool changed = false;
-    for (const auto& one : kDisguises) {
-        if (one.language != language) continue;
-        for (auto at = word.find(one.letter); at != std::string_view::npos;
-             at = word.find(one.letter, at + 1)) {
-            // Here the rules agree: `ambiguë` is the feminine of `ambigu`.
-            if (one.letter == "ë" && word.substr(0, at).ends_with("gu")) continue;
+    for (const auto& rule : kSubstitutions) {
+        if (rule.language != language) continue;
+        for (auto at = word.find(rule.letter); at != std::string_view::npos;
+             at = word.find(rule.letter, at + 1)) {
+            // Both versions agree here: `ambiguë` is the feminine of `ambigu`.
+            if (rule.letter == "ë" && word.substr(0, at).ends_with("gu")) continue;
             if (!changed) out.assign(word);
             changed = true;
-            out.replace(at, one.shown.size(), one.shown);
+            out.replace(at, rule.placeholder.size(), rule.placeholder);
         }
     }
     return changed;
 }
 
-/// Gives `stem` the letters back that it still has of `word`. Stemmers of these languages change
-/// nothing but the end, so they are where they were.
-void undisguise(std::string_view language, std::string_view word, std::string& stem) {
-    for (const auto& one : kDisguises) {
-        if (one.language != language) continue;
-        for (auto at = stem.find(one.shown); at != std::string::npos;
-             at = stem.find(one.shown, at + 1)) {
-            if (word.substr(at).starts_with(one.letter))
-                stem.replace(at, one.letter.size(), one.letter);
+/// Restores the original letters in `stem`. The stemmers of these languages change only suffixes,
+/// so the letters keep their offsets.
+void restore_letters(std::string_view language, std::string_view word, std::string& stem) {
+    for (const auto& rule : kSubstitutions) {
+        if (rule.language != language) continue;
+        for (auto at = stem.find(rule.placeholder); at != std::string::npos;
+             at = stem.find(rule.placeholder, at + 1)) {
+            if (word.substr(at).starts_with(rule.letter))
+                stem.replace(at, rule.letter.size(), rule.letter);
         }
     }
 }
@@ -91,7 +91,7 @@ sb_stemmer& stemmer_of_this_thread(std::size_t language) {
     thread_local std::array<Handle, kLanguages.size()> stemmers;
     auto& stemmer = stemmers.at(language);
     if (!stemmer) stemmer.reset(sb_stemmer_new(kLanguages.at(language).name, "UTF_8"));
-    // The languages are the library's own, so only memory can be missing.
+    // The languages are built into libstemmer, so it can only fail by running out of memory.
     if (!stemmer) throw std::bad_alloc();
     return *stemmer;
 }
@@ -120,20 +120,20 @@ Result<Stemmer> Stemmer::make(std::string_view language) {
 std::string_view Stemmer::stem(std::string_view word) const {
     if (word.size() > kLongestWord) return word;
     const std::string_view language = kLanguages.at(language_).name;
-    thread_local std::string shown;
-    const bool disguised = disguise(language, word, shown);
-    const std::string_view given = disguised ? shown : word;
+    thread_local std::string buffer;
+    const bool substituted = substitute_letters(language, word, buffer);
+    const std::string_view input = substituted ? buffer : word;
     sb_stemmer& stemmer = stemmer_of_this_thread(language_);
-    const auto* found = sb_stemmer_stem(&stemmer, reinterpret_cast<const sb_symbol*>(given.data()),
-                                        static_cast<int>(given.size()));
-    if (found == nullptr) throw std::bad_alloc();
-    const std::string_view stem(reinterpret_cast<const char*>(found),
+    const auto* symbols = sb_stemmer_stem(
+        &stemmer, reinterpret_cast<const sb_symbol*>(input.data()), static_cast<int>(input.size()));
+    if (symbols == nullptr) throw std::bad_alloc();
+    const std::string_view stem(reinterpret_cast<const char*>(symbols),
                                 static_cast<std::size_t>(sb_stemmer_length(&stemmer)));
     if (stem.empty()) return word;
-    if (!disguised) return stem;
-    shown.assign(stem);
-    undisguise(language, word, shown);
-    return shown;
+    if (!substituted) return stem;
+    buffer.assign(stem);
+    restore_letters(language, word, buffer);
+    return buffer;
 }
 
 }  // namespace qdrantd::text

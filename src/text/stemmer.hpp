@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Snowball stemmers (Porter, 2001) of Debian's libstemmer, by language. Thread safety: every thread
-// has its own, made when it first needs them and kept until it ends.
+// Snowball stemmers (Porter, 2001) from libstemmer.
+// Thread safety: thread-safe. Each thread creates its own stemmers on first use and keeps them
+// until it exits.
 #pragma once
 
 #include <optional>
@@ -12,11 +13,11 @@ namespace qdrantd::text {
 
 class Stemmer {
   public:
-    /// By its full name. Fails when there is none.
+    /// Fails if the language has no stemmer.
     static Result<Stemmer> make(std::string_view language);
-    /// Valid until this thread stems another word, or `word` ends. A word that nothing would be
-    /// left of comes back as it is, and so do words of more than a kilobyte: some stemmers take
-    /// quadratic time.
+    /// The result is valid until this thread stems another word, and no longer than `word`. A word
+    /// is returned unchanged if its stem would be empty, or if it exceeds 1 KiB, because some
+    /// stemmers take quadratic time.
     [[nodiscard]] std::string_view stem(std::string_view word) const;
 
   private:

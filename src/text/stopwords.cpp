@@ -18,7 +18,7 @@ struct List {
     std::string_view language, code, words;
 };
 
-/// Cuts off and gives what stands before the next space or line end.
+/// Removes and returns the next whitespace-separated word of `rest`.
 std::string_view next_word(std::string_view& rest) {
     rest.remove_prefix(std::min(rest.find_first_not_of(" \n"), rest.size()));
     const auto word = rest.substr(0, rest.find_first_of(" \n"));
@@ -41,11 +41,11 @@ std::vector<List> read_lists() {
 }
 
 const List* find_list(std::string_view name) {
-    static const std::vector<List> kAll = read_lists();
-    const auto found = std::find_if(kAll.begin(), kAll.end(), [name](const List& list) {
-        return list.language == name || list.code == name;
-    });
-    return found == kAll.end() ? nullptr : &*found;
+    static const std::vector<List> kParsedLists = read_lists();
+    const auto found = std::find_if(
+        kParsedLists.begin(), kParsedLists.end(),
+        [name](const List& list) { return list.language == name || list.code == name; });
+    return found == kParsedLists.end() ? nullptr : &*found;
 }
 
 }  // namespace
@@ -56,12 +56,13 @@ std::optional<std::string_view> stopwords_language(std::string_view name) {
     return list->language;
 }
 
-bool for_each_stopword(std::string_view language, const std::function<void(std::string_view)>& take) {
+bool for_each_stopword(std::string_view language,
+                       const std::function<void(std::string_view)>& sink) {
     const List* list = find_list(language);
     if (list == nullptr) return false;
     auto rest = list->words;
     for (auto word = next_word(rest); !word.empty(); word = next_word(rest))
-        take(word);
+        sink(word);
     return true;
 }
 

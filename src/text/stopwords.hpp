@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lists of stop words that come with the program.
+// The built-in stop word lists.
 #pragma once
 
 #include <functional>
@@ -7,7 +7,8 @@
 
 namespace qdrantd::text {
 
-/// Gives every word of a language, by its full name; false when there is no such list.
-bool for_each_stopword(std::string_view language, const std::function<void(std::string_view)>& take);
+/// Passes every stop word of a language to `sink`. Returns false if the language has no list.
+bool for_each_stopword(std::string_view language,
+                       const std::function<void(std::string_view)>& sink);
 
 }  // namespace qdrantd::text

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stop words: `= language code`, then its words. Taken from the crate `stop-words` 0.10.1 by Chris McComb under the
-// Apache-2.0 licence, which has them from the corpus of NLTK (Bird, Loper, Klein), the Japanese ones from Stopwords ISO
-// (Diaz). Entries of several words are left out, since no token is like them. English is the list of 179 words that
-// was NLTK's before its release of 2024, Catalan has "d" too, and Japanese has six changes: what clients of the API
-// find dropped is dropped here.
+// Stop word lists: a line `= language code`, followed by the words. Taken from the crate
+// `stop-words` 0.10.1 by Chris McComb under the Apache-2.0 licence, which has them from the NLTK
+// corpus (Bird, Loper, Klein) and, for Japanese, from Stopwords ISO (Diaz). Multi-word entries are
+// omitted because no token can match them. To drop the same words as Qdrant, English is NLTK's list
+// of 179 words from before its 2024 release, Catalan also has "d", and Japanese has six changes.
 R"words(
 = arabic ar
 ء ءَ آ آب آذار آض آمينَ آناء آنفا آه آها آهاً آهٍ آهِ آي أ أبدا أبريل أبو أبٌ أجل أجمع أحد أخبر أخذ أخو أخٌ أربع

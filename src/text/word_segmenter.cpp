@@ -15,22 +15,22 @@ namespace qdrantd::text {
 
 namespace {
 
-struct TakeSegment {
+struct SegmentSink {
     const std::function<void(std::string_view)>& sink;
     NumberPolicy numbers;
     void operator()(std::string_view word) const { sink(word); }
 };
 
-/// The Arabic article is written in one with its word.
+/// The Arabic article is attached to its word.
 constexpr std::string_view kArabicArticle = "\u0627\u0644";
 
-/// Making one reads rules, so every thread keeps its own.
+/// Creating an iterator loads its rules, so each thread caches one.
 icu::BreakIterator& breaks_of_this_thread() {
     thread_local std::unique_ptr<icu::BreakIterator> breaks;
     if (!breaks) {
         UErrorCode error = U_ZERO_ERROR;
         breaks.reset(icu::BreakIterator::createWordInstance(icu::Locale::getRoot(), error));
-        // The rules are the library's own, so only memory can be missing.
+        // The rules are built into ICU, so it can only fail by running out of memory.
         if (U_FAILURE(error) != 0 || !breaks) throw std::bad_alloc();
     }
     return *breaks;
@@ -45,25 +45,25 @@ bool is_word(std::string_view word, NumberPolicy numbers) {
     return false;
 }
 
-void take_segment(std::string_view word, UScriptCode script, const TakeSegment& take) {
-    if (!is_word(word, take.numbers)) return;
-    std::string written;
-    normalize_word(word, script, written);
-    std::string_view rest = written;
+void emit_segment(std::string_view word, UScriptCode script, const SegmentSink& emit) {
+    if (!is_word(word, emit.numbers)) return;
+    std::string normalized;
+    normalize_word(word, script, normalized);
+    std::string_view rest = normalized;
     if (script == USCRIPT_ARABIC && rest.size() > kArabicArticle.size() &&
         rest.starts_with(kArabicArticle)) {
-        take(kArabicArticle);
+        emit(kArabicArticle);
         rest.remove_prefix(kArabicArticle.size());
     }
-    if (!rest.empty()) take(rest);
+    if (!rest.empty()) emit(rest);
 }
 
-/// Cuts text of a script that has no spaces.
-void cut_by_dictionary(std::string_view text, UScriptCode script, const TakeSegment& take) {
-    std::string usual;
+/// Segments text in a script that has no spaces.
+void segment_by_dictionary(std::string_view text, UScriptCode script, const SegmentSink& emit) {
+    std::string standard_width;
     if (script == USCRIPT_JAPANESE) {
-        normalize_width(text, usual);
-        text = usual;
+        normalize_width(text, standard_width);
+        text = standard_width;
     }
     UErrorCode error = U_ZERO_ERROR;
     UText source = UTEXT_INITIALIZER;
@@ -75,15 +75,15 @@ void cut_by_dictionary(std::string_view text, UScriptCode script, const TakeSegm
     for (auto end = breaks.next(); end != icu::BreakIterator::DONE;
          start = end, end = breaks.next()) {
         const auto size = static_cast<std::size_t>(end - start);
-        take_segment(text.substr(static_cast<std::size_t>(start), size), script, take);
+        emit_segment(text.substr(static_cast<std::size_t>(start), size), script, emit);
     }
     utext_close(&source);
 }
 
-void take_run(std::string_view run, UScriptCode script, const TakeSegment& take) {
+void emit_run(std::string_view run, UScriptCode script, const SegmentSink& emit) {
     if (run.empty()) return;
-    if (!is_unspaced_script(script)) return take_segment(run, script, take);
-    if (take.numbers == NumberPolicy::kDropped) return cut_by_dictionary(run, script, take);
+    if (!is_unspaced_script(script)) return emit_segment(run, script, emit);
+    if (emit.numbers == NumberPolicy::kDropped) return segment_by_dictionary(run, script, emit);
     // ICU would attach a number to the Thai, Lao, Khmer or Burmese word beside it.
     while (!run.empty()) {
         std::size_t end = 0;
@@ -92,18 +92,18 @@ void take_run(std::string_view run, UScriptCode script, const TakeSegment& take)
             if ((u_isdigit(next_character(run, at)) != 0) != is_number) break;
         }
         if (is_number) {
-            take_segment(run.substr(0, end), USCRIPT_COMMON, take);
+            emit_segment(run.substr(0, end), USCRIPT_COMMON, emit);
         } else {
-            cut_by_dictionary(run.substr(0, end), script, take);
+            segment_by_dictionary(run.substr(0, end), script, emit);
         }
         run.remove_prefix(end);
     }
 }
 
-/// Accents and other marks stand within words.
+/// Accents and other marks are part of their word.
 bool belongs_to_word(UChar32 character) {
     constexpr auto kMarks = U_GC_M_MASK;
-    constexpr UChar32 kJoiner = 0x200D;  // within words of Indic scripts
+    constexpr UChar32 kJoiner = 0x200D;  // occurs within words of Indic scripts
     return is_letter_or_number(character) || character == kJoiner ||
            (character >= 0x80 && (U_GET_GC_MASK(character) & kMarks) != 0);
 }
@@ -111,8 +111,8 @@ bool belongs_to_word(UChar32 character) {
 }  // namespace
 
 void for_each_word(std::string_view text, NumberPolicy numbers,
-                  const std::function<void(std::string_view)>& sink) {
-    const TakeSegment take{sink, numbers};
+                   const std::function<void(std::string_view)>& sink) {
+    const SegmentSink emit{sink, numbers};
     std::size_t start = 0;
     auto script = USCRIPT_COMMON;
     for (std::size_t at = 0; at < text.size();) {
@@ -128,11 +128,11 @@ void for_each_word(std::string_view text, NumberPolicy numbers,
             script = next;
             continue;
         }
-        take_run(text.substr(start, here - start), script, take);
+        emit_run(text.substr(start, here - start), script, emit);
         start = belongs ? here : at;
         script = next;
     }
-    take_run(text.substr(start), script, take);
+    emit_run(text.substr(start), script, emit);
 }
 
 }  // namespace qdrantd::text

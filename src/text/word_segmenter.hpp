@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Words of text in any script, for the tokenizer `multilingual`.
+// Word segmentation for all scripts, for the `multilingual` tokenizer.
 #pragma once
 
 #include <functional>
@@ -9,12 +9,12 @@ namespace qdrantd::text {
 
 enum class NumberPolicy : bool { kDropped, kKept };
 
-/// Gives every word, in lower case and without differences of writing: no accents
-/// where a script's readers do without them, one form for the variants of a Han character. Words
-/// end where the script changes, too. Scripts without spaces between words (Chinese, Japanese,
-/// Thai, Khmer, Lao, Burmese) are cut by ICU's dictionaries. The view ends with the call.
-/// `numbers` decides about words without a letter.
+/// Passes every word to `sink`, normalized: in lower case, without accents in scripts where they
+/// are optional, and with one form for all variants of a Han character. A change of script also
+/// ends a word. Scripts without spaces (Chinese, Japanese, Thai, Khmer, Lao, Burmese) are segmented
+/// with ICU's dictionaries. `numbers` decides whether words without a letter are kept. Each view is
+/// valid only during the call.
 void for_each_word(std::string_view text, NumberPolicy numbers,
-                  const std::function<void(std::string_view)>& sink);
+                   const std::function<void(std::string_view)>& sink);
 
 }  // namespace qdrantd::text

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The built-in embedding `qdrant/bm25`: text to sparse vectors, without a model server (spec
-// search.md §3.4). Pure. Thread safety: const methods. Errors: kBadInput with the texts of the
-// spec.
+// The built-in `qdrant/bm25` model, which turns text into sparse vectors without an inference
+// server.
+// Thread safety: const methods are thread-safe.
+// Errors: kBadInput with Qdrant's messages.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@
 
 namespace qdrantd::text {
 
-/// Sorted by index, indices unique.
+/// Sorted by index, without duplicate indices.
 struct TokenWeights {
     std::vector<std::uint32_t> indices;
     std::vector<float> values;
@@ -27,12 +28,12 @@ struct Bm25Options {
 
 class Bm25Embedder {
   public:
-    /// Checks the numbers, too.
+    /// Validates the options, including k, b and avg_len.
     static Result<Bm25Embedder> make(Bm25Options options);
-    /// As a stored text, weighted by frequency and length.
+    /// Embeds a document, weighting tokens by term frequency and document length.
     [[nodiscard]] TokenWeights document(std::string_view text) const;
-    /// As a query: each token once, with weight 1. Stored vectors cannot be analyzed again, so the
-    /// query also has the tokens of AnalyzerOptions::legacy_tokens where those differ.
+    /// Embeds a query: each token once, with weight 1. Stored vectors cannot be analyzed again, so
+    /// the query also has the tokens of AnalyzerOptions::legacy_tokens where those differ.
     [[nodiscard]] TokenWeights query(std::string_view text) const;
 
   private:
@@ -42,7 +43,7 @@ class Bm25Embedder {
     Analyzer legacy_analyzer_;
 };
 
-/// Is this the name of the built-in model? Case does not matter.
+/// Whether `name` is the name of the built-in model, ignoring case.
 bool is_bm25_model(std::string_view name);
 /// Absolute value of the signed 32-bit MurmurHash3 (x86, seed 0; Appleby, 2011) of a token.
 std::uint32_t token_id(std::string_view token);

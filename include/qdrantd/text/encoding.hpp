@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Text of other encodings as UTF-8, piece by piece; ICU behind it. How to use: open() once for each
-// text, then convert() its bytes as they come. Thread safety: none. Errors: kBadInput for an
-// encoding that is not known, and for bytes that have no meaning in it.
+// Converts text in other encodings to UTF-8 incrementally, using ICU. Call open() once per text,
+// then convert() for each piece of input.
+// Thread safety: not thread-safe.
+// Errors: kBadInput for an unknown encoding and for byte sequences that are invalid in it.
 #pragma once
 
 #include <memory>
@@ -14,13 +15,13 @@ namespace qdrantd::text {
 
 class Utf8Converter {
   public:
-    /// `encoding`: a name as of IANA, such as `windows-1252` or `UTF-16LE`.
+    /// `encoding` is an IANA name, such as `windows-1252` or `UTF-16LE`.
     static Result<Utf8Converter> open(const std::string& encoding);
     ~Utf8Converter();
     Utf8Converter(Utf8Converter&&) noexcept;
     Utf8Converter& operator=(Utf8Converter&&) noexcept;
 
-    /// Appends to `out`. A character may be cut by the end of `bytes`, unless they are the `last`.
+    /// Appends to `out`. Unless `last` is set, `bytes` may end in the middle of a character.
     Status convert(std::string_view bytes, bool last, std::string& out);
 
   private:
