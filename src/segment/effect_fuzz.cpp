@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Effects come from the log and from other copies, manifests from snapshots as well.
+// Mutations come from the log and from other replicas, and manifests also from snapshots, so both
+// decoders must survive arbitrary input.
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/checksum.hpp>
 #include <qdrantd/segment/mutation.hpp>

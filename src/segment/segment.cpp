@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
-#include "segment/segment_impl.hpp"
 #include "segment/persist/store_keys.hpp"
+#include "segment/segment_impl.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -14,8 +14,8 @@ constexpr std::array kKeyFamilies{kPointsFamily, kSlotsFamily, kPayloadFamily};
 
 }  // namespace
 
-Segment::Impl::Impl(SegmentOptions given)
-    : options(std::move(given)),
+Segment::Impl::Impl(SegmentOptions segment_options)
+    : options(std::move(segment_options)),
       config(options.config),
       column_set(std::make_shared<const VectorColumnSet>()),
       defers_points(config.optimizers.prevent_unoptimized.value_or(false)),
@@ -39,17 +39,17 @@ Status Segment::reclaim_keys(std::uint32_t number, storage::KvStore& store) {
     return {};
 }
 
-void Segment::Impl::make_indexed_visible(const std::function<void()>& then) {
+void Segment::Impl::make_indexed_visible(const std::function<void()>& under_lock) {
     const std::lock_guard lock(visibility_mutex);
-    auto until = kNoSlot;
+    auto limit = kNoSlot;
     if (defers_points.load()) {
-        const auto list = vectors();
-        for (const auto& column : list->all)
-            until = std::min(until, column->indexed_until());
+        const auto vector_columns = vectors();
+        for (const auto& column : vector_columns->all)
+            limit = std::min(limit, column->indexed_until());
     }
-    views.set_visible_limit(until);
-    if (then) then();
-    if (until != kNoSlot) views.make_new_points_visible(columns);
+    views.set_visible_limit(limit);
+    if (under_lock) under_lock();
+    if (limit != kNoSlot) views.make_new_points_visible(columns);
 }
 
 OpSeq Segment::visible_until() const { return impl_->views.visible().seq; }
@@ -58,45 +58,45 @@ void Segment::make_all_visible() { impl_->views.make_latest_visible(); }
 
 SegmentInfo Segment::info() const {
     const auto& impl = *impl_;
-    const auto now = impl.views.current();
+    const auto latest = impl.views.current();
     const auto visible = impl.views.visible();
     SegmentInfo info;
     info.points = visible.live;
-    if (visible.slots < now.slots) {
+    if (visible.slots < latest.slots) {
         const auto tombstoned = *impl.tombstoned_slots.read();
         const auto before = visible.slots == 0 ? 0 : tombstoned.rank(visible.slots - 1);
-        const auto deferred = std::uint64_t{now.slots} - visible.slots;
+        const auto deferred = std::uint64_t{latest.slots} - visible.slots;
         info.deferred_points = deferred - std::min(deferred, tombstoned.cardinality() - before);
     }
-    info.slots = now.slots;
-    const auto list = impl.vectors();
-    for (const auto& column : list->all) {
+    info.slots = latest.slots;
+    const auto vector_columns = impl.vectors();
+    for (const auto& column : vector_columns->all) {
         info.indexed_vectors += column->indexed();
-        info.pending_vectors += column->unindexed(now.slots);
+        info.pending_vectors += column->unindexed(latest.slots);
         info.memory_bytes += column->bytes();
         info.vector_bytes += column->vector_bytes();
     }
-    for (const auto& [name, column] : list->visible)
-        info.vectors[name] = {column->live(), column->unindexed(now.slots), column->indexed()};
+    for (const auto& [name, column] : vector_columns->visible)
+        info.vectors[name] = {column->live(), column->unindexed(latest.slots), column->indexed()};
     info.indexed_payloads = impl.payload_index.points_indexed(*impl.tombstoned_slots.read());
     info.memory_bytes += impl.payload_index.bytes() + impl.id_tracker.bytes() +
-                         std::uint64_t{now.slots} * SlotColumns::kBytesPerSlot;
+                         std::uint64_t{latest.slots} * SlotColumns::kBytesPerSlot;
     return info;
 }
 
 IndexingProgress Segment::indexing_progress() const {
     IndexingProgress state;
     state.points = impl_->views.current().live;
-    const auto list = impl_->vectors();
-    for (const auto& column : list->all)
+    const auto vector_columns = impl_->vectors();
+    for (const auto& column : vector_columns->all)
         state.indexed_vectors += column->indexed();
     return state;
 }
 
 double Segment::deleted_ratio() const {
-    const auto now = impl_->views.current();
-    if (now.slots == 0) return 0;
-    return 1.0 - static_cast<double>(now.live) / static_cast<double>(now.slots);
+    const auto latest = impl_->views.current();
+    if (latest.slots == 0) return 0;
+    return 1.0 - static_cast<double>(latest.live) / static_cast<double>(latest.slots);
 }
 
 }  // namespace qdrantd::segment

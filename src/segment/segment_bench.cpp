@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a segment costs on a RocksDB store: upsert, search by plan, opening. 384 floats per vector,
-// points around a few hundred centres; QDRANTD_BENCH_POINTS sets how many (20,000).
+// Benchmarks a segment on RocksDB: upserts, each search plan, and opening. The vectors have 384
+// dimensions and form a few hundred clusters. QDRANTD_BENCH_POINTS sets their number (20,000).
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -10,8 +10,8 @@
 #include <benchmark/benchmark.h>
 
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/model/validate.hpp>
+#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/storage/rocksdb_store.hpp>
 
 namespace qdrantd::segment {
@@ -20,9 +20,9 @@ namespace {
 constexpr std::uint32_t kDimension = 384;
 constexpr std::size_t kBatch = 100;
 
-std::uint64_t points_wanted() {
-    const char* given = std::getenv("QDRANTD_BENCH_POINTS");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : 20'000;
+std::uint64_t point_count() {
+    const char* configured = std::getenv("QDRANTD_BENCH_POINTS");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : 20'000;
 }
 
 model::JsonPath path_of(const char* text) { return model::JsonPath::parse(text).value(); }
@@ -37,18 +37,18 @@ model::DenseVector some_vector(Random& random) {
     return vector;
 }
 
-class World {
+class BenchSegment {
   public:
-    World() : directory_(std::filesystem::temp_directory_path() / "qdrantd_segment_bench") {
+    BenchSegment() : directory_(std::filesystem::temp_directory_path() / "qdrantd_segment_bench") {
         std::filesystem::remove_all(directory_);
         std::filesystem::create_directories(directory_);
         store_ = storage::open_rocksdb(directory_ / "store",
-                                     {{"log", storage::ColumnFamilyKind::kLog},
-                                      {"points", storage::ColumnFamilyKind::kPoints},
-                                      {"slots", storage::ColumnFamilyKind::kPoints},
-                                      {"payload", storage::ColumnFamilyKind::kPayload},
-                                      {"meta", storage::ColumnFamilyKind::kSmall}},
-                                     shared_)
+                                       {{"log", storage::ColumnFamilyKind::kLog},
+                                        {"points", storage::ColumnFamilyKind::kPoints},
+                                        {"slots", storage::ColumnFamilyKind::kPoints},
+                                        {"payload", storage::ColumnFamilyKind::kPayload},
+                                        {"meta", storage::ColumnFamilyKind::kSmall}},
+                                       shared_)
                      .value();
         config_.params.vectors.single = true;
         config_.params.vectors.by_name[""].size = kDimension;
@@ -57,7 +57,7 @@ class World {
         schema_[path_of("n")] = {model::FieldType::kInteger};
         segment_ = Segment::create(options()).value();
     }
-    ~World() {
+    ~BenchSegment() {
         segment_.reset();
         store_.reset();
         std::filesystem::remove_all(directory_);
@@ -85,14 +85,14 @@ class World {
         if (!store_->write(batch, storage::Sync::kNoSync).ok()) std::abort();
         segment_->publish(seq);
     }
-    /// Of the last put, without making its input.
+    /// The duration of the last put() or reopen(), excluding the preparation of its input.
     [[nodiscard]] double seconds() const {
         return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin_).count();
     }
     void fill() {
         if (filled_) return;
         filled_ = true;
-        for (std::uint64_t n = 0; n < points_wanted(); n += kBatch)
+        for (std::uint64_t n = 0; n < point_count(); n += kBatch)
             put(n, kBatch);
         while (segment_->index_some(4096) > 0) {
         }
@@ -119,13 +119,13 @@ class World {
     std::chrono::steady_clock::time_point begin_;
 };
 
-World& world() {
-    static World one;
-    return one;
+BenchSegment& bench_segment() {
+    static BenchSegment instance;
+    return instance;
 }
 
 void put_points(benchmark::State& state) {
-    auto& w = world();
+    auto& w = bench_segment();
     std::uint64_t n = std::uint64_t{1} << 40;
     for (auto _ : state) {
         w.put(n, kBatch);
@@ -137,7 +137,7 @@ void put_points(benchmark::State& state) {
 BENCHMARK(put_points)->UseManualTime()->Iterations(50)->Unit(benchmark::kMicrosecond);
 
 void search(benchmark::State& state, const char* key, double below, bool exact) {
-    auto& w = world();
+    auto& w = bench_segment();
     w.fill();
     model::QueryRequest request;
     request.limit = 10;
@@ -145,7 +145,7 @@ void search(benchmark::State& state, const char* key, double below, bool exact) 
     if (key != nullptr) {
         model::Range range;
         range.lt =
-            below * (std::string_view(key) == "plain" ? 10 : static_cast<double>(points_wanted()));
+            below * (std::string_view(key) == "plain" ? 10 : static_cast<double>(point_count()));
         model::Filter filter;
         filter.must.emplace_back(model::FieldCondition{path_of(key), range});
         request.filter = filter;
@@ -171,7 +171,7 @@ BENCHMARK_CAPTURE(search, unindexed_10_percent, "plain", 0.1, false)->Unit(bench
 BENCHMARK_CAPTURE(search, unindexed_50_percent, "plain", 0.5, false)->Unit(benchmark::kMicrosecond);
 
 void reopen(benchmark::State& state) {
-    auto& w = world();
+    auto& w = bench_segment();
     w.fill();
     for (auto _ : state) {
         w.reopen();

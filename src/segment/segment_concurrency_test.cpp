@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Readers beside the writer: every point is seen once, old or new, never torn, never missing.
+// Concurrent readers must see every point exactly once, old or new, and never torn.
 #include <atomic>
 #include <set>
 #include <thread>
@@ -13,45 +13,46 @@ namespace {
 
 using model::PointId;
 
-constexpr std::uint32_t kDimension = 48;
-constexpr std::uint64_t kPoints = 60;
+constexpr std::uint32_t kConcurrentDimension = 48;
+constexpr std::uint64_t kConcurrentPoints = 60;
 
-/// The whole point is made of its generation, so that a mixture is recognised.
+/// Every value of the point derives from its generation, so that a torn read is detectable.
 model::Point generation(std::uint64_t id, std::uint64_t number) {
-    model::DenseVector vector(kDimension, static_cast<float>(number));
+    model::DenseVector vector(kConcurrentDimension, static_cast<float>(number));
     vector[0] = static_cast<float>(id);
     return {PointId(id),
             {{"", std::move(vector)}},
             payload_of_json(R"({"g":)" + std::to_string(number) + R"(,"k":"x"})")};
 }
 
-void check_whole(const model::NamedVectors& vectors, std::uint64_t id) {
+void expect_not_torn(const model::NamedVectors& vectors, std::uint64_t id) {
     ASSERT_EQ(vectors.size(), 1U);
     const auto& vector = std::get<model::DenseVector>(vectors[0].value);
     ASSERT_EQ(vector[0], static_cast<float>(id));
-    for (std::uint32_t i = 2; i < kDimension; ++i)
+    for (std::uint32_t i = 2; i < kConcurrentDimension; ++i)
         ASSERT_EQ(vector[i], vector[1]);
 }
 
 TEST(SegmentConcurrency, ReadersSeeEveryPointOnce) {
-    auto config = config_of(kDimension, model::Distance::kEuclid);
+    auto config = config_of(kConcurrentDimension, model::Distance::kEuclid);
     config.optimizers.indexing_threshold = 1;
     config.hnsw.full_scan_threshold = 10;
     SegmentFixture s(config);
     PutPoints first;
-    for (std::uint64_t id = 0; id < kPoints; ++id)
+    for (std::uint64_t id = 0; id < kConcurrentPoints; ++id)
         first.points.push_back(generation(id, 0));
     s.apply(first);
 
     std::atomic<bool> stop{false};
     std::atomic<std::uint64_t> reads{0};
-    const auto read = [&](unsigned which) {
-        Random random(which);
+    const auto read = [&](unsigned seed) {
+        Random random(seed);
         while (!stop.load()) {
             auto request = nearest(
-                model::DenseVector(kDimension, static_cast<float>(random.below(100))), kPoints);
+                model::DenseVector(kConcurrentDimension, static_cast<float>(random.below(100))),
+                kConcurrentPoints);
             request.with_vector = model::VectorSelector::all();
-            // Payloads change in place, "k" does not: all points match at all times.
+            // Payload updates never change "k", so all points always match.
             if (random.chance(0.5)) request.filter = keyword_filter("k", "x");
             if (random.chance(0.3)) request.params.exact = true;
             if (random.chance(0.3)) request.limit = 5;
@@ -59,9 +60,9 @@ TEST(SegmentConcurrency, ReadersSeeEveryPointOnce) {
             std::set<std::uint64_t> ids;
             for (const auto& point : found) {
                 ids.insert(point.id.number());
-                check_whole(*point.vectors, point.id.number());
+                expect_not_torn(*point.vectors, point.id.number());
             }
-            ASSERT_EQ(found.size(), std::min<std::uint64_t>(request.limit, kPoints));
+            ASSERT_EQ(found.size(), std::min<std::uint64_t>(request.limit, kConcurrentPoints));
             ASSERT_EQ(ids.size(), found.size());
 
             model::ScrollRequest scroll;
@@ -69,17 +70,18 @@ TEST(SegmentConcurrency, ReadersSeeEveryPointOnce) {
             scroll.with_vector = model::VectorSelector::all();
             if (random.chance(0.5)) scroll.filter = keyword_filter("k", "x");
             const auto page = s->scroll(scroll, Deadline::never()).value();
-            ASSERT_EQ(page.points.size(), kPoints);
-            for (std::uint64_t id = 0; id < kPoints; ++id) {
+            ASSERT_EQ(page.points.size(), kConcurrentPoints);
+            for (std::uint64_t id = 0; id < kConcurrentPoints; ++id) {
                 ASSERT_EQ(page.points[id].id, PointId(id));
-                check_whole(*page.points[id].vectors, id);
+                expect_not_torn(*page.points[id].vectors, id);
             }
             model::RetrieveRequest retrieve;
-            retrieve.ids = {PointId(random.below(kPoints)), PointId(random.below(kPoints) + 1000)};
+            retrieve.ids = {PointId(random.below(kConcurrentPoints)),
+                            PointId(random.below(kConcurrentPoints) + 1000)};
             ASSERT_EQ(s->retrieve(retrieve).value().size(), 1U);
             model::CountRequest count;
             count.filter = keyword_filter("k", "x");
-            ASSERT_EQ(s->count(count, Deadline::never()).value(), kPoints);
+            ASSERT_EQ(s->count(count, Deadline::never()).value(), kConcurrentPoints);
             ++reads;
         }
     };
@@ -89,7 +91,7 @@ TEST(SegmentConcurrency, ReadersSeeEveryPointOnce) {
             static_cast<void>(s->info());
         }
     };
-    const auto upkeep = [&] {
+    const auto maintenance = [&] {
         while (!stop.load()) {
             ASSERT_TRUE(s->checkpoint().ok());
             ASSERT_TRUE(s->create_field_index(path_of("k"), {}).ok());
@@ -101,7 +103,7 @@ TEST(SegmentConcurrency, ReadersSeeEveryPointOnce) {
     threads.emplace_back(read, 1);
     threads.emplace_back(read, 2);
     threads.emplace_back(index);
-    threads.emplace_back(upkeep);
+    threads.emplace_back(maintenance);
 
     Random random(7);
     std::uint64_t round = 0;
@@ -109,13 +111,13 @@ TEST(SegmentConcurrency, ReadersSeeEveryPointOnce) {
     while ((round < 2000 || reads.load() < 100) && !deadline.passed() && !HasFatalFailure()) {
         ++round;
         PutPoints put;
-        const auto begin = random.below(kPoints);
-        for (std::uint64_t id = begin; id < std::min(kPoints, begin + 8); ++id) {
+        const auto begin = random.below(kConcurrentPoints);
+        for (std::uint64_t id = begin; id < std::min(kConcurrentPoints, begin + 8); ++id) {
             put.points.push_back(generation(id, round));
         }
         ASSERT_TRUE(s.stage(put).ok());
         PatchPayload patch;
-        patch.ids = {PointId(random.below(kPoints))};
+        patch.ids = {PointId(random.below(kConcurrentPoints))};
         patch.payload = payload_of_json(R"({"g":)" + std::to_string(round) + "}");
         ASSERT_TRUE(s.stage(patch).ok());
         if (random.chance(0.1)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random operations on two segments: one with everything that makes it fast (graphs, codes, lists,
-// indexes that load later, restarts, all of it made while others write), one without. Exact answers
-// must be the same to the bit, others nearly so.
+// Applies random operations to two segments. One uses every optimization (graphs, quantization,
+// inverted indexes, deferred index loading) and is restarted and indexed concurrently with writes;
+// the other uses none. Exact results must be bit-identical, and approximate ones close.
 #include <atomic>
 #include <set>
 #include <thread>
@@ -19,7 +19,7 @@ using model::Distance;
 using model::FieldType;
 using model::PointId;
 
-constexpr std::uint64_t kIds = 6000;  // more than are loaded before a segment is open
+constexpr std::uint64_t kIds = 6000;  // enough for payload indexes to load after opening
 constexpr int kRounds = 25;
 
 struct DifferentialCase {
@@ -32,9 +32,9 @@ struct DifferentialCase {
     bool multivector = false;
 };
 
-template <typename Told>
-void expect_ok(const Told& told) {
-    EXPECT_TRUE(told.ok()) << (told.ok() ? "" : describe(told.error()));
+template <typename Outcome>
+void expect_ok(const Outcome& outcome) {
+    EXPECT_TRUE(outcome.ok()) << (outcome.ok() ? "" : describe(outcome.error()));
 }
 
 class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
@@ -44,25 +44,25 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
           random_(seed_),
           fast_(config(true), "_fast"),
           plain_(config(false), "_plain") {}
-    ~SegmentDifferential() override { end_upkeep(); }
+    ~SegmentDifferential() override { stop_maintenance(); }
 
     static model::CollectionConfig config(bool fast) {
-        const auto& wanted = GetParam();
-        auto config = config_of(wanted.size, wanted.distance);
+        const auto& test_case = GetParam();
+        auto config = config_of(test_case.size, test_case.distance);
         auto& vector = config.params.vectors.by_name[""];
-        vector.datatype = wanted.datatype;
-        vector.multivector = wanted.multivector;
+        vector.datatype = test_case.datatype;
+        vector.multivector = test_case.multivector;
         config.params.sparse_vectors["s"] = {};
         config.optimizers.indexing_threshold = fast ? 1 : 0;
         config.hnsw.full_scan_threshold = 10;
         if (!fast) return config;
-        vector.on_disk = wanted.on_disk;
-        config.quantization = wanted.quantization;
+        vector.on_disk = test_case.on_disk;
+        config.quantization = test_case.quantization;
         return config;
     }
 
     // --- values ---
-    /// Around a few centres; some equal others, are zero, or much longer than the rest.
+    /// Clustered vectors, including duplicates, zero vectors and very long ones.
     model::DenseVector dense() {
         const auto size = GetParam().size;
         const bool bytes = GetParam().datatype == model::Datatype::kUint8;
@@ -158,18 +158,18 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
         std::set<PointId> ids;
         while (ids.size() < count)
             ids.insert(id());
-        for (const auto& one : ids) {
+        for (const auto& point_id : ids) {
             auto& point =
-                put.points.emplace_back(model::Point{one, {}, payload_of_json(payload())});
+                put.points.emplace_back(model::Point{point_id, {}, payload_of_json(payload())});
             if (random_.chance(0.97)) point.vectors.push_back({"", vector()});
             if (random_.chance(0.6)) point.vectors.push_back({"s", sparse()});
         }
         apply(put);
     }
-    std::vector<PointId> some(std::size_t count) {
+    std::vector<PointId> existing_ids(std::size_t count) {
         std::set<PointId> ids;
         for (; count > 0; --count) {
-            if (const auto one = id(); plain_->exists(one)) ids.insert(one);
+            if (const auto point_id = id(); plain_->exists(point_id)) ids.insert(point_id);
         }
         return {ids.begin(), ids.end()};
     }
@@ -179,18 +179,19 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
             case 1:
                 return put(1 + random_.below(random_.chance(0.2) ? 800 : 20));
             case 2:
-                return apply(RemovePoints{some(random_.below(random_.chance(0.2) ? 500 : 10))});
+                return apply(
+                    RemovePoints{existing_ids(random_.below(random_.chance(0.2) ? 500 : 10))});
             case 3: {
                 PutVectors put;
-                for (const auto& one : some(random_.below(20)))
-                    put.points.push_back({one, {{"", vector()}}});
+                for (const auto& point_id : existing_ids(random_.below(20)))
+                    put.points.push_back({point_id, {{"", vector()}}});
                 return apply(put);
             }
             default: {
                 PatchPayload patch;
                 patch.kind = random_.chance(0.5) ? PatchPayload::Kind::kMerge
                                                  : PatchPayload::Kind::kOverwrite;
-                patch.ids = some(random_.below(30));
+                patch.ids = existing_ids(random_.below(30));
                 patch.payload = payload_of_json(payload());
                 apply(patch);
             }
@@ -203,23 +204,23 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
                                                            {"o[].x", FieldType::kInteger}};
         const auto& [name, type] = kinds[random_.below(std::size(kinds))];
         const auto path = path_of(name);
-        const bool is_there = fast_.schema().contains(path);
-        for (auto* one : {&fast_, &plain_}) {
-            if (!is_there) continue;
-            (*one)->delete_field_index(path);
-            one->schema().erase(path);
+        const bool is_indexed = fast_.schema().contains(path);
+        for (auto* fixture : {&fast_, &plain_}) {
+            if (!is_indexed) continue;
+            (*fixture)->delete_field_index(path);
+            fixture->schema().erase(path);
         }
-        if (is_there) return;
+        if (is_indexed) return;
         model::FieldSchema schema{type};
         if (path == path_of("o[].x")) schema.nested = path_of("o[]");
         schema.text.scoring = true;
         schema.on_disk = random_.chance(0.3);
-        for (auto* one : {&fast_, &plain_}) {
-            ASSERT_TRUE((*one)->create_field_index(path, schema).ok());
-            one->schema()[path] = schema;
+        for (auto* fixture : {&fast_, &plain_}) {
+            ASSERT_TRUE((*fixture)->create_field_index(path, schema).ok());
+            fixture->schema()[path] = schema;
         }
     }
-    /// Of the fast one alone: other graphs and codes, or none for now.
+    /// Changes or disables the graph and the quantization of the optimized segment only.
     void reconfigure() {
         auto& config = fast_.config();
         const auto either = [this](auto a, auto b) { return random_.chance(0.5) ? a : b; };
@@ -238,36 +239,36 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
         expect_ok(fast_->set_config(config));
     }
     void restart() {
-        end_upkeep();
+        stop_maintenance();
         fast_.set_defer_payload_load(random_.chance(0.8));
         const auto opened = fast_.reopen();
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
-        begin_upkeep();
+        start_maintenance();
     }
 
-    // --- what runs beside ---
-    void begin_upkeep() {
+    // --- background work ---
+    void start_maintenance() {
         stop_ = false;
-        upkeep_ = std::thread([this, seed = random_.next()] {
+        maintenance_ = std::thread([this, seed = random_.next()] {
             Random random(seed);
             while (!stop_) {
-                const auto linked = fast_->index_some(random.below(300));
+                const auto pending = fast_->index_some(random.below(300));
                 if (random.chance(0.3)) expect_ok(fast_->load_some());
                 if (random.chance(0.3)) expect_ok(fast_->payload_index_load().load_some());
-                if (linked == 0) std::this_thread::yield();
+                if (pending == 0) std::this_thread::yield();
             }
         });
     }
-    void end_upkeep() {
+    void stop_maintenance() {
         stop_ = true;
-        if (upkeep_.joinable()) upkeep_.join();
+        if (maintenance_.joinable()) maintenance_.join();
     }
 
-    // --- answers ---
+    // --- comparing results ---
     static std::string text_of(const std::vector<model::ScoredPoint>& points) {
         std::string out;
-        for (const auto& one : points)
-            out += fmt::format("{}@{}v{} ", one.id.to_string(), one.score, one.version);
+        for (const auto& point : points)
+            out += fmt::format("{}@{}v{} ", point.id.to_string(), point.score, point.version);
         return out;
     }
     void compare() {
@@ -279,7 +280,7 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
         if (kind < 4) {
             request.nearest = model::NearestQuery{vector()};
             request.params.exact = kind < 3;
-            // Few enough steps for a walk to be cheaper than a scan.
+            // A small ef makes the planner prefer the graph to a scan.
             if (kind == 3) {
                 request.limit = 10;
                 request.params.hnsw_ef = 16;
@@ -298,25 +299,26 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
         }
         const auto found = fast_->query(request, Deadline::never());
         ASSERT_TRUE(found.ok()) << describe(found.error());
-        const bool walks = request.nearest && kind == 3;
+        const bool uses_graph = request.nearest && kind == 3;
         request.params.exact = true;
-        const auto wanted = plain_->query(request, Deadline::never()).value();
-        if (!walks) {
-            ASSERT_EQ(text_of(*found), text_of(wanted)) << "kind " << kind;
+        const auto expected = plain_->query(request, Deadline::never()).value();
+        if (!uses_graph) {
+            ASSERT_EQ(text_of(*found), text_of(expected)) << "kind " << kind;
             return;
         }
-        ASSERT_EQ(found->size(), wanted.size());
+        ASSERT_EQ(found->size(), expected.size());
         std::set<PointId> ids;
-        for (const auto& one : wanted)
-            ids.insert(one.id);
-        wanted_ += ids.size();
-        for (const auto& one : *found) {
-            found_ += ids.erase(one.id);
-            ASSERT_TRUE(!request.filter || plain_->matches(one.id, *request.filter).value());
+        for (const auto& point : expected)
+            ids.insert(point.id);
+        expected_count_ += ids.size();
+        for (const auto& point : *found) {
+            found_count_ += ids.erase(point.id);
+            ASSERT_TRUE(!request.filter || plain_->matches(point.id, *request.filter).value());
         }
     }
-    void wait_for(const model::ReferencedFields& asked) {
-        if (fast_->payload_index_load().is_needed_for(asked)) expect_ok(fast_->payload_index_load().finish());
+    void wait_for(const model::ReferencedFields& fields) {
+        if (fast_->payload_index_load().is_needed_for(fields))
+            expect_ok(fast_->payload_index_load().finish());
     }
     void compare_orders() {
         for (const auto& [path, schema] : plain_.schema()) {
@@ -340,15 +342,15 @@ class SegmentDifferential : public ::testing::TestWithParam<DifferentialCase> {
     Random random_;
     SegmentFixture fast_, plain_;
     std::atomic<bool> stop_{false};
-    std::thread upkeep_;
-    std::size_t wanted_ = 0, found_ = 0;
+    std::thread maintenance_;
+    std::size_t expected_count_ = 0, found_count_ = 0;
 };
 
-TEST_P(SegmentDifferential, AnswerAlike) {
+TEST_P(SegmentDifferential, ReturnSameResults) {
     SCOPED_TRACE(replay_command(seed_));
     for (int i = 0; i < 14; ++i)
         put(kIds / 6);
-    begin_upkeep();
+    start_maintenance();
     for (int round = 0; round < kRounds; ++round) {
         SCOPED_TRACE(round);
         for (auto writes = random_.below(8); writes > 0; --writes)
@@ -363,8 +365,9 @@ TEST_P(SegmentDifferential, AnswerAlike) {
         if (random_.chance(0.2)) compare_orders();
         ASSERT_FALSE(HasFailure());
     }
-    end_upkeep();
-    EXPECT_GE(found_ * 10, wanted_ * 7) << "found " << found_ << " of " << wanted_;
+    stop_maintenance();
+    EXPECT_GE(found_count_ * 10, expected_count_ * 7)
+        << "found " << found_count_ << " of " << expected_count_;
 }
 
 constexpr auto kScalar = [] {
@@ -397,7 +400,7 @@ INSTANTIATE_TEST_SUITE_P(
         DifferentialCase{"turbo_rows", Distance::kDot, 64, model::Datatype::kTurbo8},
         DifferentialCase{"multivectors", Distance::kCosine, 40, {}, {}, false, true},
         DifferentialCase{"multivectors_on_disk", Distance::kDot, 36, {}, kScalar(), true, true}),
-    [](const auto& one) { return std::string(one.param.name); });
+    [](const auto& tested) { return std::string(tested.param.name); });
 
 }  // namespace
 }  // namespace qdrantd::segment

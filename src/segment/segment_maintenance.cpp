@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checkpoints and what runs in the background.
+// Checkpoints and background work.
 #include <algorithm>
 #include <filesystem>
 #include <set>
 #include <system_error>
 #include <utility>
 
-#include <qdrantd/base/memory/mapping_guard.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/mapping_guard.hpp>
 #include <qdrantd/storage/file.hpp>
 
 #include "segment/persist/block_file.hpp"
@@ -16,36 +16,40 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Payloads indexed at once while the writer waits: about a millisecond.
-constexpr std::size_t kIndexedPerTurn = 512;
+/// Payloads per batch of an index build. A batch blocks the writer for about a millisecond.
+constexpr std::size_t kPayloadsPerIndexBatch = 512;
 
 }  // namespace
 
 Result<SegmentManifest> Segment::checkpoint(bool stopping, std::uint64_t logged) {
     auto& impl = *impl_;
-    const std::lock_guard one_at_a_time(impl.checkpointing);
+    const std::lock_guard checkpoint_lock(impl.checkpointing);
     const auto indexed = impl.vectors();
     for (const auto& column : indexed->all) {
         const auto saved = column->save_graph(stopping);
         if (saved.ok()) continue;
-        // Rows let the log be cut, which frees space; links that no file has are made anew.
+        // Carry on: saving the vectors allows truncating the log, which frees space, and the graph
+        // can be rebuilt.
         if (saved.error().code != ErrorCode::kInsufficientStorage) return saved.error();
-        log_warn("engine", "graph_not_saved", "vector={:?} error={:?}", column->name(),
-                 describe(saved.error()));
+        log_warn("engine", "hnsw_graph_not_saved", "directory={:?} vector={:?} error={:?}",
+                 impl.options.directory, column->name(), describe(saved.error()));
     }
     std::unique_lock changes(impl.vector_changes);
-    const auto list = impl.vectors();
+    const auto vector_columns = impl.vectors();
     const auto view = impl.views.take_latest();
     changes.unlock();
     SegmentManifest manifest;
     manifest.number = impl.options.number;
     manifest.covered = view.seq();
     manifest.slots = view.slots();
-    for (const auto& column : list->all)
+    for (const auto& column : vector_columns->all)
         QD_TRY(column->save_vectors(view.slots(), manifest));
-    const auto saved = impl.save_points(view, *list, stopping, logged, manifest);
+    const auto saved = impl.save_points(view, *vector_columns, stopping, logged, manifest);
     if (!saved.ok() && saved.error().code != ErrorCode::kInsufficientStorage) return saved.error();
-    if (!saved.ok()) log_warn("engine", "points_not_saved", "error={:?}", describe(saved.error()));
+    if (!saved.ok()) {
+        log_warn("engine", "point_table_not_saved", "directory={:?} error={:?}",
+                 impl.options.directory, describe(saved.error()));
+    }
     QD_TRY(storage::sync_directory(impl.options.directory));
     QD_TRY(mapping_status());
     return manifest;
@@ -53,40 +57,44 @@ Result<SegmentManifest> Segment::checkpoint(bool stopping, std::uint64_t logged)
 
 Status Segment::mapping_status() const { return check_mapped_pages(impl_->options.directory); }
 
-/// Graphs, codes and points are replaced, never changed. Rows past the checkpoint may be in use,
-/// mapped, as long as the name they are of is there.
+/// Graph, quantization and points files are immutable and get replaced. A vector file beyond the
+/// checkpoint may be mapped for as long as its column exists.
 bool Segment::Impl::may_use(const std::string& file) const {
     for (const auto* kind : {"graph-", "codes-", "points-"}) {
         if (file.starts_with(kind)) return false;
     }
-    const auto list = vectors();
+    const auto vector_columns = vectors();
     const auto number = file.find('-');
     return number == std::string::npos ||
-           std::any_of(list->all.begin(), list->all.end(), [&](const auto& column) {
-               return file.substr(number).starts_with("-" + std::to_string(column->number()) + "-");
-           });
+           std::any_of(
+               vector_columns->all.begin(), vector_columns->all.end(), [&](const auto& column) {
+                   return file.substr(number).starts_with("-" + std::to_string(column->number()) +
+                                                          "-");
+               });
 }
 
 void Segment::release_files(const SegmentManifest& durable) {
     auto& impl = *impl_;
-    const std::lock_guard one_at_a_time(impl.checkpointing);
-    std::set<std::string> kept;
+    const std::lock_guard checkpoint_lock(impl.checkpointing);
+    std::set<std::string> listed;
     for (const auto& file : durable.files)
-        kept.insert(file.name);
+        listed.insert(file.name);
     std::error_code error;
     for (const auto& entry : std::filesystem::directory_iterator(impl.options.directory, error)) {
         const auto name = entry.path().filename().string();
-        if (kept.contains(name) || impl.may_use(name)) continue;
+        if (listed.contains(name) || impl.may_use(name)) continue;
         if (const auto removed = storage::remove_file(entry.path().string()); !removed.ok()) {
-            log_warn("engine", "file_kept", "{}", describe(removed.error()));
+            log_warn("engine", "stale_file_not_removed", "{}", describe(removed.error()));
         }
     }
-    if (error) log_warn("engine", "file_kept", "{}: {}", impl.options.directory, error.message());
+    if (error)
+        log_warn("engine", "stale_file_not_removed", "{}: {}", impl.options.directory,
+                 error.message());
 }
 
 Result<bool> Segment::load_some() {
-    const auto list = impl_->vectors();
-    for (const auto& column : list->all) {
+    const auto vector_columns = impl_->vectors();
+    for (const auto& column : vector_columns->all) {
         QD_ASSIGN(const bool loaded, column->load_some());
         if (loaded) return true;
     }
@@ -94,8 +102,8 @@ Result<bool> Segment::load_some() {
 }
 
 bool Segment::is_verified() const {
-    const auto list = impl_->vectors();
-    return std::all_of(list->all.begin(), list->all.end(),
+    const auto vector_columns = impl_->vectors();
+    return std::all_of(vector_columns->all.begin(), vector_columns->all.end(),
                        [](const auto& column) { return column->is_verified(); });
 }
 
@@ -103,14 +111,14 @@ std::size_t Segment::index_some(std::size_t limit) {
     auto& impl = *impl_;
     const auto end = impl.views.current().slots;
     const auto oldest = impl.views.oldest().value;
-    // What no view can see needs no link.
+    // Slots that no view can see need not be indexed.
     const auto reachable = [&](Slot slot) {
         const auto tombstoned = impl.columns.tombstoned.load(slot);
         return tombstoned == 0 || tombstoned > oldest;
     };
     std::size_t pending = 0;
-    const auto list = impl.vectors();
-    for (const auto& column : list->all) {
+    const auto vector_columns = impl.vectors();
+    for (const auto& column : vector_columns->all) {
         if (limit > 0) limit -= std::min(limit, column->index_pending(limit, end, reachable));
         pending += column->pending(impl.views.current().slots);
     }
@@ -126,10 +134,10 @@ Status Segment::create_field_index(const model::JsonPath& path, const model::Fie
         QD_TRY(impl.payload_index.add_field(path, schema));
         impl.filter_cache.invalidate();
     }
-    auto filled = impl.build_field_index(path, cancelled);
-    if (!filled.ok()) {
+    auto built = impl.build_field_index(path, cancelled);
+    if (!built.ok()) {
         delete_field_index(path);
-        return filled;
+        return built;
     }
     impl.payload_index.mark_ready(path);
     impl.filter_cache.invalidate();
@@ -137,19 +145,18 @@ Status Segment::create_field_index(const model::JsonPath& path, const model::Fie
 }
 
 Status Segment::Impl::build_field_index(const model::JsonPath& path,
-                                 const std::function<bool()>& cancelled) {
-    // Slots published from now on are indexed by the writer, which knows the field already.
-    // A reader that began before may still ask it, so slots only such a reader sees are indexed,
-    // too.
+                                        const std::function<bool()>& cancelled) {
+    // The writer already knows the field and indexes all slots that are published from now on. An
+    // older reader may still use the new index, so slots that only it can see are indexed too.
     const auto view = views.take_latest();
     const auto oldest = views.oldest().value;
     Slot slot = 0;
     while (slot < view.slots()) {
         if (cancelled && cancelled())
-            return Error{ErrorCode::kCancelled, "the payload index is not wanted any more"};
+            return Error{ErrorCode::kCancelled, "the payload index build was cancelled"};
         const std::lock_guard lock(payload_build);
         auto cursor = payloads.cursor(slot);
-        for (std::size_t n = 0; n < kIndexedPerTurn && slot < view.slots(); ++slot) {
+        for (std::size_t n = 0; n < kPayloadsPerIndexBatch && slot < view.slots(); ++slot) {
             const auto end = columns.tombstoned.load(slot);
             if (end != 0 && end <= oldest) continue;
             QD_ASSIGN(const auto json, cursor.at(slot));
@@ -184,7 +191,8 @@ struct LivePoints::State {
     const Segment::Impl& impl;
     ReadView view;
     PayloadCursor cursor;
-    decltype(std::declval<const Segment::Impl&>().vectors()) vectors = {};  // as the walk begins
+    // Set when iteration starts.
+    decltype(std::declval<const Segment::Impl&>().vectors()) vectors = {};
 };
 
 LivePoints::LivePoints(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -208,7 +216,7 @@ Status LivePoints::emit_point(Slot slot, const Sink& sink) {
     point.id = impl.columns.id[slot];
     point.vectors = Segment::Impl::stored_vectors_at(*state_->vectors, slot);
     point.payload = model::Payload::trusted(std::string(json));
-    // A change in place raised the number; the payload read here is the one before it.
+    // A later payload update may have raised the version, but the cursor sees the older payload.
     const auto version = std::min(impl.columns.version.load(slot), view.seq().value);
     return sink(OpSeq(version), std::move(point));
 }

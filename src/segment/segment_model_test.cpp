@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random operations on a segment and on a plain map; both must answer alike.
+// Applies random operations to a segment and to a plain map, which must give the same results.
 #include <algorithm>
 #include <map>
 
@@ -15,10 +15,10 @@ namespace {
 
 using model::PointId;
 
-constexpr std::uint32_t kDimension = 6;
+constexpr std::uint32_t kModelDimension = 6;
 
 struct Stored {
-    model::DenseVector vector;  // empty: none
+    model::DenseVector vector;  // empty if the point has none
     model::Payload payload;
     std::uint64_t version = 0;
 };
@@ -27,7 +27,7 @@ class ModelTest : public ::testing::Test {
   protected:
     ModelTest()
         : seed_(run_seed()), random_(seed_), fixture_([] {
-              auto config = config_of(kDimension, model::Distance::kEuclid);
+              auto config = config_of(kModelDimension, model::Distance::kEuclid);
               config.optimizers.indexing_threshold = 1;
               config.hnsw.full_scan_threshold = 10;
               return config;
@@ -41,7 +41,7 @@ class ModelTest : public ::testing::Test {
         return PointId::uuid(bytes);
     }
     model::DenseVector some_vector() {
-        model::DenseVector vector(kDimension);
+        model::DenseVector vector(kModelDimension);
         for (auto& value : vector)
             value = static_cast<float>(random_.between(-3, 3));
         return vector;
@@ -80,7 +80,7 @@ class ModelTest : public ::testing::Test {
         return filter;
     }
 
-    /// For reading a failure: the kind of each condition, by clause, and the indexes there are.
+    /// Describes a filter for failure messages: its condition kinds by clause, and the indexes.
     std::string kinds_of(const model::Filter& filter) {
         std::string out;
         for (const auto* clause : {&filter.must, &filter.must_not, &filter.should}) {
@@ -93,7 +93,7 @@ class ModelTest : public ::testing::Test {
         return out;
     }
 
-    void one_effect() {
+    void stage_random_mutation() {
         const auto seq = ++staged_seq_;
         switch (random_.below(8)) {
             case 0:
@@ -201,15 +201,15 @@ class ModelTest : public ::testing::Test {
         for (const auto& id : ids) {
             if (id >= *request.offset && page.size() < 5) page.push_back(id);
         }
-        std::vector<PointId> got;
+        std::vector<PointId> actual;
         const auto visible = fixture_->scroll(request, Deadline::never()).value();
         for (const auto& point : visible.points)
-            got.push_back(point.id);
-        ASSERT_EQ(got, page);
-        const auto one = some_id();
-        if (expected_.contains(one)) {
-            ASSERT_EQ(fixture_->matches(one, filter).value(),
-                      std::find(ids.begin(), ids.end(), one) != ids.end());
+            actual.push_back(point.id);
+        ASSERT_EQ(actual, page);
+        const auto probe = some_id();
+        if (expected_.contains(probe)) {
+            ASSERT_EQ(fixture_->matches(probe, filter).value(),
+                      std::find(ids.begin(), ids.end(), probe) != ids.end());
         }
     }
 
@@ -226,12 +226,12 @@ class ModelTest : public ::testing::Test {
         request.params.exact = true;
         const auto& query =
             std::get<model::DenseVector>(std::get<model::VectorValue>(request.nearest->target));
-        std::vector<std::pair<float, PointId>> best;  // ties: the smaller id first, for Euclid
+        std::vector<std::pair<float, PointId>> best;  // for Euclid, ties go to the smaller id
         for (const auto& id : ids) {
             const auto& vector = expected_.at(id).vector;
             if (vector.empty()) continue;
             best.emplace_back(
-                vec::reference_squared_euclid(vector.data(), query.data(), kDimension), id);
+                vec::reference_squared_euclid(vector.data(), query.data(), kModelDimension), id);
         }
         std::sort(best.begin(), best.end());
         best.resize(std::min<std::size_t>(best.size(), request.limit));
@@ -243,8 +243,8 @@ class ModelTest : public ::testing::Test {
             ASSERT_EQ(found[i].version, expected_.at(found[i].id).version);
         }
         request.params.exact = false;
-        const auto walked = fixture_->query(request, Deadline::never()).value();
-        ASSERT_EQ(walked.size(), best.size());
+        const auto approximate = fixture_->query(request, Deadline::never()).value();
+        ASSERT_EQ(approximate.size(), best.size());
     }
 
     const std::uint64_t seed_;
@@ -259,17 +259,17 @@ TEST_F(ModelTest, RandomOperationsAgree) {
     auto& s = fixture_;
     for (int step = 0; step < 1500; ++step) {
         if (random_.chance(0.1)) {
-            // A write that fails: nothing of it may be seen, then or later.
+            // Simulate a failed write, which must never become visible.
             const auto before = expected_;
             for (auto n = 1 + random_.below(3); n > 0; --n) {
-                ASSERT_NO_FATAL_FAILURE(one_effect());
+                ASSERT_NO_FATAL_FAILURE(stage_random_mutation());
             }
             s.discard();
             expected_ = before;
             staged_seq_ = s.applied().value;
         }
         for (auto n = 1 + random_.below(3); n > 0; --n)
-            ASSERT_NO_FATAL_FAILURE(one_effect());
+            ASSERT_NO_FATAL_FAILURE(stage_random_mutation());
         s.finish();
         if (random_.chance(0.1)) s->index_some(random_.below(200));
         if (random_.chance(0.03))

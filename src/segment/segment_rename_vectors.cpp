@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Other names for the vectors of a segment that moved to another collection.
+// Renames the stored vectors of a segment that moves to another collection.
 #include <algorithm>
 
 #include <qdrantd/segment/segment.hpp>
@@ -9,7 +9,7 @@
 namespace qdrantd::segment {
 namespace {
 
-constexpr std::size_t kRenamedAtOnce = std::size_t{4} << 20;  // bytes
+constexpr std::size_t kRenameBatchBytes = std::size_t{4} << 20;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ Status Segment::rename_vectors(storage::KvStore& store, SegmentManifest& manifes
     };
     for (auto& vector : manifest.vectors)
         rename(vector.name);
-    // It has the names, too; the rows are read in its place.
+    // The points file contains the names too. Without it, open() reads the points from the store.
     std::erase_if(manifest.files,
                   [](const auto& file) { return file.name.starts_with("points-"); });
     const auto begin = segment_begin(manifest.number);
@@ -32,7 +32,7 @@ Status Segment::rename_vectors(storage::KvStore& store, SegmentManifest& manifes
         std::for_each(vectors.begin(), vectors.end(), rename);
         batch.put(kPointsFamily, rows->key(),
                   encode_point_value({row.slot, row.version, std::move(vectors)}));
-        if (batch.bytes() < kRenamedAtOnce) continue;
+        if (batch.bytes() < kRenameBatchBytes) continue;
         QD_TRY(store.write(batch, storage::Sync::kNoSync));
         batch.clear();
     }

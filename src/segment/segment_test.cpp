@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "segment/testing/segment_fixture.hpp"
 #include "segment/persist/store_keys.hpp"
+#include "segment/testing/segment_fixture.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -89,7 +89,7 @@ TEST(Segment, PayloadsChangeInPlace) {
     EXPECT_EQ(found.at(0).version, 6U);
 }
 
-TEST(Segment, TheWriterSeesWhatIsStagedAndNobodyElse) {
+TEST(Segment, OnlyTheWriterSeesStagedChanges) {
     SegmentFixture s(config_of(1, Distance::kDot));
     s.put(PointId(1), {1}, R"({"a":1})");
     PutPoints put;
@@ -158,7 +158,7 @@ TEST(Segment, AFailedStageChangesNothing) {
     EXPECT_EQ(s->info().slots, 2U);
 }
 
-TEST(Segment, RowsOfEndedSlotsLeaveTheStore) {
+TEST(Segment, PurgesPayloadsOfTombstonedSlots) {
     SegmentFixture s(config_of(1, Distance::kDot));
     for (int i = 0; i < 200; ++i)
         s.put(PointId(1), {float(i)}, R"({"a":1})");
@@ -210,13 +210,13 @@ TEST(Segment, ScrollsInIdOrderPageByPage) {
     EXPECT_EQ(s->scroll(huge, Deadline::never()).error().code, ErrorCode::kBadInput);
 }
 
-TEST(Segment, ReadsTakeRoomWhileTheyGather) {
+TEST(Segment, ReadsReserveResponseMemory) {
     SegmentFixture s(config_of(1, Distance::kDot));
     const auto text = std::string(100'000, 'x');
     for (std::uint64_t n = 1; n <= 100; ++n)
         s.put(PointId(n), {1}, R"({"k":")" + text + R"("})");
-    const ResponseBudget rooms({.response_bytes_max = 5'000'000});
-    const auto ask = [&](std::uint64_t limit, const model::PayloadSelector& payload) {
+    const ResponseBudget budget({.response_bytes_max = 5'000'000});
+    const auto reserved_by = [&](std::uint64_t limit, const model::PayloadSelector& payload) {
         model::ScrollRequest scroll;
         scroll.limit = limit;
         scroll.with_payload = payload;
@@ -227,22 +227,22 @@ TEST(Segment, ReadsTakeRoomWhileTheyGather) {
         for (std::uint64_t n = 1; n <= limit; ++n)
             retrieve.ids.emplace_back(n);
         retrieve.with_payload = payload;
-        const auto room = rooms.make();
-        const auto scrolled = s->scroll(scroll, Deadline::never(), room.get());
-        const auto taken = room->bytes();
-        const auto again = rooms.make();
+        const auto reservation = budget.make();
+        const auto scrolled = s->scroll(scroll, Deadline::never(), reservation.get());
+        const auto reserved = reservation->bytes();
+        const auto again = budget.make();
         EXPECT_EQ(s->query(query, Deadline::never(), again.get()).ok(), scrolled.ok());
-        const auto last = rooms.make();
+        const auto last = budget.make();
         EXPECT_EQ(s->retrieve(retrieve, last.get()).ok(), scrolled.ok());
-        EXPECT_EQ(last->bytes(), taken);
-        if (scrolled.ok()) return taken;
+        EXPECT_EQ(last->bytes(), reserved);
+        if (scrolled.ok()) return reserved;
         EXPECT_EQ(scrolled.error().code, ErrorCode::kBadRequest);
         return std::size_t{0};
     };
-    EXPECT_GT(ask(40, model::PayloadSelector::all()), 4'000'000U);
-    EXPECT_LT(ask(40, model::PayloadSelector::all()), 4'100'000U);
-    EXPECT_EQ(ask(60, model::PayloadSelector::all()), 0U);
-    EXPECT_LT(ask(100, model::PayloadSelector::none()), 50'000U);
+    EXPECT_GT(reserved_by(40, model::PayloadSelector::all()), 4'000'000U);
+    EXPECT_LT(reserved_by(40, model::PayloadSelector::all()), 4'100'000U);
+    EXPECT_EQ(reserved_by(60, model::PayloadSelector::all()), 0U);
+    EXPECT_LT(reserved_by(100, model::PayloadSelector::none()), 50'000U);
     EXPECT_EQ(s->scroll({.limit = 100}, Deadline::never()).value().points.size(), 100U);
 }
 
@@ -283,7 +283,7 @@ TEST(Segment, SelectsPayloadAndVectors) {
     EXPECT_FALSE(s->matches(PointId(1), has_a).value());
 }
 
-TEST(Segment, ScoresAsClientsSeeThem) {
+TEST(Segment, ConvertsScoresForEachMetric) {
     struct Case {
         Distance distance;
         std::vector<float> scores;
@@ -316,7 +316,7 @@ TEST(Segment, ScoresAsClientsSeeThem) {
     }
 }
 
-TEST(Segment, AnswersQueriesWithoutAVectorInIdOrder) {
+TEST(Segment, QueryWithoutVectorReturnsIdOrder) {
     SegmentFixture s(config_of(1, Distance::kDot));
     for (const std::uint64_t n : {5U, 3U, 9U, 1U})
         s.put(PointId(n), {1}, R"({"k":"x"})");
@@ -329,7 +329,7 @@ TEST(Segment, AnswersQueriesWithoutAVectorInIdOrder) {
     EXPECT_EQ(found[0].version, 0U);
 }
 
-TEST(Segment, RefusesWhatDoesNotFit) {
+TEST(Segment, RejectsInvalidQueries) {
     SegmentFixture s(config_of(2, Distance::kDot));
     s.put(PointId(1), {1, 2});
     auto request = nearest({1, 2, 3}, 1);
@@ -347,7 +347,7 @@ TEST(Segment, RefusesWhatDoesNotFit) {
               (Error{ErrorCode::kTimeout, "Timeout error: Operation 'Search' timed out after 1s"}));
 }
 
-TEST(Segment, IndexesOfFieldsAgreeWithPayloads) {
+TEST(Segment, PayloadIndexesAgreeWithPayloads) {
     SegmentFixture s(config_of(1, Distance::kDot));
     for (std::uint64_t n = 0; n < 300; ++n) {
         s.put(PointId(n), {1}, R"({"n":)" + std::to_string(n) + "}");
@@ -374,7 +374,7 @@ TEST(Segment, IndexesOfFieldsAgreeWithPayloads) {
     EXPECT_TRUE(s->info().indexed_payloads.empty());
 }
 
-TEST(Segment, PointsOfOneTenantAreStoredTogetherInTheOrderOfThePrincipalField) {
+TEST(Segment, StorageOrderGroupsByTenantThenPrincipalField) {
     SegmentFixture s(config_of(1, Distance::kDot));
     model::FieldSchema tenant;
     tenant.is_tenant = true;
@@ -388,12 +388,13 @@ TEST(Segment, PointsOfOneTenantAreStoredTogetherInTheOrderOfThePrincipalField) {
     }
     s.put(PointId(12), {1});
     Ids ids;
-    const auto laid_out = s->live_points().for_each_in_storage_order([&](OpSeq, const model::Point& point) {
-        EXPECT_EQ(point.payload.json().size() > 2, point.id.number() != 12);
-        ids.push_back(point.id.number());
-        return Status();
-    });
-    ASSERT_TRUE(laid_out.ok());
+    const auto visited =
+        s->live_points().for_each_in_storage_order([&](OpSeq, const model::Point& point) {
+            EXPECT_EQ(point.payload.json().size() > 2, point.id.number() != 12);
+            ids.push_back(point.id.number());
+            return Status();
+        });
+    ASSERT_TRUE(visited.ok());
     ASSERT_EQ(ids.size(), 13U);
     EXPECT_EQ(ids.back(), 12U);
     for (std::size_t i = 0; i < 12; ++i) {
@@ -404,7 +405,7 @@ TEST(Segment, PointsOfOneTenantAreStoredTogetherInTheOrderOfThePrincipalField) {
     }
 }
 
-TEST(Segment, LivePointsAreThoseOfOneMoment) {
+TEST(Segment, LivePointsAreASnapshot) {
     SegmentFixture s(config_of(1, Distance::kDot));
     s.put(PointId(1), {1}, R"({"a":1})");
     s.put(PointId(2), {2});
@@ -413,7 +414,7 @@ TEST(Segment, LivePointsAreThoseOfOneMoment) {
     auto live = s->live_points();
     EXPECT_EQ(live.seq(), OpSeq(3));
     const auto check = [&](OpSeq version, const model::Point& point) -> Status {
-        // Only here does the walk begin: what it shows was fixed before.
+        // These changes come after the snapshot, so the iteration must not see them.
         if (ids.empty()) {
             PatchPayload patch;
             patch.ids = {PointId(1), PointId(2)};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random operations on vectors of every kind, whose names come and go, on a segment and on a plain
-// map; both must answer alike. The configuration may reach the segment late: operations name
-// vectors that it does not know yet.
+// Applies random operations on vectors of every kind to a segment and to a plain map, which must
+// give the same results. Vector names are added and removed, and the configuration may reach the
+// segment after mutations that use it.
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -25,12 +25,12 @@ using model::VectorValue;
 
 constexpr std::uint32_t kSize = 3;
 
-struct Known {
+struct ExpectedPoint {
     std::map<std::string, VectorValue> vectors;  // by stored name
     std::string json = "{}";
 };
 
-model::CollectionConfig kinds_config() {
+model::CollectionConfig vector_types_config() {
     model::CollectionConfig config;
     auto& dense = config.params.vectors.by_name["dense"];
     dense.size = kSize;
@@ -44,9 +44,10 @@ model::CollectionConfig kinds_config() {
     return config;
 }
 
-class KindsTest : public ::testing::Test {
+class VectorTypesTest : public ::testing::Test {
   protected:
-    KindsTest() : seed_(run_seed()), random_(seed_), newest_(kinds_config()), s_(newest_) {}
+    VectorTypesTest()
+        : seed_(run_seed()), random_(seed_), newest_(vector_types_config()), s_(newest_) {}
 
     // --- values ---
     float number() { return static_cast<float>(random_.between(-4, 4)) / 2.0F; }
@@ -88,10 +89,10 @@ class KindsTest : public ::testing::Test {
     PointId some_id() { return PointId(random_.below(200)); }
 
     // --- operations ---
-    void one_effect() {
+    void stage_random_mutation() {
         const auto id = some_id();
         const auto at = points_.find(id);
-        const auto enter = [&](const model::NamedVectors& vectors) {
+        const auto record_vectors = [&](const model::NamedVectors& vectors) {
             auto& point = points_[id];
             point.vectors.clear();
             for (const auto& vector : vectors)
@@ -102,11 +103,11 @@ class KindsTest : public ::testing::Test {
             ASSERT_TRUE(s_.stage(RemovePoints{{id}}).ok());
         } else if (at != points_.end() && random_.chance(0.3)) {
             const auto vectors = some_vectors();
-            enter(vectors);
+            record_vectors(vectors);
             ASSERT_TRUE(s_.stage(PutVectors{{{id, vectors}}}).ok());
         } else {
             const auto vectors = some_vectors();
-            enter(vectors);
+            record_vectors(vectors);
             points_[id].json = random_.chance(0.3) ? R"({"k":"a"})" : "{}";
             PutPoints put;
             put.points.push_back({id, vectors, payload_of_json(points_[id].json)});
@@ -132,29 +133,29 @@ class KindsTest : public ::testing::Test {
             add_vector(params, name, vector);
         }
     }
-    void tell() {
+    void send_config() {
         s_.config() = newest_;
-        const auto told = s_->set_config(newest_);
-        ASSERT_TRUE(told.ok()) << describe(told.error());
+        const auto configured = s_->set_config(newest_);
+        ASSERT_TRUE(configured.ok()) << describe(configured.error());
     }
 
-    // --- what is expected ---
-    [[nodiscard]] const model::CollectionParams& known() { return s_.config().params; }
-    const VectorValue* find(const Known& point, const std::string& name) {
-        const auto found = point.vectors.find(stored_name(known(), name));
+    // --- expected results ---
+    [[nodiscard]] const model::CollectionParams& segment_params() { return s_.config().params; }
+    const VectorValue* find(const ExpectedPoint& point, const std::string& name) {
+        const auto found = point.vectors.find(stored_name(segment_params(), name));
         return found == point.vectors.end() ? nullptr : &found->second;
     }
-    std::optional<float> raw(const VectorValue& query, const VectorValue& own,
+    std::optional<float> raw(const VectorValue& query, const VectorValue& stored_value,
                              const model::VectorParams* params) {
         if (const auto* sparse = std::get_if<SparseVector>(&query)) {
-            const auto& other = std::get<SparseVector>(own);
+            const auto& other = std::get<SparseVector>(stored_value);
             std::optional<float> sum;
             for (std::size_t i = 0; i < sparse->indices.size(); ++i) {
                 const auto found = std::lower_bound(other.indices.begin(), other.indices.end(),
                                                     sparse->indices[i]);
                 if (found == other.indices.end() || *found != sparse->indices[i]) continue;
-                const auto place = static_cast<std::size_t>(found - other.indices.begin());
-                sum = sum.value_or(0) + other.values[place] * sparse->values[i];
+                const auto position = static_cast<std::size_t>(found - other.indices.begin());
+                sum = sum.value_or(0) + other.values[position] * sparse->values[i];
             }
             return sum;
         }
@@ -162,13 +163,13 @@ class KindsTest : public ::testing::Test {
             const auto* multi = std::get_if<MultiVector>(&value);
             return multi != nullptr ? multi->values : std::get<DenseVector>(value);
         };
-        const auto given = rows(query);
-        const auto stored = rows(own);
+        const auto query_values = rows(query);
+        const auto stored = rows(stored_value);
         float sum = 0;
-        for (std::size_t i = 0; i < given.size(); i += kSize) {
+        for (std::size_t i = 0; i < query_values.size(); i += kSize) {
             float best = -INFINITY;
             for (std::size_t k = 0; k < stored.size(); k += kSize) {
-                const auto* a = given.data() + i;
+                const auto* a = query_values.data() + i;
                 const auto* b = stored.data() + k;
                 best = std::max(best, params->distance == model::Distance::kDot
                                           ? vec::reference_dot(a, b, kSize)
@@ -188,91 +189,92 @@ class KindsTest : public ::testing::Test {
         auto at = points_.begin();
         for (const auto& point : page.points) {
             ASSERT_EQ(point.id, at->first);
-            std::map<std::string, VectorValue> wanted;
-            for (const auto& name : names_in(known())) {
-                if (const auto* value = find(at->second, name)) wanted.emplace(name, *value);
+            std::map<std::string, VectorValue> expected;
+            for (const auto& name : names_in(segment_params())) {
+                if (const auto* value = find(at->second, name)) expected.emplace(name, *value);
             }
             std::map<std::string, VectorValue> found;
             for (const auto& vector : *point.vectors)
                 found.emplace(vector.name, vector.value);
-            ASSERT_EQ(found, wanted) << point.id.to_string();
+            ASSERT_EQ(found, expected) << point.id.to_string();
             ++at;
         }
     }
     void compare_search(const std::string& name) {
-        const auto dense = known().vectors.by_name.find(name);
-        const auto* params = dense == known().vectors.by_name.end() ? nullptr : &dense->second;
-        if (params == nullptr && known().sparse_vectors.at(name).uses_idf()) return;
+        const auto dense = segment_params().vectors.by_name.find(name);
+        const auto* params =
+            dense == segment_params().vectors.by_name.end() ? nullptr : &dense->second;
+        if (params == nullptr && segment_params().sparse_vectors.at(name).uses_idf()) return;
         model::QueryRequest request;
         request.using_vector = name;
         request.limit = 1 + random_.below(8);
-        const auto query = value_of(known(), name);
+        const auto query = value_of(segment_params(), name);
         request.nearest = model::NearestQuery{query};
         if (random_.chance(0.4)) request.filter = keyword_filter("k", "a");
-        std::vector<float> wanted;
+        std::vector<float> expected;
         for (const auto& [id, point] : points_) {
-            const auto* own = find(point, name);
-            if (own == nullptr || (request.filter && point.json == "{}")) continue;
-            if (const auto score = raw(query, *own, params)) wanted.push_back(*score);
+            const auto* stored_value = find(point, name);
+            if (stored_value == nullptr || (request.filter && point.json == "{}")) continue;
+            if (const auto score = raw(query, *stored_value, params)) expected.push_back(*score);
         }
-        std::sort(wanted.begin(), wanted.end(), std::greater<>());
-        wanted.resize(std::min<std::size_t>(wanted.size(), request.limit));
+        std::sort(expected.begin(), expected.end(), std::greater<>());
+        expected.resize(std::min<std::size_t>(expected.size(), request.limit));
         const auto found = s_->query(request, Deadline::never()).value();
-        ASSERT_EQ(found.size(), wanted.size()) << name;
+        ASSERT_EQ(found.size(), expected.size()) << name;
         for (std::size_t i = 0; i < found.size(); ++i) {
             const bool euclid = params != nullptr && params->distance == model::Distance::kEuclid;
-            ASSERT_FLOAT_EQ(found[i].score, euclid ? std::sqrt(-wanted[i]) : wanted[i]) << name;
-            const auto* own = find(points_.at(found[i].id), name);
-            ASSERT_NE(own, nullptr);
-            ASSERT_FLOAT_EQ(*raw(query, *own, params), wanted[i]) << name;
+            ASSERT_FLOAT_EQ(found[i].score, euclid ? std::sqrt(-expected[i]) : expected[i]) << name;
+            const auto* stored_value = find(points_.at(found[i].id), name);
+            ASSERT_NE(stored_value, nullptr);
+            ASSERT_FLOAT_EQ(*raw(query, *stored_value, params), expected[i]) << name;
         }
     }
     void compare_has_vector(const std::string& name) {
         model::Filter filter;
         filter.must.emplace_back(model::HasVectorCondition{name});
-        std::vector<PointId> wanted;
+        std::vector<PointId> expected;
         for (const auto& [id, point] : points_) {
-            if (find(point, name) != nullptr) wanted.push_back(id);
+            if (find(point, name) != nullptr) expected.push_back(id);
         }
-        ASSERT_EQ(ids_matching(*s_, filter), wanted) << name;
+        ASSERT_EQ(ids_matching(*s_, filter), expected) << name;
     }
 
     const std::uint64_t seed_;
     Random random_;
     model::CollectionConfig newest_;
     SegmentFixture s_;
-    std::map<PointId, Known> points_;
+    std::map<PointId, ExpectedPoint> points_;
 };
 
-TEST_F(KindsTest, RandomOperationsAgree) {
+TEST_F(VectorTypesTest, RandomOperationsAgree) {
     SCOPED_TRACE(replay_command(seed_));
     for (int step = 0; step < 1500; ++step) {
         SCOPED_TRACE(step);
         if (random_.chance(0.1)) {
             const auto before = points_;
             for (auto n = 1 + random_.below(3); n > 0; --n)
-                ASSERT_NO_FATAL_FAILURE(one_effect());
+                ASSERT_NO_FATAL_FAILURE(stage_random_mutation());
             if (random_.chance(0.2)) {
-                ASSERT_NO_FATAL_FAILURE(tell());
+                ASSERT_NO_FATAL_FAILURE(send_config());
             }
             s_.discard();
             points_ = before;
         }
         for (auto n = 1 + random_.below(3); n > 0; --n)
-            ASSERT_NO_FATAL_FAILURE(one_effect());
+            ASSERT_NO_FATAL_FAILURE(stage_random_mutation());
         if (random_.chance(0.02)) {
-            ASSERT_NO_FATAL_FAILURE(tell());
+            ASSERT_NO_FATAL_FAILURE(send_config());
         }
         s_.finish();
         if (random_.chance(0.02)) change_names();
         if (random_.chance(0.02)) {
-            ASSERT_NO_FATAL_FAILURE(tell());
+            ASSERT_NO_FATAL_FAILURE(send_config());
         }
         if (random_.chance(0.1)) s_->index_some(random_.below(200));
         if (random_.chance(0.03))
             s_.checkpoint(random_.chance(0.2), random_.chance(0.5) ? UINT64_MAX : 0);
         if (random_.chance(0.02)) {
-            // A process that starts may know a newer configuration than before.
+            // After a restart, the configuration may be newer than before.
             if (random_.chance(0.3)) s_.config() = newest_;
             const auto reopened = s_.reopen();
             ASSERT_TRUE(reopened.ok()) << describe(reopened.error());
@@ -280,7 +282,7 @@ TEST_F(KindsTest, RandomOperationsAgree) {
         if (random_.chance(0.05)) {
             ASSERT_NO_FATAL_FAILURE(compare_points());
         }
-        const auto names = names_in(known());
+        const auto names = names_in(segment_params());
         const auto& name = names[random_.below(names.size())];
         ASSERT_NO_FATAL_FAILURE(compare_search(name));
         if (random_.chance(0.1)) {
@@ -289,11 +291,11 @@ TEST_F(KindsTest, RandomOperationsAgree) {
     }
 }
 
-TEST(SegmentVectors, ANameThatIsCreatedAgainHasNoValues) {
+TEST(SegmentVectors, RecreatedNameHasNoValues) {
     auto config = config_of(2, model::Distance::kDot);
     SegmentFixture s(config);
     s.put(PointId(1), {1, 2});
-    const auto tell = [&] {
+    const auto send_config = [&] {
         s.config() = config;
         ASSERT_TRUE(s->set_config(config).ok());
     };
@@ -305,7 +307,7 @@ TEST(SegmentVectors, ANameThatIsCreatedAgainHasNoValues) {
     text.size = 1;
     text.distance = model::Distance::kDot;
     add_vector(config.params, "text", text);
-    tell();
+    send_config();
     EXPECT_EQ(vectors_of_one().size(), 1U);
     const auto first = stored_name(config.params, "text");
     s.apply(PutVectors{{{PointId(1), {{"", DenseVector{1, 2}}, {first, DenseVector{5}}}}}});
@@ -313,9 +315,9 @@ TEST(SegmentVectors, ANameThatIsCreatedAgainHasNoValues) {
 
     remove_vector(config.params, "text");
     add_vector(config.params, "text", text);
-    tell();
+    send_config();
     EXPECT_EQ(vectors_of_one().size(), 1U);
-    // Neither does what was logged for the one before come back.
+    // A value that was logged for the previous generation of the name must not reappear.
     s.apply(PutVectors{{{PointId(1), {{"", DenseVector{3, 4}}, {first, DenseVector{5}}}}}});
     s.checkpoint();
     ASSERT_TRUE(s.reopen().ok());
@@ -347,7 +349,7 @@ TEST(SegmentVectors, ANewNameIsSavedBeforeAnyPointHasIt) {
     EXPECT_EQ(s->retrieve({{PointId(1)}, {}, all}).value().front().vectors->size(), 2U);
 }
 
-TEST(SegmentVectors, ListsOfSparseVectorsKeepWeightsAsTheDatatypeOfTheIndexSays) {
+TEST(SegmentVectors, PostingsUseTheDatatypeOfTheIndex) {
     model::CollectionConfig config;
     config.params.sparse_vectors["s"].index.emplace().datatype = model::Datatype::kFloat16;
     SegmentFixture s(config);
@@ -360,7 +362,7 @@ TEST(SegmentVectors, ListsOfSparseVectorsKeepWeightsAsTheDatatypeOfTheIndexSays)
     request.nearest = model::NearestQuery{SparseVector{{7}, {1}}};
     request.limit = 3000;
     request.with_vector = model::VectorSelector::all();
-    // With the larger id first, the first are behind the lists.
+    // Ties go to the larger id, so the first hits are not in the inverted index yet.
     const auto score_of_first = [&] {
         const auto found = s->query(request, Deadline::never()).value();
         EXPECT_EQ(found.size(), 3000U);
@@ -394,29 +396,29 @@ TEST(SegmentVectors, SparseVectorsWeighRareDimensionsMore) {
     model::QueryRequest request;
     request.using_vector = "s";
     request.nearest = model::NearestQuery{SparseVector{{1, 2}, {1, 1}}};
-    const auto ask = [&] { return s->query(request, Deadline::never()).value(); };
-    const auto idf = [](float points, float holders) {
-        return std::log((points - holders + 0.5F) / (holders + 0.5F) + 1.0F);
+    const auto run_query = [&] { return s->query(request, Deadline::never()).value(); };
+    const auto idf = [](float points, float frequency) {
+        return std::log((points - frequency + 0.5F) / (frequency + 0.5F) + 1.0F);
     };
-    auto found = ask();
+    auto found = run_query();
     ASSERT_EQ(found.size(), 3U);
     EXPECT_EQ(found[0].id, PointId(1));
     EXPECT_FLOAT_EQ(found[0].score, idf(4, 1) + idf(4, 3));
     EXPECT_FLOAT_EQ(found[1].score, idf(4, 3));
-    // Points that go, and come back by a reopening.
+    // The statistics follow deletions and survive reopening.
     s.apply(RemovePoints{{PointId(3)}});
-    EXPECT_FLOAT_EQ(ask()[0].score, idf(3, 1) + idf(3, 2));
+    EXPECT_FLOAT_EQ(run_query()[0].score, idf(3, 1) + idf(3, 2));
     ASSERT_TRUE(s.reopen().ok());
-    EXPECT_FLOAT_EQ(ask()[0].score, idf(3, 1) + idf(3, 2));
-    // Statistics of a part of the points; the others are scored by them, too.
+    EXPECT_FLOAT_EQ(run_query()[0].score, idf(3, 1) + idf(3, 2));
+    // With an IDF corpus, all points are scored by the statistics of the matching ones.
     request.params.idf_corpus = keyword_filter("k", "a");
-    EXPECT_FLOAT_EQ(ask()[0].score, idf(2, 1) + idf(2, 2));
+    EXPECT_FLOAT_EQ(run_query()[0].score, idf(2, 1) + idf(2, 2));
     request.params.idf_corpus = keyword_filter("k", "nobody");
-    EXPECT_FLOAT_EQ(ask()[1].score, std::log(2.0F));
+    EXPECT_FLOAT_EQ(run_query()[1].score, std::log(2.0F));
     request.params.idf_corpus.reset();
     config.params.sparse_vectors["s"].modifier = model::SparseModifier::kNone;
     ASSERT_TRUE(s->set_config(config).ok());
-    EXPECT_FLOAT_EQ(ask()[0].score, 2.0F);
+    EXPECT_FLOAT_EQ(run_query()[0].score, 2.0F);
 }
 
 }  // namespace

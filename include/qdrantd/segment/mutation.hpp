@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an operation does to a shard, resolved: no filter, no condition, no clock. Logged,
-// replicated and applied; replay gives the same state. Format on disk and wire:
-// docs/formats/effect.md, versioned by its first byte. Thread safety: values. Errors: decode gives
-// kFormat for an unknown version or kind, kChecksum never (the log has the checksum). Invariants:
-// ids in one effect are unique; vectors have their stored names (model/vector_generations.hpp), are
-// normalised as they are to be stored and complete (all vectors the point has after the effect), so
-// that the number of slots an effect takes is its number of points with vectors to be written.
+// A mutation is the resolved form of an update to one shard: it contains no filter, condition or
+// clock, so replaying it always gives the same state. Mutations are logged, replicated and applied.
+// docs/formats/effect.md describes the disk and wire format, which is versioned by its first byte.
+//
+// Thread safety: plain values.
+// Errors: decoding returns kFormat for malformed input. It never returns kChecksum, because the log
+// holds the checksum.
+// Invariants: the ids in a mutation are unique. Vectors carry their stored names
+// (model/vector_generations.hpp), are already normalized for storage, and are complete: a point has
+// exactly these vectors afterwards. Each point in PutPoints and PutVectors therefore takes exactly
+// one slot.
 #pragma once
 
 #include <string>
@@ -18,11 +22,11 @@
 
 namespace qdrantd::segment {
 
-/// Replaces whole points. One slot each.
+/// Inserts or replaces whole points.
 struct PutPoints {
     std::vector<model::Point> points;
 };
-/// Replaces all vectors of existing points and keeps their payload. One slot each.
+/// Replaces all vectors of existing points and keeps their payloads.
 struct PutVectors {
     std::vector<model::PointVectors> points;
 };
@@ -41,17 +45,17 @@ struct PatchPayload {
     Kind kind = Kind::kMerge;
     std::vector<model::PointId> ids;
     model::Payload payload;             // kMerge, kMergeAt, kOverwrite
-    std::vector<model::JsonPath> keys;  // kMergeAt: one; kRemoveKeys: any number
+    std::vector<model::JsonPath> keys;  // exactly one for kMergeAt, any number for kRemoveKeys
 };
-/// Changes nothing; keeps the numbering (an operation that matched no point, a new primary's first
-/// entry).
+/// Consumes a sequence number without changing anything, for example for an update that matched no
+/// point or for a new primary's first log entry.
 struct NoOp {};
 
 using Mutation = std::variant<NoOp, PutPoints, PutVectors, RemovePoints, PatchPayload>;
 
 void encode_mutation(const Mutation& mutation, std::string& out);
 Result<Mutation> decode_mutation(std::string_view bytes);
-/// Slots that applying it takes.
+/// The number of slots that applying the mutation allocates.
 std::size_t slots_needed(const Mutation& mutation);
 
 }  // namespace qdrantd::segment

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads the payloads that a segment had when it was opened into its payload indexes, by as many
-// threads as come, while others write (docs/decisions/0035). How to use: begin() before the first
-// write, then load_some() until is_done(). A read that is_needed_for() of waits until then; a writer
-// calls finish_for(). Thread safety: all methods but begin(). Ownership: borrows what it is made
-// with. Errors: those of the store; the segment is to be opened anew then.
+// Builds the payload indexes of a freshly opened segment from its stored payloads, on any number of
+// threads and concurrently with writes (decision 0035). Call begin() before the first write, then
+// load_some() until is_done(). A read for which is_needed_for() is true must wait until then; the
+// writer calls finish_for().
+//
+// Thread safety: all methods except begin() are thread-safe.
+// Ownership: borrows the payload storage and the index.
+// Errors: those of the store. The segment must be reopened after an error.
 #pragma once
 
 #include <atomic>
@@ -26,28 +29,28 @@ class PayloadStorage;
 
 class PayloadIndexLoad {
   public:
-    /// `on_done` runs once the indexes answer, before anybody is told.
+    /// `on_done` runs as soon as the indexes can be queried, before any waiter wakes up.
     PayloadIndexLoad(const PayloadStorage& payloads, index::PayloadIndex& index,
-                   std::function<void()> on_done);
+                     std::function<void()> on_done);
     ~PayloadIndexLoad();
 
-    /// `slots` ascend. `by_fields`: there are any; else nothing has to be read.
-    void begin(std::vector<Slot> slots, bool by_fields);
+    /// `slots` must be ascending. Without indexed fields, no payload has to be read.
+    void begin(std::vector<Slot> slots, bool has_fields);
     [[nodiscard]] bool is_done() const { return done_.load(std::memory_order_acquire); }
-    /// Whether a field that is loading matters to the answer.
-    [[nodiscard]] bool is_needed_for(const model::ReferencedFields& asked) const;
-    /// Some ten milliseconds of it. False: nothing is left for this thread.
+    /// Whether the request refers to a field whose index is still loading.
+    [[nodiscard]] bool is_needed_for(const model::ReferencedFields& fields) const;
+    /// Does about 10 ms of work. Returns false if nothing is left for this thread.
     Result<bool> load_some();
-    /// Loads what is left, and waits for the threads that are at the rest.
+    /// Loads the remaining payloads and waits for the other loading threads.
     Status finish();
-    /// The same where the filter asks for it.
+    /// Calls finish() if the filter refers to a field whose index is still loading.
     Status finish_for(const model::Filter& filter);
 
   private:
     struct Part;
-    std::optional<Part> take();
+    std::optional<Part> claim_part();
     Status load(Part& part);
-    void give_back(Part part, const Status& loaded);
+    void complete_part(Part part, const Status& loaded);
 
     const PayloadStorage& payloads_;
     index::PayloadIndex& index_;
@@ -56,8 +59,8 @@ class PayloadIndexLoad {
     std::mutex mutex_;
     std::condition_variable changed_;
     // Guarded by mutex_:
-    std::vector<Slot> slots_;                              // constant while somebody loads
-    std::vector<std::unique_ptr<PayloadCursor>> cursors_;  // see no later write; one a thread
+    std::vector<Slot> slots_;                              // constant while any thread is loading
+    std::vector<std::unique_ptr<PayloadCursor>> cursors_;  // snapshots, one per thread
     std::size_t next_ = 0;
     std::size_t active_workers_ = 0;
     std::optional<Error> failure_;

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// One searchable unit of a shard: points in dense slots, their columns (vectors by name, graph,
-// payload indexes) and the plan of a query.
+// A segment is the searchable unit of a shard. It holds points in densely numbered slots, with
+// their vector columns, HNSW graphs and payload indexes, and it plans and runs queries. Slots are
+// never reused: changing a point's vectors allocates a new slot and tombstones the old one. Vectors
+// up to the checkpoint are in checksummed files; replay() restores later ones from the log.
 //
-// Writing (one thread, the shard's writer): begin no transaction; stage(seq, effect, batch) any
-// number of times, write the batch, then publish(), or discard() if the write failed. Staged
-// changes are seen by the writer's own exists()/payload_of()/vectors_of() and by nobody else.
-// Reading (any thread): take a ReadView, which fixes the applied sequence number; every read
-// through it sees each point as of that number (payload changes in place may show a newer payload),
-// and a replaced point is seen once, old or new, never torn.
+// The writer calls stage() any number of times, writes the batch to the store, then calls
+// publish(), or discard() if the write failed. Only its own exists(), payload_of() and vectors_of()
+// see staged changes. A failed stage() leaves earlier staged changes intact.
 //
-// A failed stage() leaves what was staged before as it was.
-// Slots only grow; a change of vectors takes a new slot and ends the old one. Rows up to the
-// checkpoint are in checksummed chunk files; later ones are written again from the log after a
-// crash (replay()). Thread safety: as above. Ownership: owns its files under `directory`, borrows the
-// store. Errors: kChecksum and kFormat when files are damaged (the shard then fails, it is never
-// served), kIo, kInsufficientStorage.
+// Each read sees all points as of one sequence number, so a replaced point appears once, old or
+// new, and never torn. Payloads that were changed in place may be newer than that.
+//
+// Thread safety: one writer thread; readers on any thread.
+// Ownership: owns the files under `directory` and borrows the store.
+// Errors: kChecksum and kFormat for corrupt files, which fail the shard; kIo; kInsufficientStorage.
 #pragma once
 
 #include <cstdint>
@@ -25,53 +24,51 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/memory/response_budget.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/ids.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/point/vector_counts.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/report/memory_report.hpp>
+#include <qdrantd/model/report/read_report.hpp>
 #include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/segment/segment_manifest.hpp>
-#include <qdrantd/model/config/collection_config.hpp>
-#include <qdrantd/model/report/memory_report.hpp>
-#include <qdrantd/model/query/query.hpp>
-#include <qdrantd/model/report/read_report.hpp>
-#include <qdrantd/model/point/vector_counts.hpp>
 #include <qdrantd/storage/kv_store.hpp>
 
 namespace qdrantd::segment {
 
-/// Families of a shard's store, in the order they are opened with (docs/formats/shard-store.md).
+/// The column families of a shard's store, in opening order (docs/formats/shard-store.md).
 inline constexpr storage::ColumnFamily kLogFamily = 0;
-inline constexpr storage::ColumnFamily kPointsFamily = 1;   // segment, point id -> slot, version, vectors
-inline constexpr storage::ColumnFamily kSlotsFamily = 2;    // segment, slot that ended -> nothing
-inline constexpr storage::ColumnFamily kPayloadFamily = 3;  // segment, slot -> payload JSON
+inline constexpr storage::ColumnFamily kPointsFamily = 1;   // point id -> slot, version, vectors
+inline constexpr storage::ColumnFamily kSlotsFamily = 2;    // tombstoned slots
+inline constexpr storage::ColumnFamily kPayloadFamily = 3;  // slot -> payload JSON
 inline constexpr storage::ColumnFamily kMetaFamily = 4;
 
 struct SegmentOptions {
-    std::string directory;        // of this segment's vector and graph files
-    std::uint32_t number = 1;  // first part of its keys in the store
+    std::string directory;     // holds the segment's vector and graph files
+    std::uint32_t number = 1;  // the prefix of its keys in the store
     storage::KvStore* store = nullptr;
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
-    /// For open(): the first operation that the log has. OpSeq(UINT64_MAX): the rows of the store
-    /// are read, whatever file of points there is.
+    /// The oldest log entry. With OpSeq(UINT64_MAX), open() ignores the points file.
     OpSeq log_first{1};
-    bool defer_payload_load = false;  // open() leaves many payloads to payload_index_load()
+    bool defer_payload_load = false;  // open() may leave large loads to payload_index_load()
 };
 
 struct SegmentInfo {
-    std::uint64_t points = 0;           // live, as readers see them
-    std::uint64_t deferred_points = 0;    // that wait for their index
-    std::uint64_t slots = 0;            // taken, dead ones included
-    std::uint64_t indexed_vectors = 0;  // linked in graphs
-    std::uint64_t pending_vectors = 0;  // to be linked under the current thresholds
+    std::uint64_t points = 0;           // live and visible to readers
+    std::uint64_t deferred_points = 0;  // invisible until they are indexed
+    std::uint64_t slots = 0;            // allocated, including tombstoned slots
+    std::uint64_t indexed_vectors = 0;  // in HNSW graphs
+    std::uint64_t pending_vectors = 0;  // waiting to be indexed under the current thresholds
     std::map<model::JsonPath, std::uint64_t> indexed_payloads;
     std::uint64_t memory_bytes = 0;
-    std::uint64_t vector_bytes = 0;                      // of live points, before any compression
+    std::uint64_t vector_bytes = 0;                      // of live points, before compression
     std::map<std::string, model::VectorCounts> vectors;  // by name
 };
 
-/// How far the graphs are.
 struct IndexingProgress {
     std::uint64_t points = 0;  // live
     std::uint64_t indexed_vectors = 0;
@@ -80,15 +77,15 @@ struct IndexingProgress {
 class LivePoints;
 class PayloadIndexLoad;
 
-/// The points a filter selected, a few bits to four bytes each, however many there are. Handed out
-/// in slot order. Thread safety: one thread. Ownership: borrows the segment.
+/// The points that matched a filter, in slot order. Each takes between a few bits and four bytes.
+/// Thread safety: one thread. Ownership: borrows the segment.
 class MatchingPoints {
   public:
     MatchingPoints(MatchingPoints&& other) noexcept;
     MatchingPoints& operator=(MatchingPoints&&) = delete;
     ~MatchingPoints();
     [[nodiscard]] std::uint64_t count() const;
-    /// The next one's id, as it was when the filter was answered; nothing at the end.
+    /// Returns the next id as of the time that the filter was evaluated, or nullopt at the end.
     std::optional<model::PointId> next();
 
   private:
@@ -100,143 +97,140 @@ class MatchingPoints {
 
 class Segment {
   public:
-    /// A new, empty segment; what a crash left under its number is erased.
+    /// Creates an empty segment, erasing anything that a crash left under its number.
     static Result<std::unique_ptr<Segment>> create(SegmentOptions options);
-    /// From a checkpoint, with points from the store where no file has them. Rows of later slots
-    /// follow by replay(). load_some() verifies all but the newest vectors.
+    /// Opens a checkpoint; replay() must follow. Points come from the points file or else the
+    /// store. Only the newest vectors are verified here, and load_some() verifies the rest.
     static Result<std::unique_ptr<Segment>> open(SegmentOptions options,
                                                  const SegmentManifest& manifest);
     ~Segment();
-    /// Reads the vectors' files that `manifest` covers again; kChecksum where one is damaged.
-    /// Graphs are left out: a damaged one is made anew.
+    /// Rereads the vector files of `manifest` and returns kChecksum if one is corrupt. Graphs and
+    /// other derived files are skipped because they can be rebuilt.
     static Status verify(const std::string& directory, const SegmentManifest& manifest,
                          const std::function<Status()>& check_cancelled);
-    /// Gives vectors of a segment that is not open other stored names, in the store and in
-    /// `manifest`, which is the caller's to keep. REQUIRES: all that was applied is in its files.
+    /// Changes the stored vector names of a closed segment, in the store and in `manifest`, which
+    /// the caller must persist. REQUIRES: the checkpoint covers every applied mutation.
     static Status rename_vectors(storage::KvStore& store, SegmentManifest& manifest,
                                  const std::map<std::string, std::string>& names);
-    /// Erases every key of segment `number`; its folder is the caller's to remove.
+    /// Erases every key of segment `number`. The caller removes its directory.
     static void erase_keys(std::uint32_t number, storage::WriteBatch& batch);
-    /// Gives their space back. REQUIRES: they are erased, durably.
+    /// Reclaims the space of those keys. REQUIRES: their erasure is durable.
     static Status reclaim_keys(std::uint32_t number, storage::KvStore& store);
 
     // --- writer ---
-    /// An operation behind points_file_seq(), or else behind the checkpoint, in order of their
-    /// sequence numbers. Only after open(), before anything else.
+    /// Replays the mutations after points_file_seq(), or else after the checkpoint, in order.
+    /// REQUIRES: nothing else has been called since open().
     Status replay(OpSeq seq, const Mutation& mutation);
-    /// Ends the replay; checks that rows, points and slots agree (kChecksum when they do not).
+    /// Ends the replay. Returns kChecksum if vectors, points and slots are inconsistent.
     Status finish_replay(OpSeq applied);
     Status stage(OpSeq seq, const Mutation& mutation, storage::WriteBatch& batch);
-    /// Shows all staged operations to readers; `applied` is the last of them.
+    /// Makes all staged mutations visible to readers; `applied` is the last of them.
     void publish(OpSeq applied);
     void discard();
-    [[nodiscard]] bool exists(const model::PointId& id) const;  // staged state included
+    [[nodiscard]] bool exists(const model::PointId& id) const;  // includes staged changes
     [[nodiscard]] Result<model::Payload> payload_of(const model::PointId& id) const;
-    /// The operation that wrote the point last; nothing where there is no such point. REQUIRES:
-    /// nothing is staged.
+    /// The last write to the point, or nullopt if it does not exist. REQUIRES: nothing is staged.
     [[nodiscard]] std::optional<OpSeq> last_write_seq(const model::PointId& id) const;
-    /// All, by their stored names (model/vector_generations.hpp), as effects have them.
+    /// All vectors of the point, by stored name (model/vector_generations.hpp) as in mutations.
     [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const;
-    /// Published points that match; REQUIRES: nothing is staged.
+    /// The published points that match. REQUIRES: nothing is staged.
     [[nodiscard]] Result<MatchingPoints> matching(const model::Filter& filter) const;
-    /// Bytes of the point's payload; staged state included. REQUIRES: the point exists.
+    /// The payload's size, including staged changes. REQUIRES: the point exists.
     [[nodiscard]] Result<std::size_t> payload_bytes(const model::PointId& id) const;
-    /// Does the published point match? REQUIRES: nothing is staged, the point exists.
+    /// Whether the published point matches. REQUIRES: nothing is staged; the point exists.
     [[nodiscard]] Result<bool> matches(const model::PointId& id, const model::Filter& filter) const;
-    /// Writes rows and, where worth it (they grew by a tenth) or when `stopping`, graphs out and
-    /// makes them durable. Takes what was published; runs beside readers, beside the writer and
-    /// beside index_some(), which it may hold up; one at a time. `logged`: bytes of the log behind
-    /// points_file_seq(); the file of points is written anew once they are more than it has.
+    /// Makes the published vectors durable, and also the graphs if they grew by a tenth or if
+    /// `stopping`. Runs concurrently with readers, the writer and index_some(), which it may delay.
+    /// The points file is rewritten once `logged`, the log bytes after it, exceeds its size.
     Result<SegmentManifest> checkpoint(bool stopping = false, std::uint64_t logged = UINT64_MAX);
-    /// The last operation in the file of points, where there is one: replay() wants those behind
-    /// it, so the log must keep them. For the one who opens it and then makes checkpoints.
+    /// The last mutation in the points file, if there is one. The log must retain all later entries
+    /// for replay(). Only the thread that opens and checkpoints the segment may call this.
     [[nodiscard]] std::optional<OpSeq> points_file_seq() const;
-    /// Removes files of the folder that `durable` does not name. Call it once that manifest is in
-    /// the store for good; open() does, too.
+    /// Removes the files that `durable` does not list. REQUIRES: that manifest is durable.
     void release_files(const SegmentManifest& durable);
 
     // --- readers ---
-    // With `prevent_unoptimized`, reads see deferred points only with `include_deferred`. They reserve
-    // memory for their results in `room` and add their work to `report`, if those are given.
+    // With `prevent_unoptimized`, reads see deferred points only with `include_deferred`. They
+    // charge their results to `reservation` and their work to `report`, unless those are null.
 
-    /// Runs one stage of a query. `request.offset` is ignored; the caller asks for limit + offset.
+    /// Runs one query stage. `request.offset` is ignored, so the caller must add it to the limit.
     [[nodiscard]] Result<std::vector<model::ScoredPoint>> query(
-        const model::QueryRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
-        model::ReadReport* report = nullptr) const;
-    [[nodiscard]] bool is_cheap(const model::QueryRequest& request) const;  // 0.3 ms, but for disks
-    /// For the words of a text query, or the dimensions of a nearest query with a sparse vector.
+        const model::QueryRequest& request, Deadline deadline,
+        ResponseReservation* reservation = nullptr, model::ReadReport* report = nullptr) const;
+    /// Whether the query is expected to take less than 0.3 ms, not counting disk reads.
+    [[nodiscard]] bool is_cheap(const model::QueryRequest& request) const;
+    /// Statistics for the terms of a text query or the dimensions of a sparse nearest query.
     [[nodiscard]] Result<model::TermStatistics> term_statistics(const model::QueryRequest& request,
                                                                 Deadline deadline) const;
     [[nodiscard]] Result<std::vector<model::Record>> retrieve(
-        const model::RetrieveRequest& request, ResponseReservation* room = nullptr, bool include_deferred = false,
-        model::ReadReport* report = nullptr, Deadline deadline = Deadline::never()) const;
+        const model::RetrieveRequest& request, ResponseReservation* reservation = nullptr,
+        bool include_deferred = false, model::ReadReport* report = nullptr,
+        Deadline deadline = Deadline::never()) const;
     [[nodiscard]] Result<model::ScrollPage> scroll(const model::ScrollRequest& request,
-                                                   Deadline deadline, ResponseReservation* room = nullptr,
+                                                   Deadline deadline,
+                                                   ResponseReservation* reservation = nullptr,
                                                    bool include_deferred = false,
                                                    model::ReadReport* report = nullptr) const;
     [[nodiscard]] Result<std::uint64_t> count(const model::CountRequest& request, Deadline deadline,
                                               bool include_deferred = false,
                                               model::ReadReport* report = nullptr) const;
-    /// The most frequent values of a field, by count, then value. kBadInput without an index.
+    /// A field's most frequent values, by count, then value. kBadInput if it has no index.
     [[nodiscard]] Result<std::vector<model::FacetHit>> facet(
-        const model::FacetRequest& request, Deadline deadline, ResponseReservation* room = nullptr,
-        model::ReadReport* report = nullptr) const;
-    /// kIo once the disk did not give a page of its mapped files: what was read may be wrong.
+        const model::FacetRequest& request, Deadline deadline,
+        ResponseReservation* reservation = nullptr, model::ReadReport* report = nullptr) const;
+    /// Returns kIo once a page of a mapped file was unreadable, so that results may be wrong.
     [[nodiscard]] Status mapping_status() const;
-    /// The last operation that readers see.
+    /// The last mutation that readers see.
     [[nodiscard]] OpSeq visible_until() const;
-    /// Hides nothing of what there is: for one that takes the place of another.
+    /// Makes all deferred points visible, for a segment that replaces another.
     void make_all_visible();
     [[nodiscard]] SegmentInfo info() const;
-    /// Looks at every file. What payloads are expected to have in the cache is the caller's to add.
+    /// Inspects every file. The caller must add the expected cache size of the payloads.
     [[nodiscard]] model::MemoryReport memory() const;
-    [[nodiscard]] IndexingProgress indexing_progress() const;  // a part of info() that costs little
-    /// Share of dead slots, 0..1.
+    [[nodiscard]] IndexingProgress indexing_progress() const;  // a cheap subset of info()
+    /// The fraction of slots that are tombstoned.
     [[nodiscard]] double deleted_ratio() const;
 
-    // --- background work, beside everything else ---
-    /// After open(): copies some MiB of vectors from files to memory, or verifies them; false when
-    /// none are left. One call at a time. kChecksum, kIo: a file is damaged, and is tried again.
+    // --- background work, concurrent with everything else ---
+    /// After open(), loads or verifies a few MiB of vectors; false when none are left. Calls must
+    /// not overlap. After kChecksum or kIo, the next call retries the same file.
     Result<bool> load_some();
-    /// Whether every file was read. Until then damage may be copied, and counts as right there.
+    /// Whether all files were verified. Until then, a copy could hide corruption from checksums.
     [[nodiscard]] bool is_verified() const;
-    [[nodiscard]] PayloadIndexLoad& payload_index_load() const;  // of payload indexes, after open()
-    /// Links up to `limit` slots into the graphs; returns how many vectors remain. Several threads
-    /// may call it at once.
+    [[nodiscard]] PayloadIndexLoad& payload_index_load() const;
+    /// Indexes up to `limit` slots and returns how many vectors remain. Thread-safe.
     std::size_t index_some(std::size_t limit);
-    /// Takes over names of vectors, thresholds and HNSW options; a change of m or ef_construct
-    /// rebuilds the graphs by index_some(). After an error the segment is to be opened anew.
+    /// Applies vector names, thresholds and HNSW options. After a change of m or ef_construct,
+    /// index_some() rebuilds the graphs. After an error, the segment must be reopened.
     Status set_config(const model::CollectionConfig& config);
-    /// Asks `cancelled` now and then and ends with kCancelled once it says so. After an error there
-    /// is no index of `path`.
+    /// Polls `cancelled` and then fails with kCancelled. After any error, `path` has no index.
     Status create_field_index(const model::JsonPath& path, const model::FieldSchema& schema,
                               const std::function<bool()>& cancelled = {});
     void delete_field_index(const model::JsonPath& path);
-    /// Fixes the live points as of now, for building the next generation. REQUIRES: the writer
-    /// waits, and nothing is written that is not published.
+    /// Takes a snapshot of the live points, for rebuilding the segment.
+    /// REQUIRES: the writer is paused, and everything that it wrote is published.
     [[nodiscard]] LivePoints live_points() const;
 
-    struct Impl;  // the inside, for the sources of this module
+    struct Impl;  // shared by the sources of this module
 
   private:
     explicit Segment(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
 };
 
-/// The live points of a segment right after one operation; later ones do not show.
-/// Thread safety: one thread. Ownership: borrows the segment and holds a view of it.
+/// The live points of a segment as of one mutation; later mutations are not visible.
+/// Thread safety: one thread. Ownership: borrows the segment and holds a read view of it.
 class LivePoints {
   public:
     LivePoints(LivePoints&& other) noexcept;
     LivePoints& operator=(LivePoints&&) = delete;
     ~LivePoints();
-    /// The operation.
     [[nodiscard]] OpSeq seq() const;
     using Sink = std::function<Status(OpSeq, model::Point)>;
-    /// In slot order: calls `sink` with (version, point); stops on its error. The version of a
-    /// point that was changed since is at most seq(), and not exact. To be called once.
+    /// Calls `sink` with each version and point in slot order, and stops at its first error. Call
+    /// it only once. For a point that was changed later, the version is inexact but at most seq().
     Status for_each(const Sink& sink);
-    /// The same in the order in which they are best stored (PayloadIndex::storage_order()).
+    /// The same in the order that is best for storage (PayloadIndex::storage_order()).
     Status for_each_in_storage_order(const Sink& sink);
 
   private:

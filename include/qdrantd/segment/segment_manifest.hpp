@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files and marks that a checkpoint of a segment covers; kept by the shard in its meta family.
-// A segment that had no checkpoint yet has one with its number only. Thread safety: value. Errors:
-// decode gives kChecksum for damaged bytes, kFormat for an unknown version. Format:
-// docs/formats/segment.md; segments that older builds can serve have the form that these read.
+// Lists the files and positions that a segment's checkpoint covers. The shard keeps it in its meta
+// column family. Before the first checkpoint, only `number` is set. docs/formats/segment.md
+// describes the format; encode() uses the oldest version that can represent the manifest, so that
+// older builds can read it.
+//
+// Thread safety: plain value.
+// Errors: decode() returns kChecksum for corrupt bytes and kFormat for an unknown version.
 #pragma once
 
 #include <cstdint>
@@ -18,38 +21,38 @@ namespace qdrantd::segment {
 
 struct SegmentManifest {
     std::uint32_t number = 0;
-    OpSeq covered;   // operations up to this one are in the files
-    Slot slots = 0;  // slots below are in the files
+    OpSeq covered;   // the last mutation that is in the files
+    Slot slots = 0;  // the number of slots that are in the files
 
     enum class Kind : std::uint8_t {
         kDense = 0,
         kMulti = 1,
         kSparse = 2,
-        kUnconfigured = 3  // values whose configuration was not known yet
-    };             // on disk: do not renumber
-    /// The vectors of one name, as stored (model/vector_generations.hpp).
+        kUnconfigured = 3  // the vector's configuration had not arrived yet
+    };                     // on disk: do not renumber
+    /// One vector column, by stored name (model/vector_generations.hpp).
     struct Vector {
         std::string name;
-        std::uint32_t dimension = 0;  // 0: sparse or kept
-        std::string graph_file;       // empty: no graph was saved
-        Slot graph_covers = 0;        // slots below are linked in it
+        std::uint32_t dimension = 0;  // 0 for sparse and unconfigured vectors
+        std::string graph_file;       // empty if no graph was saved
+        Slot graph_covers = 0;        // the graph contains the slots below this one
         std::uint32_t m = 0;
         std::uint32_t ef_construct = 0;
-        std::uint32_t file_number = 0;  // in the names of its files
-        Slot first = 0;                 // no point in a slot below has one
+        std::uint32_t file_number = 0;  // appears in the names of its files
+        Slot first = 0;                 // no lower slot has this vector
         Kind kind = Kind::kDense;
         model::Datatype datatype = model::Datatype::kFloat32;
-        /// Of names that came while the collection lived, whose configuration may be unknown where
-        /// the files are opened.
+        /// Set only for vectors that were added after the collection was created, because their
+        /// configuration may be unknown when the files are opened.
         model::Distance distance = model::Distance::kCosine;
         bool operator==(const Vector&) const = default;
     };
     std::vector<Vector> vectors;
 
     struct File {
-        std::string name;                      // relative to the segment's folder
-        std::uint64_t bytes = 0;               // covered length
-        std::vector<std::uint64_t> checksums;  // of each 1 MiB block of the covered length
+        std::string name;                      // relative to the segment's directory
+        std::uint64_t bytes = 0;               // the length that the checksums cover
+        std::vector<std::uint64_t> checksums;  // one per 1 MiB block
         bool operator==(const File&) const = default;
     };
     std::vector<File> files;

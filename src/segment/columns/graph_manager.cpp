@@ -38,8 +38,9 @@ GraphManager::Tuning GraphManager::Tuning::of(const model::CollectionConfig& con
 }
 
 Slot GraphManager::Tuning::indexed_until(Slot indexed_end, std::uint64_t point_bytes) const {
-    const auto few = (deferral_kib * 1024 + point_bytes - 1) / point_bytes;
-    return few >= kNoSlot - indexed_end ? kNoSlot : indexed_end + static_cast<Slot>(few);
+    const auto allowance = (deferral_kib * 1024 + point_bytes - 1) / point_bytes;
+    return allowance >= kNoSlot - indexed_end ? kNoSlot
+                                              : indexed_end + static_cast<Slot>(allowance);
 }
 
 bool GraphManager::Tuning::wants_index(std::uint64_t bytes) const {
@@ -48,16 +49,18 @@ bool GraphManager::Tuning::wants_index(std::uint64_t bytes) const {
 }
 
 GraphManager::GraphManager(Options options, const vec::VectorStorage& rows, const Tuning& tuning)
-    : options_(std::move(options)), rows_(rows), quantized_files_(options_.directory, options_.number) {
+    : options_(std::move(options)),
+      storage_(rows),
+      quantized_files_(options_.directory, options_.number) {
     set_tuning(tuning);
 }
 
 index::HnswOptions GraphManager::hnsw_options(const Tuning& tuning) const {
-    constexpr std::uint64_t kMost = 1U << 20;
+    constexpr std::uint64_t kParameterMax = 1U << 20;
     index::HnswOptions options;
-    options.m = static_cast<std::uint32_t>(std::min(tuning.m, kMost));
-    options.ef_construct = static_cast<std::uint32_t>(std::min(tuning.ef_construct, kMost));
-    options.distance = rows_.codec().distance();
+    options.m = static_cast<std::uint32_t>(std::min(tuning.m, kParameterMax));
+    options.ef_construct = static_cast<std::uint32_t>(std::min(tuning.ef_construct, kParameterMax));
+    options.distance = storage_.codec().distance();
     options.linked = tuning.m != 0;
     options.codes = quantization_options(tuning);
     return options;
@@ -66,12 +69,13 @@ index::HnswOptions GraphManager::hnsw_options(const Tuning& tuning) const {
 index::QuantizationOptions GraphManager::quantization_options(const Tuning& tuning) const {
     if (!tuning.quantization) return {};
     const auto& quantization = *tuning.quantization;
-    auto codes = index::QuantizationOptions::of(quantization);
-    // Unless told otherwise codes are where their vectors are.
+    auto result = index::QuantizationOptions::of(quantization);
+    // By default, quantized vectors are stored like their originals.
     bool in_files = options_.on_disk && !quantization.always_ram.value_or(false);
     if (quantization.memory) in_files = *quantization.memory != model::Memory::kPinned;
-    if (in_files || is_low_memory_mode(LowMemoryMode::kNoResident)) codes.directory = options_.directory;
-    return codes;
+    if (in_files || is_low_memory_mode(LowMemoryMode::kNoResident))
+        result.directory = options_.directory;
+    return result;
 }
 
 void GraphManager::set_tuning(const Tuning& tuning) {
@@ -94,11 +98,11 @@ void GraphManager::set_tuning(const Tuning& tuning) {
     if (fits(graphs->building)) return;
     graphs->building.reset();
     if (fits(graphs->serving)) return;
-    auto fresh = std::make_shared<VectorGraph>(options, rows_);
-    (graphs->serving == nullptr ? graphs->serving : graphs->building) = std::move(fresh);
+    auto new_graph = std::make_shared<VectorGraph>(options, storage_);
+    (graphs->serving == nullptr ? graphs->serving : graphs->building) = std::move(new_graph);
 }
 
-std::uint64_t GraphManager::linked() const {
+std::uint64_t GraphManager::indexed_count() const {
     const auto graph = serving();
     return graph != nullptr && graph->options().linked ? graph->index().size() : 0;
 }
@@ -111,21 +115,21 @@ std::size_t GraphManager::bytes() const {
     return sum;
 }
 
-std::size_t GraphManager::index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted,
-                               bool grows) {
-    // New codes for what is linked come first: they shorten every search.
-    const auto now = serving();
-    if (now != nullptr && now->quantize_some(limit) > 0) return limit;
+std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
+                                        const std::function<bool(Slot)>& wanted, bool grows) {
+    // Requantizing indexed vectors comes first, because it speeds up every search.
+    const auto serving_graph = serving();
+    if (serving_graph != nullptr && serving_graph->quantize_some(limit) > 0) return limit;
     if (!grows) return 0;
     std::shared_ptr<VectorGraph> graph;
     {
         const auto graphs = graphs_.lock();
         if (graphs->awaits_rebuild())
-            graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), rows_);
+            graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), storage_);
         graph = graphs->building != nullptr ? graphs->building : graphs->serving;
     }
     if (graph == nullptr) return 0;
-    if (graph != now && graph->quantize_some(limit) > 0) return limit;
+    if (graph != serving_graph && graph->quantize_some(limit) > 0) return limit;
     const auto done = graph->index_pending(limit, end, wanted);
     auto graphs = graphs_.lock();
     if (graphs->building == graph && graph->indexed_end() >= graphs->serving->indexed_end()) {
@@ -143,11 +147,12 @@ Slot GraphManager::next() const {
 
 std::size_t GraphManager::pending(Slot end, bool grows) const {
     const auto graphs = graphs_.read();
-    const std::size_t uncoded = graphs->serving == nullptr ? 0 : graphs->serving->quantize_some(0);
+    const std::size_t unquantized =
+        graphs->serving == nullptr ? 0 : graphs->serving->quantize_some(0);
     const auto& graph = graphs->building != nullptr ? graphs->building : graphs->serving;
-    if (graph == nullptr || !grows) return uncoded;
+    if (graph == nullptr || !grows) return unquantized;
     const auto indexed_end = graphs->awaits_rebuild() ? 0 : graph->indexed_end();
-    return uncoded + (indexed_end < end ? end - indexed_end : 0);
+    return unquantized + (indexed_end < end ? end - indexed_end : 0);
 }
 
 void GraphManager::load(const SegmentManifest& manifest, const SegmentManifest::Vector& saved,
@@ -156,26 +161,28 @@ void GraphManager::load(const SegmentManifest& manifest, const SegmentManifest::
     if (saved.graph_file.empty() || tuning.m == 0) return;
     if (saved.m != tuning.m || saved.ef_construct != tuning.ef_construct) return;
     const auto* file = manifest.find_file(saved.graph_file);
-    const auto drop = [&](const std::string& why) {
-        log_warn("engine", "graph_dropped", "file={} reason=\"{}\"; it is linked anew",
-                 saved.graph_file, why);
+    const auto discard = [&](const std::string& reason) {
+        log_warn("engine", "hnsw_graph_discarded",
+                 "file={}/{} reason=\"{}\"; the graph will be rebuilt", options_.directory,
+                 saved.graph_file, reason);
     };
-    if (file == nullptr) return drop("not in the manifest");
-    if (saved.graph_covers > rows) return drop("it links slots that no file has");
+    if (file == nullptr) return discard("not in the manifest");
+    if (saved.graph_covers > rows) return discard("it contains slots beyond the checkpoint");
     if (const auto ok = verify_file(options_.directory, *file); !ok.ok()) {
-        return drop(describe(ok.error()));
+        return discard(describe(ok.error()));
     }
     const auto options = hnsw_options(tuning);
-    auto loaded = index::HnswIndex::load(options, rows_, options_.directory + "/" + saved.graph_file,
-                                         quantized_files_.load(manifest));
-    if (!loaded.ok()) return drop(describe(loaded.error()));
+    auto loaded =
+        index::HnswIndex::load(options, storage_, options_.directory + "/" + saved.graph_file,
+                               quantized_files_.load(manifest));
+    if (!loaded.ok()) return discard(describe(loaded.error()));
     const auto graph =
         std::make_shared<VectorGraph>(options, std::move(*loaded), saved.graph_covers);
     graphs_.lock()->serving = graph;
     saved_ = {*file, saved.graph_covers, saved.m, saved.ef_construct, graph};
 }
 
-Status GraphManager::save(bool always, bool with_codes) {
+Status GraphManager::save(bool always, bool with_quantized) {
     const auto graph = serving();
     if (graph == nullptr || !graph->options().linked) {
         saved_ = {};
@@ -186,18 +193,18 @@ Status GraphManager::save(bool always, bool with_codes) {
     if (!tuning().quantization) quantized_files_.invalidate();
     const auto indexed_end = graph->indexed_end();
     const auto pages = graph->index().quantized_pages();
-    return pages && with_codes ? quantized_files_.save(*pages, indexed_end) : Status();
+    return pages && with_quantized ? quantized_files_.save(*pages, indexed_end) : Status();
 }
 
 Status GraphManager::save_edges(const std::shared_ptr<VectorGraph>& graph, bool always) {
     const auto& options = graph->options();
-    const auto known = saved_.graph.lock() == graph ? saved_.covers : Slot{0};
-    const auto grown = graph->indexed_end() - known;
-    if (grown == 0 || (!always && grown <= known / 10)) return {};
+    const auto saved_end = saved_.graph.lock() == graph ? saved_.covers : Slot{0};
+    const auto grown = graph->indexed_end() - saved_end;
+    if (grown == 0 || (!always && grown <= saved_end / 10)) return {};
 
     const VectorGraph::Pause pause(*graph);
     const auto covers = graph->indexed_end();
-    // Never a name that a manifest still in force may use.
+    // Never reuse a name, because the current durable manifest may still refer to it.
     std::string name;
     do {
         name = "graph-" + std::to_string(options_.number) + "-" + std::to_string(++graph_number_);
@@ -209,18 +216,18 @@ Status GraphManager::save_edges(const std::shared_ptr<VectorGraph>& graph, bool 
     QD_TRY(graph->index().save(path));
     auto covered = checksum_file(options_.directory, name);
     if (!covered.ok()) {
-        ignore_result(storage::remove_file(path), "why it cannot be read says more");
+        ignore_result(storage::remove_file(path), "the read error is reported instead");
         return covered.error();
     }
     saved_ = {std::move(covered).value(), covers, options.m, options.ef_construct, graph};
     return {};
 }
 
-void GraphManager::list(SegmentManifest::Vector& self, SegmentManifest& manifest) const {
-    self.graph_file = saved_.file.name;
-    self.graph_covers = saved_.covers;
-    self.m = saved_.m;
-    self.ef_construct = saved_.ef_construct;
+void GraphManager::list(SegmentManifest::Vector& entry, SegmentManifest& manifest) const {
+    entry.graph_file = saved_.file.name;
+    entry.graph_covers = saved_.covers;
+    entry.m = saved_.m;
+    entry.ef_construct = saved_.ef_construct;
     if (!saved_.file.name.empty()) manifest.files.push_back(saved_.file);
     quantized_files_.list(manifest);
 }

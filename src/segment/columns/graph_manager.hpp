@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The graph over the rows of one vector name, as its settings ask for it: the one that serves, the
-// one that is to replace it after a change of settings, and their file. Rows are named by numbers
-// that ascend as they come: those of slots, or of the rows within multivectors (inner_rows.hpp).
-// How to use: index_pending() from background threads while pending(); load() before anything else when
-// there is a file; save() and then list() at checkpoints. Thread safety: all methods, but one
-// checkpointer at a time. Ownership: owns graphs and their files, borrows the rows. Errors: kIo,
-// kInsufficientStorage; damaged graphs and codes are dropped, and made anew.
+// Manages the HNSW graph of one vector name: the graph that serves searches, its replacement while
+// a change of settings is applied, and their files. Nodes have ascending numbers, which are slots
+// or, for multivectors, inner vector numbers (inner_vectors.hpp).
+//
+// Call load() first if there is a saved graph, index_pending() from background threads while
+// pending() is nonzero, and save() followed by list() at checkpoints.
+//
+// Thread safety: all methods are thread-safe, but only one checkpoint may run at a time.
+// Ownership: owns the graphs and their files, and borrows the vectors.
+// Errors: kIo, kInsufficientStorage. Corrupt graphs and quantized vectors are rebuilt.
 #pragma once
 
 #include <functional>
@@ -14,44 +17,44 @@
 #include <string>
 
 #include <qdrantd/base/concurrency/guarded.hpp>
-#include <qdrantd/segment/segment_manifest.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
+#include <qdrantd/segment/segment_manifest.hpp>
 
-#include "segment/persist/quantized_files.hpp"
 #include "segment/columns/vector_graph.hpp"
+#include "segment/persist/quantized_files.hpp"
 
 namespace qdrantd::segment {
 
-/// Whether the vectors themselves are to be in mapped files rather than in memory.
+/// Whether the original vectors are kept in mapped files rather than in RAM.
 bool stays_on_disk(const model::VectorParams& params);
 
 class GraphManager {
   public:
     struct Options {
-        std::uint32_t number = 0;  // of the vector, in file names
+        std::uint32_t number = 0;  // the column's file number
         std::string directory;
-        bool on_disk = false;  // the vectors; so are codes, unless told otherwise
+        bool on_disk = false;  // applies to the vectors and, by default, to the quantized vectors
     };
-    /// What may change while the collection lives.
+    /// The settings that can change during the life of a collection.
     struct Tuning {
         std::uint64_t m = 16;
         std::uint64_t ef_construct = 100;
         std::uint64_t full_scan_kib = 10000;
-        std::uint64_t indexing_kib = 10000;  // 0 = never
-        /// Codes that walks and scans read in place of the rows, which are left to the files then.
+        std::uint64_t indexing_kib = 10000;  // 0 disables indexing
+        /// If set, searches read quantized vectors and the originals are left to the page cache.
         std::optional<model::QuantizationConfig> quantization;
         /// The indexing threshold even while optimizers are switched off, since deferred points
         /// keep waiting for their index then.
         std::uint64_t deferral_kib = 10000;
-        /// `vector`: as clients name it.
+        /// `vector` is the name that clients use.
         static Tuning of(const model::CollectionConfig& config, const std::string& vector);
-        /// Is there to be an index over live vectors that take so much as floats?
+        /// Whether live vectors of this size, counted as float32, need an index.
         [[nodiscard]] bool wants_index(std::uint64_t bytes) const;
         /// Whether live vectors of this size make `prevent_unoptimized` defer new points.
         [[nodiscard]] bool defers(std::uint64_t bytes) const {
             return deferral_kib != 0 && bytes > deferral_kib * 1024;
         }
-        /// See VectorColumn, where slots below `indexed_end` are indexed and a point takes so much.
+        /// See VectorColumn::indexed_until(). `point_bytes` is the size of one point's vector.
         [[nodiscard]] Slot indexed_until(Slot indexed_end, std::uint64_t point_bytes) const;
     };
 
@@ -59,31 +62,31 @@ class GraphManager {
 
     [[nodiscard]] Tuning tuning() const { return *tuning_.read(); }
     void set_tuning(const Tuning& tuning);
-    /// nullptr when none is wanted. Without links where only codes are.
+    /// Null if no index is configured. With m = 0, the graph holds only quantized vectors.
     [[nodiscard]] std::shared_ptr<VectorGraph> serving() const { return graphs_.read()->serving; }
-    /// Vectors in the graph that serves; 0 where it has no links.
-    [[nodiscard]] std::uint64_t linked() const;
+    /// The number of vectors in the serving graph; 0 if it has no edges.
+    [[nodiscard]] std::uint64_t indexed_count() const;
     [[nodiscard]] std::size_t bytes() const;
-    /// Adds what links and codes take.
+    /// Adds the memory of the edges and the quantized vectors.
     void add_memory(model::VectorMemory& use) const;
 
-    /// Codes what is to be coded anew and, if it `grows`, links rows below `end` that `wanted`
-    /// accepts. Returns how many rows it dealt with, `limit` at most.
+    /// Requantizes outdated vectors and, if `grows`, indexes the vectors below `end` that `wanted`
+    /// accepts. Returns the number of vectors processed, at most `limit`.
     std::size_t index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted,
-                     bool grows);
-    /// Rows below were dealt with by index_pending().
+                              bool grows);
+    /// The first vector that index_pending() has not processed yet.
     [[nodiscard]] Slot next() const;
-    /// Rows that index_pending() would still deal with.
+    /// The number of vectors that index_pending() still has to process.
     [[nodiscard]] std::size_t pending(Slot end, bool grows) const;
 
     // --- files ---
-    /// `rows`: how many the files have.
+    /// `rows` is the number of vectors in the checkpoint.
     void load(const SegmentManifest& manifest, const SegmentManifest::Vector& saved, Slot rows);
-    /// Writes the graph when it grew by a tenth, or `always` when it grew at all, and codes where
-    /// `with_codes`: rows that were not verified yet may have wrong ones.
-    Status save(bool always, bool with_codes);
-    /// Enters what was saved last.
-    void list(SegmentManifest::Vector& self, SegmentManifest& manifest) const;
+    /// Writes the graph if it grew by a tenth or, with `always`, if it grew at all. Quantized
+    /// vectors are written only with `with_quantized`, as those of unverified vectors may be wrong.
+    Status save(bool always, bool with_quantized);
+    /// Adds the most recently saved files to the manifest.
+    void list(SegmentManifest::Vector& entry, SegmentManifest& manifest) const;
 
   private:
     struct Graphs {
@@ -94,9 +97,9 @@ class GraphManager {
                    serving->index().has_outdated_edges();
         }
     };
-    /// What a file holds.
+    /// Describes the saved graph file.
     struct Saved {
-        SegmentManifest::File file;  // no name: none
+        SegmentManifest::File file;  // the name is empty if there is no file
         Slot covers = 0;
         std::uint32_t m = 0;
         std::uint32_t ef_construct = 0;
@@ -107,10 +110,10 @@ class GraphManager {
     [[nodiscard]] index::QuantizationOptions quantization_options(const Tuning& tuning) const;
 
     const Options options_;
-    const vec::VectorStorage& rows_;
+    const vec::VectorStorage& storage_;
     Guarded<Tuning> tuning_;
     Guarded<Graphs> graphs_;
-    // Of the checkpointer.
+    // Owned by the checkpointer.
     Saved saved_;
     std::uint64_t graph_number_ = 0;
     QuantizedFiles quantized_files_;

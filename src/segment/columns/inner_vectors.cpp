@@ -7,13 +7,13 @@
 namespace qdrantd::segment {
 namespace {
 
-/// As many as a graph can have nodes.
+/// The maximum number of nodes in a graph.
 constexpr std::uint64_t kInnerRowsMax = std::uint64_t{1} << 31;
 
 }  // namespace
 
 InnerVectors::InnerVectors(const vec::VectorCodec& codec, RowsOf rows_of)
-    : rows_of_(std::move(rows_of)), encoded_bytes_(codec.encoded_bytes()), rows_(codec) {
+    : rows_of_(std::move(rows_of)), encoded_bytes_(codec.encoded_bytes()), storage_(codec) {
     starts_.reserve(0);
 }
 
@@ -28,9 +28,9 @@ void InnerVectors::number(Slot end, std::uint64_t wanted) {
             return;
         }
         for (std::size_t at = 0; at < rows.size(); at += encoded_bytes_, ++count) {
-            if (!rows_.reserve(count).ok()) throw std::bad_alloc();
+            if (!storage_.reserve(count).ok()) throw std::bad_alloc();
             slots_.reserve(count);
-            rows_.place(count, rows.data() + at);
+            storage_.place(count, rows.data() + at);
             slots_[count] = slot;
         }
         starts_.reserve(slot + 1);

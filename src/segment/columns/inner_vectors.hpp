@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers for the rows within multivectors, by which a graph and codes name them. They ascend with
-// the slots and follow from the records alone, so they are the same whenever they are given out,
-// and a saved graph finds its rows again. How to use: number() slots that were published, in the
-// background; then ask for what has numbers. Thread safety: all methods; number() does its work one
-// call at a time. Ownership: borrows the records. Errors: throws std::bad_alloc.
+// Numbers the inner vectors of multivectors, so that they can be graph nodes and be quantized. The
+// numbers ascend with the slots and depend only on the records, so they are the same after a
+// restart and a saved graph stays valid. Call number() for published slots in the background; the
+// other methods apply to numbered slots only.
+//
+// Thread safety: all methods are thread-safe; calls of number() are serialized.
+// Ownership: borrows the records.
+// Errors: throws std::bad_alloc.
 #pragma once
 
 #include <atomic>
@@ -20,7 +23,7 @@ namespace qdrantd::segment {
 
 class InnerVectors {
   public:
-    /// The rows of a slot, one after the other; empty where it has none.
+    /// Returns the contiguous encoded inner vectors of a slot, or an empty span.
     using RowsOf = std::function<std::span<const std::byte>(Slot)>;
     struct Range {
         Slot first = 0;
@@ -29,33 +32,32 @@ class InnerVectors {
 
     InnerVectors(const vec::VectorCodec& codec, RowsOf rows_of);
 
-    /// Numbers the rows of further slots below `end`, until there are `wanted` rows.
+    /// Numbers further slots below `end` until `wanted` inner vectors have a number.
     void number(Slot end, std::uint64_t wanted);
-    /// Slots below `end` that number() would still deal with.
+    /// The number of slots below `end` that number() still has to process.
     [[nodiscard]] Slot left(Slot end) const;
 
-    /// By their numbers.
-    [[nodiscard]] const vec::VectorStorage& rows() const { return rows_; }
+    /// The inner vectors by number.
+    [[nodiscard]] const vec::VectorStorage& vectors() const { return storage_; }
     [[nodiscard]] Slot count() const { return count_.load(std::memory_order_acquire); }
-    /// Whose row it is. REQUIRES: row < count().
+    /// The slot that owns an inner vector. REQUIRES: row < count().
     [[nodiscard]] Slot slot_of(Slot row) const noexcept { return slots_[row]; }
-    /// REQUIRES: the slot's rows have numbers, as those of all slots below one of complete_below().
+    /// REQUIRES: the slot is numbered, as all slots below a result of complete_below() are.
     [[nodiscard]] Range of(Slot slot) const noexcept {
         return {starts_[slot], starts_[slot + 1] - starts_[slot]};
     }
-    /// All slots below it have only rows below `row`.
+    /// Returns a slot such that all lower slots have only inner vectors below `row`.
     [[nodiscard]] Slot complete_below(Slot row) const noexcept;
-    /// Memory it takes.
     [[nodiscard]] std::size_t bytes() const;
 
   private:
     const RowsOf rows_of_;
     const std::size_t encoded_bytes_;
-    vec::VectorStorage rows_;
-    ChunkedColumn<Slot> slots_;   // of the rows
-    ChunkedColumn<Slot> starts_;  // first rows of the slots, and of the next one to come
+    vec::VectorStorage storage_;
+    ChunkedColumn<Slot> slots_;   // by inner vector
+    ChunkedColumn<Slot> starts_;  // the first number of each slot, plus one entry for the end
     std::atomic<Slot> count_{0};
-    std::atomic<Slot> numbered_{0};  // slots
+    std::atomic<Slot> numbered_{0};  // counts slots
     std::atomic<bool> is_full_{false};
     std::mutex numbering_;
 };

@@ -14,25 +14,26 @@ namespace {
 constexpr std::size_t kCacheLine = 64;
 
 SegmentManifest::Vector multi_vector(const MultiVectorColumn::Options& options) {
-    SegmentManifest::Vector self;
-    self.name = options.name;
-    self.file_number = options.number;
-    self.kind = SegmentManifest::Kind::kMulti;
-    self.dimension = options.params.size;
-    self.datatype = options.params.datatype.value_or(model::Datatype::kFloat32);
-    if (model::configured_name(options.name) != options.name) self.distance = options.params.distance;
-    return self;
+    SegmentManifest::Vector entry;
+    entry.name = options.name;
+    entry.file_number = options.number;
+    entry.kind = SegmentManifest::Kind::kMulti;
+    entry.dimension = options.params.size;
+    entry.datatype = options.params.datatype.value_or(model::Datatype::kFloat32);
+    if (model::configured_name(options.name) != options.name)
+        entry.distance = options.params.distance;
+    return entry;
 }
 
 }  // namespace
 
 MultiVectorColumn::MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning)
-    : VariableLengthColumn(multi_vector(options),
-                  {options.directory, options.number, kCacheLine, stays_on_disk(options.params)}),
+    : VariableLengthColumn(multi_vector(options), {options.directory, options.number, kCacheLine,
+                                                   stays_on_disk(options.params)}),
       codec_(options.params.size, options.params.distance,
              options.params.datatype.value_or(model::Datatype::kFloat32)),
       inner_(codec_, [this](Slot slot) { return rows(slot); }),
-      graphs_({options.number, options.directory, stays_on_disk(options.params)}, inner_.rows(),
+      graphs_({options.number, options.directory, stays_on_disk(options.params)}, inner_.vectors(),
               tuning) {}
 
 bool MultiVectorColumn::fits(const model::VectorValue& value) const {
@@ -42,12 +43,13 @@ bool MultiVectorColumn::fits(const model::VectorValue& value) const {
 }
 
 model::VectorValue MultiVectorColumn::value(Slot slot) const {
-    const auto all = rows(slot);
+    const auto encoded = rows(slot);
     const std::size_t dimension = codec_.dimension();
-    const auto count = all.size() / codec_.encoded_bytes();
+    const auto count = encoded.size() / codec_.encoded_bytes();
     model::MultiVector out{codec_.dimension(), std::vector<float>(count * dimension)};
     for (std::size_t i = 0; i < count; ++i)
-        codec_.decode(all.data() + i * codec_.encoded_bytes(), out.values.data() + i * dimension);
+        codec_.decode(encoded.data() + i * codec_.encoded_bytes(),
+                      out.values.data() + i * dimension);
     return out;
 }
 
@@ -60,22 +62,24 @@ void MultiVectorColumn::encode(const model::VectorValue& value, std::span<std::b
     const auto& multi = std::get<model::MultiVector>(value);
     const std::size_t dimension = codec_.dimension();
     for (std::size_t i = 0; i * dimension < multi.values.size(); ++i)
-        codec_.encode(multi.values.data() + i * dimension, record.data() + i * codec_.encoded_bytes());
+        codec_.encode(multi.values.data() + i * dimension,
+                      record.data() + i * codec_.encoded_bytes());
 }
 
 void MultiVectorColumn::configure(const model::CollectionConfig& config) {
-    graphs_.set_tuning(GraphManager::Tuning::of(config, std::string(model::configured_name(name()))));
+    graphs_.set_tuning(
+        GraphManager::Tuning::of(config, std::string(model::configured_name(name()))));
 }
 
 std::size_t MultiVectorColumn::index_pending(std::size_t limit, Slot end,
-                             const std::function<bool(Slot)>& reachable) {
+                                             const std::function<bool(Slot)>& reachable) {
     const bool wanted = index_wanted();
     if (wanted && limit > 0) inner_.number(end, graphs_.next() + limit);
-    const auto counts = [&](Slot row) {
+    const auto is_indexable = [&](Slot row) {
         const auto slot = inner_.slot_of(row);
         return has(slot) && reachable(slot);
     };
-    return graphs_.index_pending(limit, inner_.count(), counts, wanted);
+    return graphs_.index_pending(limit, inner_.count(), is_indexable, wanted);
 }
 
 std::size_t MultiVectorColumn::pending(Slot end) const {
@@ -84,11 +88,11 @@ std::size_t MultiVectorColumn::pending(Slot end) const {
 }
 
 Slot MultiVectorColumn::indexed_until() const {
-    constexpr std::uint64_t kRowsOfPoint = 16;  // spec data.md §3.12
+    constexpr std::uint64_t kAssumedVectorsPerPoint = 16;  // as in Qdrant
     const auto graph = this->graph();
     if (graph == nullptr || !tuning().defers(float_bytes())) return kNoSlot;
     return tuning().indexed_until(indexed_end_of(*graph),
-                                 codec_.dimension() * sizeof(float) * kRowsOfPoint);
+                                  codec_.dimension() * sizeof(float) * kAssumedVectorsPerPoint);
 }
 
 std::uint64_t MultiVectorColumn::indexed() const {
@@ -101,7 +105,7 @@ std::uint64_t MultiVectorColumn::unindexed(Slot end) const {
     const auto graph = graphs_.serving();
     if (graph == nullptr || pending(end) == 0) return 0;
     const auto indexed_end = indexed_end_of(*graph);
-    // Behind the last one only new codes are due, for all.
+    // If every slot is indexed, the pending work is requantization, which affects all points.
     return indexed_end < end ? end - indexed_end : live();
 }
 
@@ -118,32 +122,32 @@ Status MultiVectorColumn::load(const SegmentManifest& manifest) {
     return {};
 }
 
-MaxSim::MaxSim(const model::MultiVector& given, const MultiVectorColumn& field) : field_(field) {
-    const std::size_t dimension = field.codec().dimension();
-    given_.reserve(given.values.size() / dimension);
-    for (std::size_t at = 0; at < given.values.size(); at += dimension)
-        given_.emplace_back(field.codec()).set_vector(given.values.data() + at);
+MaxSim::MaxSim(const model::MultiVector& query, const MultiVectorColumn& column) : column_(column) {
+    const std::size_t dimension = column.codec().dimension();
+    query_scorers_.reserve(query.values.size() / dimension);
+    for (std::size_t at = 0; at < query.values.size(); at += dimension)
+        query_scorers_.emplace_back(column.codec()).set_vector(query.values.data() + at);
 }
 
 float MaxSim::of(Slot slot) const noexcept {
-    // Some stored rows at a time, so that they are in the cache for all given ones.
+    // Score the stored vectors in batches, so that they stay cached for all query vectors.
     constexpr std::size_t kBatch = 32;
     constexpr std::size_t kGroup = 64;
-    const auto all = field_.rows(slot);
-    const auto encoded_bytes = field_.codec().encoded_bytes();
+    const auto encoded = column_.rows(slot);
+    const auto encoded_bytes = column_.codec().encoded_bytes();
     std::array<const std::byte*, kBatch> rows;
     std::array<float, kBatch> raw;
     std::array<float, kGroup> best;
     float sum = 0;
-    for (std::size_t first = 0; first < given_.size(); first += kGroup) {
-        const auto group = std::min(kGroup, given_.size() - first);
+    for (std::size_t first = 0; first < query_scorers_.size(); first += kGroup) {
+        const auto group = std::min(kGroup, query_scorers_.size() - first);
         best.fill(-FLT_MAX);
-        for (std::size_t at = 0; at < all.size();) {
+        for (std::size_t at = 0; at < encoded.size();) {
             std::size_t count = 0;
-            for (; count < kBatch && at < all.size(); at += encoded_bytes)
-                rows[count++] = all.data() + at;
+            for (; count < kBatch && at < encoded.size(); at += encoded_bytes)
+                rows[count++] = encoded.data() + at;
             for (std::size_t i = 0; i < group; ++i) {
-                given_[first + i].score_batch(rows.data(), count, raw.data());
+                query_scorers_[first + i].score_batch(rows.data(), count, raw.data());
                 for (std::size_t k = 0; k < count; ++k)
                     best[i] = std::max(best[i], raw[k]);
             }
@@ -155,9 +159,9 @@ float MaxSim::of(Slot slot) const noexcept {
 }
 
 std::size_t MaxSim::cost() const noexcept {
-    const auto rows = field_.vector_bytes() / field_.codec().encoded_bytes();
-    const auto each = 1 + rows / std::max<std::uint64_t>(field_.live(), 1);
-    return 1 + given_.size() * each / 8;
+    const auto rows = column_.vector_bytes() / column_.codec().encoded_bytes();
+    const auto vectors_per_point = 1 + rows / std::max<std::uint64_t>(column_.live(), 1);
+    return 1 + query_scorers_.size() * vectors_per_point / 8;
 }
 
 }  // namespace qdrantd::segment

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The multivectors of one name: any number of rows for each point, as the datatype stores them, and
-// the graph and codes of all these rows, each of them a node
-// (docs/decisions/0024-multivectors-by-their-rows.md). Thread safety, ownership, errors: as
-// vector_column.hpp.
+// The column of one multivector name. A point has any number of inner vectors, encoded in the
+// column's datatype, and each inner vector is a node of the graph (decision 0024).
+// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
 #include <string>
@@ -10,17 +9,17 @@
 
 #include <qdrantd/vector/vector_codec.hpp>
 
-#include "segment/columns/inner_vectors.hpp"
-#include "segment/search/raw_similarity.hpp"
-#include "segment/columns/variable_length_column.hpp"
 #include "segment/columns/graph_manager.hpp"
+#include "segment/columns/inner_vectors.hpp"
+#include "segment/columns/variable_length_column.hpp"
+#include "segment/search/raw_similarity.hpp"
 
 namespace qdrantd::segment {
 
 class MultiVectorColumn final : public VariableLengthColumn {
   public:
     struct Options {
-        std::string name;  // as stored
+        std::string name;  // the stored name
         std::uint32_t number = 0;
         std::string directory;
         model::VectorParams params;
@@ -28,28 +27,28 @@ class MultiVectorColumn final : public VariableLengthColumn {
     MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning);
 
     [[nodiscard]] const vec::VectorCodec& codec() const { return codec_; }
-    /// One after the other.
+    /// The slot's encoded inner vectors, which are contiguous.
     [[nodiscard]] std::span<const std::byte> rows(Slot slot) const noexcept { return record(slot); }
     [[nodiscard]] bool fits(const model::VectorValue& value) const override;
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
 
     // --- index ---
-    /// See GraphManager; nodes are the numbers of inner rows.
+    /// See GraphManager. The nodes are inner vector numbers.
     [[nodiscard]] std::shared_ptr<VectorGraph> graph() const { return graphs_.serving(); }
     [[nodiscard]] GraphManager::Tuning tuning() const { return graphs_.tuning(); }
     [[nodiscard]] const InnerVectors& inner() const { return inner_; }
-    /// What live points have, as floats.
+    /// The size of the live vectors, counted as float32.
     [[nodiscard]] std::uint64_t float_bytes() const {
         return vector_bytes() / codec_.encoded_bytes() * codec_.dimension() * sizeof(float);
     }
-    /// All points in slots below it have their rows in `graph`, or need none.
+    /// All slots below the result are completely indexed in `graph` or need no indexing.
     [[nodiscard]] Slot indexed_end_of(const VectorGraph& graph) const {
         return inner_.complete_below(graph.indexed_end());
     }
     void configure(const model::CollectionConfig& config) override;
     std::size_t index_pending(std::size_t limit, Slot end,
-                     const std::function<bool(Slot)>& reachable) override;
-    /// Rows, or slots whose rows were not looked at.
+                              const std::function<bool(Slot)>& reachable) override;
+    /// Counts inner vectors, plus the slots that are not numbered yet.
     [[nodiscard]] std::size_t pending(Slot end) const override;
     [[nodiscard]] Slot indexed_until() const override;
     [[nodiscard]] std::uint64_t indexed() const override;
@@ -67,8 +66,8 @@ class MultiVectorColumn final : public VariableLengthColumn {
     [[nodiscard]] bool offloads_to_disk() const override {
         return graphs_.tuning().quantization.has_value();
     }
-    void list_graph(SegmentManifest::Vector& self, SegmentManifest& manifest) const override {
-        graphs_.list(self, manifest);
+    void list_graph(SegmentManifest::Vector& entry, SegmentManifest& manifest) const override {
+        graphs_.list(entry, manifest);
     }
 
   private:
@@ -79,18 +78,18 @@ class MultiVectorColumn final : public VariableLengthColumn {
     GraphManager graphs_;
 };
 
-/// The sum, over the given rows, of the similarity of each to the stored row that is closest to it
-/// (spec search.md §4).
+/// MaxSim: the sum, over the query's inner vectors, of the similarity to the closest stored inner
+/// vector.
 class MaxSim final : public RawSimilarity {
   public:
-    /// REQUIRES: `given` fits.
-    MaxSim(const model::MultiVector& given, const MultiVectorColumn& field);
+    /// REQUIRES: `query` has the column's dimension.
+    MaxSim(const model::MultiVector& query, const MultiVectorColumn& column);
     [[nodiscard]] float of(Slot slot) const noexcept override;
     [[nodiscard]] std::size_t cost() const noexcept override;
 
   private:
-    const MultiVectorColumn& field_;
-    std::vector<vec::VectorScorer> given_;
+    const MultiVectorColumn& column_;
+    std::vector<vec::VectorScorer> query_scorers_;
 };
 
 }  // namespace qdrantd::segment

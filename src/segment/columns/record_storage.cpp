@@ -10,7 +10,7 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Behind the bytes of a record, at the end of the room it takes.
+/// Stored at the end of a record's aligned extent.
 struct Footer {
     Slot slot = 0;
     std::uint32_t bytes = 0;
@@ -18,7 +18,7 @@ struct Footer {
 constexpr std::size_t kFirstChunkBytes = std::size_t{64} << 10;
 constexpr std::size_t kChunkBytesMax = std::size_t{4} << 20;
 constexpr std::size_t kPageBytes = 4096;
-/// A record is the vector of one point, which a request brought.
+/// A record holds one vector from one request, so this limit is generous.
 constexpr std::size_t kRecordBytesMax = std::size_t{1} << 30;
 
 std::string record_prefix(std::uint32_t number) { return "rec-" + std::to_string(number) + "-"; }
@@ -27,8 +27,8 @@ std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
     return (bytes + unit - 1) / unit * unit;
 }
 
-Error damaged_records(const std::string& what) {
-    return {ErrorCode::kChecksum, "vector records are damaged: " + what};
+Error corrupt_records(const std::string& problem) {
+    return {ErrorCode::kChecksum, "vector records are corrupt: " + problem};
 }
 
 Footer footer_at(const std::byte* end) {
@@ -41,8 +41,8 @@ Footer footer_at(const std::byte* end) {
 
 RecordStorage::RecordStorage(Options options) : options_(std::move(options)) {
     if (options_.on_disk) {
-        auto mapped =
-            std::make_unique<MappedChunks>(options_.directory + "/" + record_prefix(options_.number));
+        auto mapped = std::make_unique<MappedChunks>(options_.directory + "/" +
+                                                     record_prefix(options_.number));
         mapped_ = mapped.get();
         source_ = std::move(mapped);
     } else {
@@ -55,19 +55,19 @@ std::size_t RecordStorage::aligned_size(std::size_t bytes) const {
 }
 
 std::span<const std::byte> RecordStorage::at(Slot slot) const noexcept {
-    const auto place = places_[slot];
+    const auto position = ends_[slot];
     const auto previous = before(slot);
-    if (place == previous) return {};
-    const auto* base = bases_.load(place.chunk);
-    const auto begin = previous.chunk == place.chunk ? previous.end : 0;
-    return {base + begin, footer_at(base + place.end).bytes};
+    if (position == previous) return {};
+    const auto* base = bases_.load(position.chunk);
+    const auto begin = previous.chunk == position.chunk ? previous.end : 0;
+    return {base + begin, footer_at(base + position.end).bytes};
 }
 
 Status RecordStorage::add_chunk(std::size_t bytes) {
     const auto chunk = chunks_.size();
-    const auto usual = chunk < 6 ? kFirstChunkBytes << chunk : kChunkBytesMax;
+    const auto default_size = chunk < 6 ? kFirstChunkBytes << chunk : kChunkBytesMax;
     QD_ASSIGN(const auto memory,
-              source_->chunk(chunk, std::max(usual, rounded_up(bytes, kPageBytes))));
+              source_->chunk(chunk, std::max(default_size, rounded_up(bytes, kPageBytes))));
     bases_.reserve(static_cast<Slot>(chunk));
     used_.reserve(static_cast<Slot>(chunk));
     bases_.store(static_cast<Slot>(chunk), memory.data());
@@ -79,24 +79,24 @@ Result<std::span<std::byte>> RecordStorage::add(Slot slot, std::size_t bytes) {
     if (bytes > kRecordBytesMax)
         return Error{ErrorCode::kInsufficientStorage, "a vector is too large to be stored"};
     const auto size = aligned_size(bytes);
-    auto place = before(slot);
+    auto position = before(slot);
     while (true) {
-        if (place.chunk == chunks_.size()) QD_TRY(add_chunk(size));
-        if (place.end + size <= chunks_[place.chunk].capacity) break;
-        used_.store(place.chunk, place.end);
-        place = {place.chunk + 1, 0};
+        if (position.chunk == chunks_.size()) QD_TRY(add_chunk(size));
+        if (position.end + size <= chunks_[position.chunk].capacity) break;
+        used_.store(position.chunk, position.end);
+        position = {position.chunk + 1, 0};
     }
-    auto* begin = chunks_[place.chunk].base + place.end;
-    place.end += static_cast<std::uint32_t>(size);
+    auto* begin = chunks_[position.chunk].base + position.end;
+    position.end += static_cast<std::uint32_t>(size);
     std::memset(begin + bytes, 0, size - bytes - sizeof(Footer));
     const Footer footer{slot, static_cast<std::uint32_t>(bytes)};
     std::memcpy(begin + size - sizeof(Footer), &footer, sizeof(Footer));
-    places_[slot] = place;
-    count_bytes(place);
+    ends_[slot] = position;
+    count_bytes(position);
     return std::span(begin, bytes);
 }
 
-void RecordStorage::count_bytes(Place last) {
+void RecordStorage::count_bytes(RecordEnd last) {
     if (last.chunk != counted_.chunk) {
         counted_ = {last.chunk, 0};
         full_bytes_ = 0;
@@ -108,7 +108,7 @@ void RecordStorage::count_bytes(Place last) {
 
 Status RecordStorage::load_chunk(const SegmentManifest::File& file, bool is_last) {
     if (mapped_ == nullptr && !is_last) {
-        // Nothing is added to it, so it can be read from its file from now on.
+        // Nothing is appended to a full chunk, so it can be read from its file.
         const auto memory = startup_chunks_.map(options_.directory, file, 0);
         if (!memory.empty()) {
             const auto chunk = static_cast<Slot>(chunks_.size());
@@ -121,33 +121,33 @@ Status RecordStorage::load_chunk(const SegmentManifest::File& file, bool is_last
     }
     QD_TRY(add_chunk(file.bytes));
     const std::span content(chunks_.back().base, file.bytes);
-    // By reading, which says what the disk refuses and why.
+    // Verify with read() rather than through the mapping, which reports I/O errors.
     if (mapped_ != nullptr) return verify_file(options_.directory, file);
     return read_verified(options_.directory + "/" + file.name, file, content);
 }
 
 Status RecordStorage::find_records(std::uint32_t chunk, std::size_t bytes, Slot slots, Slot& next) {
     const auto* base = chunks_[chunk].base;
-    struct Found {
+    struct Located {
         Slot slot;
         std::uint32_t end;
     };
-    std::vector<Found> found;  // the last record first
+    std::vector<Located> located;  // in reverse order
     for (auto end = bytes; end > 0;) {
-        if (end < sizeof(Footer)) return damaged_records("a cut record");
+        if (end < sizeof(Footer)) return corrupt_records("truncated record");
         const auto footer = footer_at(base + end);
         const auto size = aligned_size(footer.bytes);
-        const auto limit = found.empty() ? slots : found.back().slot;
+        const auto limit = located.empty() ? slots : located.back().slot;
         if (size > end || footer.slot >= limit || footer.slot < next)
-            return damaged_records("an impossible record");
-        found.push_back({footer.slot, static_cast<std::uint32_t>(end)});
+            return corrupt_records("invalid record footer");
+        located.push_back({footer.slot, static_cast<std::uint32_t>(end)});
         end -= size;
     }
-    std::reverse(found.begin(), found.end());
-    for (const auto& one : found) {
-        for (; next < one.slot; ++next)
+    std::reverse(located.begin(), located.end());
+    for (const auto& record : located) {
+        for (; next < record.slot; ++next)
             skip(next);
-        places_[next++] = {chunk, one.end};
+        ends_[next++] = {chunk, record.end};
     }
     return {};
 }
@@ -162,12 +162,12 @@ Status RecordStorage::load(const SegmentManifest& manifest) {
         const auto* end = file.name.data() + file.name.size();
         const auto read = std::from_chars(file.name.data() + prefix.size(), end, chunk);
         if (read.ec != std::errc() || read.ptr != end || file.bytes > UINT32_MAX)
-            return damaged_records("the manifest names a strange file");
+            return corrupt_records("the manifest lists an invalid file");
         files_[chunk] = file;
     }
     Slot next = 0;
     for (const auto& [chunk, file] : files_) {
-        // One that was never filled has no file.
+        // A chunk that was never used has no file.
         while (chunks_.size() < chunk)
             QD_TRY(add_chunk(0));
         QD_TRY(load_chunk(file, chunk == files_.rbegin()->first));
@@ -176,7 +176,7 @@ Status RecordStorage::load(const SegmentManifest& manifest) {
     }
     for (; next < manifest.slots; ++next)
         skip(next);
-    count_bytes(places_[manifest.slots - 1]);
+    count_bytes(ends_[manifest.slots - 1]);
     loaded_chunks_ = static_cast<std::uint32_t>(chunks_.size());
     return {};
 }
@@ -191,7 +191,7 @@ std::size_t RecordStorage::resident_bytes() const {
 
 Status RecordStorage::save(Slot slots, SegmentManifest& manifest, bool offloads_to_disk) {
     if (slots == 0) return {};
-    const auto last = places_[slots - 1];
+    const auto last = ends_[slots - 1];
     for (std::uint32_t chunk = 0; chunk <= last.chunk; ++chunk) {
         const auto bytes = chunk == last.chunk ? last.end : used_.load(chunk);
         if (bytes == 0) continue;
@@ -209,11 +209,11 @@ Status RecordStorage::save(Slot slots, SegmentManifest& manifest, bool offloads_
             }
             extend_checksums(file, content);
         }
-        if (offloads_to_disk && mapped_ == nullptr && chunk < last.chunk && chunk >= loaded_chunks_ &&
-            !offloaded_.has(chunk)) {
+        if (offloads_to_disk && mapped_ == nullptr && chunk < last.chunk &&
+            chunk >= loaded_chunks_ && !offloaded_.has(chunk)) {
             auto* begin = bases_.load(chunk);
             offloaded_.remap_to_file(chunk, options_.directory, file,
-                                   {begin, rounded_up(bytes, kPageBytes)});
+                                     {begin, rounded_up(bytes, kPageBytes)});
         }
         manifest.files.push_back(file);
     }

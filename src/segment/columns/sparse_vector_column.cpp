@@ -10,18 +10,17 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Fewer slots than this are compared one by one, each for about as long as 500 entries of lists
-/// are walked.
-constexpr Slot kFewestListed = 128;
-/// So many lists of one size become one: few are made anew often, and few are there.
-constexpr Slot kJoined = 4;
+/// The smallest indexed range. Fewer slots are scanned, each at the cost of about 500 postings.
+constexpr Slot kPostingRangeMin = 128;
+/// This many ranges of one size merge into one, which balances rebuild work and range count.
+constexpr Slot kMergeFactor = 4;
 
 SegmentManifest::Vector sparse_vector(const SparseVectorColumn::Options& options) {
-    SegmentManifest::Vector self;
-    self.name = options.name;
-    self.file_number = options.number;
-    self.kind = SegmentManifest::Kind::kSparse;
-    return self;
+    SegmentManifest::Vector entry;
+    entry.name = options.name;
+    entry.file_number = options.number;
+    entry.kind = SegmentManifest::Kind::kSparse;
+    return entry;
 }
 
 bool stays_on_disk(const model::SparseVectorParams& params) {
@@ -32,17 +31,17 @@ bool stays_on_disk(const model::SparseVectorParams& params) {
 }
 
 model::Datatype list_datatype(const model::SparseVectorParams& params) {
-    const auto given = params.index ? params.index->datatype : std::nullopt;
-    return given.value_or(model::Datatype::kFloat32);
+    const auto configured = params.index ? params.index->datatype : std::nullopt;
+    return configured.value_or(model::Datatype::kFloat32);
 }
 
 }  // namespace
 
 SparseVectorColumn::SparseVectorColumn(const Options& options)
-    : VariableLengthColumn(sparse_vector(options),
-                  {options.directory, options.number, sizeof(float), stays_on_disk(options.params)}),
+    : VariableLengthColumn(sparse_vector(options), {options.directory, options.number,
+                                                    sizeof(float), stays_on_disk(options.params)}),
       datatype_(list_datatype(options.params)),
-      // Bounds leave some points to be scored by their rows.
+      // Pruning by bounds rescores some points from their vectors, which is slow on disk.
       bounds_(stays_on_disk(options.params) ? index::SparsePostings::Bounds::kNever
                                             : index::SparsePostings::Bounds::kAuto),
       lists_(std::make_shared<const Lists>()) {
@@ -52,8 +51,8 @@ SparseVectorColumn::SparseVectorColumn(const Options& options)
 index::SparseVectorView SparseVectorColumn::row(Slot slot) const noexcept {
     const auto bytes = record(slot);
     const auto n = bytes.size() / (sizeof(std::uint32_t) + sizeof(float));
-    const auto* numbers = reinterpret_cast<const std::uint32_t*>(bytes.data());
-    return {{numbers, n}, {reinterpret_cast<const float*>(numbers + n), n}};
+    const auto* indices = reinterpret_cast<const std::uint32_t*>(bytes.data());
+    return {{indices, n}, {reinterpret_cast<const float*>(indices + n), n}};
 }
 
 bool SparseVectorColumn::fits(const model::VectorValue& value) const {
@@ -62,9 +61,9 @@ bool SparseVectorColumn::fits(const model::VectorValue& value) const {
 }
 
 model::VectorValue SparseVectorColumn::value(Slot slot) const {
-    const auto own = row(slot);
-    return model::SparseVector{{own.dimensions.begin(), own.dimensions.end()},
-                               {own.weights.begin(), own.weights.end()}};
+    const auto view = row(slot);
+    return model::SparseVector{{view.dimensions.begin(), view.dimensions.end()},
+                               {view.weights.begin(), view.weights.end()}};
 }
 
 std::size_t SparseVectorColumn::record_bytes(const model::VectorValue& value) const {
@@ -72,7 +71,8 @@ std::size_t SparseVectorColumn::record_bytes(const model::VectorValue& value) co
            (sizeof(std::uint32_t) + sizeof(float));
 }
 
-void SparseVectorColumn::encode(const model::VectorValue& value, std::span<std::byte> record) const {
+void SparseVectorColumn::encode(const model::VectorValue& value,
+                                std::span<std::byte> record) const {
     const auto& sparse = std::get<model::SparseVector>(value);
     if (record.empty()) return;
     const auto half = record.size() / 2;
@@ -82,9 +82,9 @@ void SparseVectorColumn::encode(const model::VectorValue& value, std::span<std::
 
 std::size_t SparseVectorColumn::bytes() const {
     auto sum = VariableLengthColumn::bytes();
-    const auto held = lists();  // or they may go while they are looked at
-    for (const auto& one : *held)
-        sum += one->bytes();
+    const auto snapshot = lists();  // keeps the lists alive during the loop
+    for (const auto& postings : *snapshot)
+        sum += postings->bytes();
     if (const auto counts = counts_.read(); counts->has_value()) sum += (*counts)->bytes();
     return sum;
 }
@@ -117,16 +117,16 @@ void SparseVectorColumn::set_counting(bool wanted) {
 }
 
 void SparseVectorColumn::configure(const model::CollectionConfig& config) {
-    const std::string own(model::configured_name(name()));
-    datatype_.store(list_datatype(config.params.sparse_vectors.at(own)));
+    const std::string configured_as(model::configured_name(name()));
+    datatype_.store(list_datatype(config.params.sparse_vectors.at(configured_as)));
 }
 
 std::size_t SparseVectorColumn::pending(Slot end) const {
     const auto covered = covered_.load();
-    std::size_t slots = end > covered ? (end - covered) / kFewestListed * kFewestListed : 0;
-    const auto held = lists();
-    for (const auto& one : *held) {
-        if (one->datatype() != datatype_.load()) slots += one->end() - one->begin();
+    std::size_t slots = end > covered ? (end - covered) / kPostingRangeMin * kPostingRangeMin : 0;
+    const auto snapshot = lists();
+    for (const auto& postings : *snapshot) {
+        if (postings->datatype() != datatype_.load()) slots += postings->end() - postings->begin();
     }
     return slots;
 }
@@ -134,11 +134,12 @@ std::size_t SparseVectorColumn::pending(Slot end) const {
 std::size_t SparseVectorColumn::rebuild_one_list(const index::SparsePostings::RowOf& row_of) {
     const auto datatype = datatype_.load();
     auto next = *lists();
-    for (auto& one : next) {
-        if (one->datatype() == datatype) continue;
-        const auto begin = one->begin();
-        const auto end = one->end();
-        one = std::make_shared<const index::SparsePostings>(begin, end, row_of, datatype, bounds_);
+    for (auto& postings : next) {
+        if (postings->datatype() == datatype) continue;
+        const auto begin = postings->begin();
+        const auto end = postings->end();
+        postings =
+            std::make_shared<const index::SparsePostings>(begin, end, row_of, datatype, bounds_);
         *lists_.lock() = std::make_shared<const Lists>(std::move(next));
         return end - begin;
     }
@@ -146,34 +147,34 @@ std::size_t SparseVectorColumn::rebuild_one_list(const index::SparsePostings::Ro
 }
 
 std::size_t SparseVectorColumn::index_pending(std::size_t limit, Slot end,
-                              const std::function<bool(Slot)>& reachable) {
-    const std::unique_lock alone(building_, std::try_to_lock);
-    if (limit == 0 || !alone.owns_lock() || pending(end) == 0) return 0;
+                                              const std::function<bool(Slot)>& reachable) {
+    const std::unique_lock build_lock(building_, std::try_to_lock);
+    if (limit == 0 || !build_lock.owns_lock() || pending(end) == 0) return 0;
     const auto row_of = [&](Slot slot) {
         return has(slot) && reachable(slot) ? row(slot) : index::SparseVectorView();
     };
-    if (const auto renewed = rebuild_one_list(row_of); renewed > 0) return renewed;
+    if (const auto rebuilt = rebuild_one_list(row_of); rebuilt > 0) return rebuilt;
     const auto covered = covered_.load();
-    // A list begins at a multiple of its size, so that some of one size make the next.
+    // A range starts at a multiple of its size, so that kMergeFactor ranges form a larger one.
     auto begin = covered;
-    auto size = kFewestListed;
-    while (size < index::SparsePostings::kSlotsMax && begin % (kJoined * size) == 0 &&
-           begin + kJoined * size <= end) {
-        size *= kJoined;
+    auto size = kPostingRangeMin;
+    while (size < index::SparsePostings::kSlotsMax && begin % (kMergeFactor * size) == 0 &&
+           begin + kMergeFactor * size <= end) {
+        size *= kMergeFactor;
     }
-    const auto listed = begin + size;
+    const auto range_end = begin + size;
     auto next = *lists();
-    while (size < index::SparsePostings::kSlotsMax && listed % (kJoined * size) == 0) {
-        size *= kJoined;
-        begin = listed - size;
+    while (size < index::SparsePostings::kSlotsMax && range_end % (kMergeFactor * size) == 0) {
+        size *= kMergeFactor;
+        begin = range_end - size;
         while (!next.empty() && next.back()->begin() >= begin)
             next.pop_back();
     }
-    next.push_back(std::make_shared<const index::SparsePostings>(begin, listed, row_of,
-                                                              datatype_.load(), bounds_));
+    next.push_back(std::make_shared<const index::SparsePostings>(begin, range_end, row_of,
+                                                                 datatype_.load(), bounds_));
     *lists_.lock() = std::make_shared<const Lists>(std::move(next));
-    covered_.store(listed);
-    return listed - covered;
+    covered_.store(range_end);
+    return range_end - covered;
 }
 
 }  // namespace qdrantd::segment

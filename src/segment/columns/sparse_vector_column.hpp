@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sparse vectors of one name: rows by slot and inverted lists over them. Lists cover the slots
-// up to some point; the few behind it are compared one by one. New lists are made in the background
-// and join the ones before them, so that there are few, of full size but for the last. They keep
-// weights in the datatype of the index, and are made anew when that changes. Nothing of them is in
-// files. Thread safety, ownership, errors: as vector_column.hpp.
+// The column of one sparse vector name: the vectors by slot and an inverted index over them. The
+// index consists of posting lists for consecutive slot ranges, and the few slots after the last
+// range are scanned. New ranges are built in the background and merged with their predecessors, so
+// that there are few ranges and all but the last ones have the maximum size. Postings store weights
+// in the index's datatype and are rebuilt when it changes. They are never persisted.
+// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
 #include <atomic>
@@ -25,7 +26,7 @@ class SparseVectorColumn final : public VariableLengthColumn {
     using Lists = std::vector<std::shared_ptr<const index::SparsePostings>>;
 
     struct Options {
-        std::string name;  // as stored
+        std::string name;  // the stored name
         std::uint32_t number = 0;
         std::string directory;
         model::SparseVectorParams params;
@@ -40,23 +41,24 @@ class SparseVectorColumn final : public VariableLengthColumn {
     void on_point_added(Slot slot) override;
     void on_point_removed(Slot slot) override;
 
-    /// The datatype of the lists. The segment switches counting, for it knows the live points.
+    /// Applies the index's datatype. The segment switches IDF counting, as it knows the live
+    /// points.
     void configure(const model::CollectionConfig& config) override;
     std::size_t index_pending(std::size_t limit, Slot end,
-                     const std::function<bool(Slot)>& reachable) override;
+                              const std::function<bool(Slot)>& reachable) override;
     [[nodiscard]] std::size_t pending(Slot end) const override;
     [[nodiscard]] std::uint64_t indexed() const override { return live(); }
     [[nodiscard]] std::uint64_t unindexed(Slot /*end*/) const override { return 0; }
 
-    /// From slot 0 on, without gaps.
+    /// The ranges start at slot 0 and have no gaps.
     [[nodiscard]] std::shared_ptr<const Lists> lists() const { return *lists_.read(); }
-    /// Are queries weighted by how rare their dimensions are?
+    /// Whether queries are weighted by inverse document frequency.
     [[nodiscard]] bool uses_idf() const { return counts_.read()->has_value(); }
-    /// Of live points; 0 without idf.
+    /// The number of live points that have the dimension; 0 without IDF.
     [[nodiscard]] std::uint32_t count(std::uint32_t dimension) const;
-    /// Begins to count, with nothing, or stops it. REQUIRES: the writer waits.
+    /// Starts counting from zero, or stops counting. REQUIRES: the writer is paused.
     void set_counting(bool wanted);
-    /// Of a live point that on_point_added() did not count.
+    /// Counts a live point that on_point_added() did not count.
     void count_dimensions(Slot slot);
 
   protected:
@@ -64,15 +66,15 @@ class SparseVectorColumn final : public VariableLengthColumn {
     void encode(const model::VectorValue& value, std::span<std::byte> record) const override;
 
   private:
-    /// Makes one list anew whose datatype is not the one that is wanted. Returns its slots.
+    /// Rebuilds one range whose datatype is outdated, and returns its number of slots.
     std::size_t rebuild_one_list(const index::SparsePostings::RowOf& row_of);
 
-    std::atomic<model::Datatype> datatype_;  // of weights in lists
+    std::atomic<model::Datatype> datatype_;  // the datatype of the weights in postings
     const index::SparsePostings::Bounds bounds_;
     std::mutex building_;
     Guarded<std::shared_ptr<const Lists>> lists_;
     std::atomic<Slot> covered_{0};
-    Guarded<std::optional<index::DimensionCounts>> counts_;  // none without idf
+    Guarded<std::optional<index::DimensionCounts>> counts_;  // empty without IDF
 };
 
 }  // namespace qdrantd::segment

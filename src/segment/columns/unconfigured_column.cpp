@@ -8,24 +8,25 @@
 namespace qdrantd::segment {
 namespace {
 
-SegmentManifest::Vector kept_vector(const std::string& name, std::uint32_t number) {
-    SegmentManifest::Vector self;
-    self.name = name;
-    self.file_number = number;
-    self.kind = SegmentManifest::Kind::kUnconfigured;
-    return self;
+SegmentManifest::Vector unconfigured_vector(const std::string& name, std::uint32_t number) {
+    SegmentManifest::Vector entry;
+    entry.name = name;
+    entry.file_number = number;
+    entry.kind = SegmentManifest::Kind::kUnconfigured;
+    return entry;
 }
 
 }  // namespace
 
-UnconfiguredColumn::UnconfiguredColumn(const std::string& name, std::uint32_t number, const std::string& directory)
-    : VariableLengthColumn(kept_vector(name, number), {directory, number}) {}
+UnconfiguredColumn::UnconfiguredColumn(const std::string& name, std::uint32_t number,
+                                       const std::string& directory)
+    : VariableLengthColumn(unconfigured_vector(name, number), {directory, number}) {}
 
 model::VectorValue UnconfiguredColumn::value(Slot slot) const {
     const auto bytes = record(slot);
     std::string_view in(reinterpret_cast<const char*>(bytes.data()), bytes.size());
     auto value = take_vector(in);
-    // Files were checked when they were opened.
+    // The files were verified on opening, so decoding should not fail.
     return value.ok() ? *std::move(value) : model::VectorValue();
 }
 
@@ -35,7 +36,8 @@ std::size_t UnconfiguredColumn::record_bytes(const model::VectorValue& value) co
     return bytes.size();
 }
 
-void UnconfiguredColumn::encode(const model::VectorValue& value, std::span<std::byte> record) const {
+void UnconfiguredColumn::encode(const model::VectorValue& value,
+                                std::span<std::byte> record) const {
     std::string bytes;
     append_vector(value, bytes);
     std::memcpy(record.data(), bytes.data(), record.size());

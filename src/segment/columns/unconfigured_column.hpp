@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors of a name that the configuration here does not have yet, for it comes another way than
-// the log. They are kept as they came, nobody sees them, and they move on once the name is known.
-// Thread safety, ownership, errors: as vector_column.hpp.
+// Holds the vectors of a name that is not in this peer's configuration yet, which happens because
+// the configuration does not travel through the shard's log. The values are stored as received, are
+// invisible to readers, and move to a regular column once the configuration arrives.
+// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
 #include <string>

@@ -6,10 +6,10 @@ namespace qdrantd::segment {
 Status VariableLengthColumn::put(Slot slot, const model::VectorValue* value) {
     set_present(slot, value != nullptr);
     if (value == nullptr) {
-        rows_.skip(slot);
+        storage_.skip(slot);
         return {};
     }
-    QD_ASSIGN(const auto record, rows_.add(slot, record_bytes(*value)));
+    QD_ASSIGN(const auto record, storage_.add(slot, record_bytes(*value)));
     encode(*value, record);
     return {};
 }
@@ -18,17 +18,18 @@ Status VariableLengthColumn::load(const SegmentManifest& manifest) {
     if (manifest.slots > 0) reserve_presence(manifest.slots - 1);
     const auto* saved = manifest.find_vector(name());
     if (saved == nullptr) return {};
-    if (saved->kind != self_.kind || saved->dimension != self_.dimension ||
-        saved->datatype != self_.datatype) {
-        return Error{ErrorCode::kFormat,
-                     "vector field '" + name() + "' is not the one the segment was written with"};
+    if (saved->kind != manifest_entry_.kind || saved->dimension != manifest_entry_.dimension ||
+        saved->datatype != manifest_entry_.datatype) {
+        return Error{
+            ErrorCode::kFormat,
+            "vector '" + name() + "' was stored with a different kind, dimension or datatype"};
     }
-    return rows_.load(manifest);
+    return storage_.load(manifest);
 }
 
 Status VariableLengthColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
-    QD_TRY(rows_.save(slots, manifest, offloads_to_disk()));
-    manifest.vectors.push_back(self_);
+    QD_TRY(storage_.save(slots, manifest, offloads_to_disk()));
+    manifest.vectors.push_back(manifest_entry_);
     list_graph(manifest.vectors.back(), manifest);
     return {};
 }

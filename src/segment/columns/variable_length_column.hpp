@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors whose length differs from point to point, each a record (record_rows.hpp). Kinds say how
-// a value becomes bytes. Thread safety, ownership, errors: as vector_column.hpp.
+// Base class for vectors whose length differs between points. Each value is one record
+// (record_storage.hpp), and subclasses define its encoding.
+// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
 #include <span>
@@ -13,23 +14,23 @@ namespace qdrantd::segment {
 
 class VariableLengthColumn : public VectorColumn {
   public:
-    /// `self`: as manifests are to list it.
-    VariableLengthColumn(SegmentManifest::Vector self, RecordStorage::Options rows)
-        : VectorColumn(self.name, self.file_number),
-          self_(std::move(self)),
-          rows_(std::move(rows)) {}
+    /// `entry` describes the column in manifests.
+    VariableLengthColumn(SegmentManifest::Vector entry, RecordStorage::Options rows)
+        : VectorColumn(entry.name, entry.file_number),
+          manifest_entry_(std::move(entry)),
+          storage_(std::move(rows)) {}
 
-    [[nodiscard]] std::size_t bytes() const override { return rows_.resident_bytes(); }
+    [[nodiscard]] std::size_t bytes() const override { return storage_.resident_bytes(); }
     [[nodiscard]] model::VectorMemory memory(Slot end) const override;
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return static_cast<std::uint64_t>(std::max<std::int64_t>(live_bytes_.load(), 0));
     }
     void on_point_added(Slot slot) override { count_bytes(slot, 1); }
     void on_point_removed(Slot slot) override { count_bytes(slot, -1); }
-    /// A checkpoint asks where records end, also before there is any.
+    /// Also reserves record positions, because a checkpoint reads them even if no record exists.
     void reserve_presence(Slot last) override {
         VectorColumn::reserve_presence(last);
-        rows_.reserve(last);
+        storage_.reserve(last);
     }
     Status reserve(Slot /*first*/, Slot last) override {
         reserve_presence(last);
@@ -38,29 +39,29 @@ class VariableLengthColumn : public VectorColumn {
     Status put(Slot slot, const model::VectorValue* value) override;
     Status load(const SegmentManifest& manifest) override;
     Status save_vectors(Slot slots, SegmentManifest& manifest) override;
-    /// True for values in files before set_present() was called, too.
-    [[nodiscard]] bool has_record(Slot slot) const { return rows_.has_record(slot); }
+    /// Unlike has(), this is true for loaded values even before set_present() is called.
+    [[nodiscard]] bool has_record(Slot slot) const { return storage_.has_record(slot); }
 
   protected:
     [[nodiscard]] std::span<const std::byte> record(Slot slot) const noexcept {
-        return rows_.at(slot);
+        return storage_.at(slot);
     }
     [[nodiscard]] virtual std::size_t record_bytes(const model::VectorValue& value) const = 0;
     virtual void encode(const model::VectorValue& value, std::span<std::byte> record) const = 0;
-    /// Whether something else in memory stands for the records, which are left to their files then.
+    /// Whether searches use an in-memory substitute, so that records can be left to their files.
     [[nodiscard]] virtual bool offloads_to_disk() const { return false; }
-    /// Enters the file of an index, where there is one.
+    /// Adds the index file to the manifest, if there is one.
     virtual void list_graph(SegmentManifest::Vector& /*self*/,
                             SegmentManifest& /*manifest*/) const {}
 
   private:
-    void count_bytes(Slot slot, std::int64_t times) {
-        live_bytes_.fetch_add(times * static_cast<std::int64_t>(record(slot).size()),
+    void count_bytes(Slot slot, std::int64_t sign) {
+        live_bytes_.fetch_add(sign * static_cast<std::int64_t>(record(slot).size()),
                               std::memory_order_relaxed);
     }
 
-    const SegmentManifest::Vector self_;
-    RecordStorage rows_;
+    const SegmentManifest::Vector manifest_entry_;
+    RecordStorage storage_;
     std::atomic<std::int64_t> live_bytes_{0};
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The vectors that the points of a segment may have, as of one configuration. How to use: take the
-// list once for each read or change, for it is replaced as a whole when names come or go; a column
-// lives as long as somebody holds a list that has it. Thread safety: constant once shared.
-// Ownership: shares the columns.
+// The vector columns of a segment under one configuration. Take the set once per read or write,
+// because it is replaced whenever a vector name is added or removed.
+// Thread safety: immutable once shared.
+// Ownership: shares the columns, which live as long as any set that contains them.
 #pragma once
 
 #include <functional>
@@ -17,12 +17,12 @@
 namespace qdrantd::segment {
 
 struct VectorColumnSet {
-    /// By file number.
+    /// Ordered by file number.
     std::vector<std::shared_ptr<VectorColumn>> all;
-    /// Those that clients see, by the name that they use. Others wait for their configuration.
+    /// The configured columns, by the name that clients use.
     std::map<std::string, VectorColumn*, std::less<>> visible;
 
-    /// By stored name; null: unknown.
+    /// Looks up a stored name. Returns null if it is unknown.
     [[nodiscard]] VectorColumn* stored(std::string_view name) const {
         for (const auto& column : all) {
             if (column->name() == name) return column.get();

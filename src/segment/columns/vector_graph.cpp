@@ -8,16 +8,16 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Slots claimed at once: few, so that a pause is granted within milliseconds.
+/// Claims are small so that a Pause takes effect within milliseconds.
 constexpr std::size_t kClaimMax = 32;
-constexpr std::size_t kLeastBatch = 10'000;
-constexpr std::size_t kLinkedWhileComing = 2;  // times as many as wait
-constexpr std::size_t kLinkedAtTheEnd = 4;
-/// While an upload lasts, more slots have come before so many are linked, in some tenths of a
-/// second.
-constexpr Slot kInsertsBetween = 4096;
-/// Codes, by which a batch compares, begin with some linked slots.
-constexpr std::size_t kLeastLinked = 2048;
+constexpr std::size_t kBulkBuildSlotsMin = 10'000;
+constexpr std::size_t kIndexedPerPendingDuringIngest = 2;
+constexpr std::size_t kIndexedPerPendingAfterIngest = 4;
+/// Ingest counts as finished if no slot arrives during this many inserts, which take a few tenths
+/// of a second.
+constexpr Slot kIngestIdleInserts = 4096;
+/// A bulk build compares quantized vectors, and the quantizer needs this many indexed slots.
+constexpr std::size_t kIndexedBeforeBulkMin = 2048;
 
 }  // namespace
 
@@ -50,15 +50,17 @@ void VectorGraph::finish(Claim claim) {
     changed_.notify_all();
 }
 
-bool BulkBuildPolicy::is_due(std::size_t linked, Slot next, Slot end) {
+bool BulkBuildPolicy::is_due(std::size_t indexed, Slot next, Slot end) {
     if (end != end_) {
         end_ = end;
         next_ = next;
     }
-    const std::size_t left = end > next ? end - next : 0;
-    const bool still_come = next - next_ < kInsertsBetween;
-    return linked >= kLeastLinked && left >= kLeastBatch &&
-           (still_come ? kLinkedWhileComing : kLinkedAtTheEnd) * left >= linked;
+    const std::size_t backlog = end > next ? end - next : 0;
+    const bool is_ingesting = next - next_ < kIngestIdleInserts;
+    return indexed >= kIndexedBeforeBulkMin && backlog >= kBulkBuildSlotsMin &&
+           (is_ingesting ? kIndexedPerPendingDuringIngest : kIndexedPerPendingAfterIngest) *
+                   backlog >=
+               indexed;
 }
 
 std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(Slot end,
@@ -66,13 +68,13 @@ std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(Slot end,
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return !changing_batch_; });
     if (batch_ != nullptr || bulk_build_disabled_) return batch_;
-    if (!timing_.is_due(index_->size(), next_, end)) return nullptr;
+    if (!bulk_policy_.is_due(index_->size(), next_, end)) return nullptr;
     changing_batch_ = true;
     changed_.wait(lock, [&] { return in_flight_.empty(); });
     const Claim claim{next_, end};
     lock.unlock();
     std::shared_ptr<index::BulkBuild> build;
-    // Without memory for it they are inserted.
+    // Without enough memory for a bulk build, fall back to incremental inserts.
     try {
         std::vector<Slot> slots;
         for (Slot slot = claim.begin; slot < claim.end; ++slot) {
@@ -112,31 +114,31 @@ void VectorGraph::commit_batch(const std::shared_ptr<Batch>& batch) {
     changed_.wait(lock, [&] { return pauses_ == 0; });
     in_flight_.insert(batch->claim.begin);
     lock.unlock();
-    // As with inserted slots, a graph that has a part of it is of no use.
-    const bool linked = [&]() noexcept { return index_->commit_bulk_build(*batch->build); }();
+    // A partially committed build would corrupt the graph, so an exception ends the process.
+    const bool committed = [&]() noexcept { return index_->commit_bulk_build(*batch->build); }();
     lock.lock();
     in_flight_.erase(batch->claim.begin);
-    if (linked) next_ = batch->claim.end;
-    bulk_build_disabled_ = !linked;
+    if (committed) next_ = batch->claim.end;
+    bulk_build_disabled_ = !committed;
     batch_.reset();
     changing_batch_ = false;
     changed_.notify_all();
 }
 
 std::size_t VectorGraph::index_pending(std::size_t limit, Slot end,
-                              const std::function<bool(Slot)>& wanted) {
-    if (const auto together = batch(end, wanted)) return work_on(together, limit);
+                                       const std::function<bool(Slot)>& wanted) {
+    if (const auto bulk_build = batch(end, wanted)) return work_on(bulk_build, limit);
     std::size_t done = 0;
     while (done < limit) {
-        const auto mine = claim(limit - done, end);
-        if (mine.begin == mine.end) break;
-        for (auto slot = mine.begin; slot < mine.end; ++slot) {
-            // A slot that was linked by half cannot be told from one that is whole, so a failed
-            // allocation ends the process here; the graph is linked again from the vectors.
+        const auto claimed = claim(limit - done, end);
+        if (claimed.begin == claimed.end) break;
+        for (auto slot = claimed.begin; slot < claimed.end; ++slot) {
+            // A partially inserted node cannot be detected later, so a failed allocation ends the
+            // process. The graph is rebuilt from the vectors after the restart.
             if (wanted(slot)) [&]() noexcept { index_->insert(slot); }();
         }
-        finish(mine);
-        done += mine.end - mine.begin;
+        finish(claimed);
+        done += claimed.end - claimed.begin;
     }
     return done;
 }

@@ -32,12 +32,12 @@ class Descriptor {
     int fd_;
 };
 
-Error corrupt(const std::string& name, const std::string& what) {
-    return {ErrorCode::kChecksum, "file " + name + " is damaged: " + what};
+Error corrupt(const std::string& name, const std::string& problem) {
+    return {ErrorCode::kChecksum, "file " + name + " is corrupt: " + problem};
 }
 
 Status missing(const std::string& name) { return corrupt(name, "it is missing"); }
-Status shortened(const std::string& name) { return corrupt(name, "it is shorter than it was"); }
+Status truncated(const std::string& name) { return corrupt(name, "it is truncated"); }
 
 /// Reads up to `target.size()` bytes; fewer only at the end of the file.
 Result<std::size_t> read_at(int fd, const std::string& path, std::uint64_t offset,
@@ -61,7 +61,7 @@ std::size_t block_count(std::uint64_t bytes) {
 Status with_open(const std::string& path, const SegmentManifest::File& file,
                  const std::function<Status(int)>& work) {
     if (file.checksums.size() != block_count(file.bytes)) {
-        return corrupt(file.name, "its list of checksums has a wrong length");
+        return corrupt(file.name, "the manifest has the wrong number of checksums for it");
     }
     const Descriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (fd.get() >= 0) return work(fd.get());
@@ -69,9 +69,8 @@ Status with_open(const std::string& path, const SegmentManifest::File& file,
     return storage::file_error(errno, "cannot open", path);
 }
 
-/// Walks over the file block by block.
-Status each_block(const std::string& path, const SegmentManifest::File& file,
-                  const std::function<Status(std::size_t, int)>& visit) {
+Status for_each_block(const std::string& path, const SegmentManifest::File& file,
+                      const std::function<Status(std::size_t, int)>& visit) {
     return with_open(path, file, [&](int fd) -> Status {
         for (std::size_t block = 0; block < file.checksums.size(); ++block)
             QD_TRY(visit(block, fd));
@@ -81,8 +80,8 @@ Status each_block(const std::string& path, const SegmentManifest::File& file,
 
 Status read_block(const std::string& path, const SegmentManifest::File& file, std::size_t block,
                   int fd, std::span<std::byte> target) {
-    QD_ASSIGN(const auto got, read_at(fd, path, block * kBlockBytes, target));
-    if (got != target.size()) return shortened(file.name);
+    QD_ASSIGN(const auto bytes_read, read_at(fd, path, block * kBlockBytes, target));
+    if (bytes_read != target.size()) return truncated(file.name);
     if (checksum64(target) != file.checksums[block]) {
         return corrupt(file.name, "block " + std::to_string(block) + " fails its checksum");
     }
@@ -118,7 +117,7 @@ Status write_durably(const std::string& path, std::uint64_t offset,
 
 void extend_checksums(SegmentManifest::File& file, std::span<const std::byte> content) {
     QD_ASSERT(content.size() >= file.bytes);
-    // The last block covered so far may have been a part of one.
+    // The last covered block may have been partial, so recompute its checksum.
     const auto first = static_cast<std::size_t>(file.bytes / kBlockBytes);
     file.bytes = content.size();
     file.checksums.resize(block_count(file.bytes));
@@ -132,14 +131,14 @@ Status check_length(const std::string& directory, const SegmentManifest::File& f
     std::error_code error;
     const auto bytes = std::filesystem::file_size(directory + "/" + file.name, error);
     if (error == std::errc::no_such_file_or_directory) return missing(file.name);
-    if (error) return Error{ErrorCode::kIo, "cannot look at " + file.name + ": " + error.message()};
-    return bytes < file.bytes ? shortened(file.name) : Status();
+    if (error) return Error{ErrorCode::kIo, "cannot stat " + file.name + ": " + error.message()};
+    return bytes < file.bytes ? truncated(file.name) : Status();
 }
 
 Status read_verified(const std::string& path, const SegmentManifest::File& file,
                      std::span<std::byte> target) {
     QD_ASSERT(target.size() == file.bytes);
-    return each_block(path, file, [&](std::size_t block, int fd) {
+    return for_each_block(path, file, [&](std::size_t block, int fd) {
         return read_block(path, file, block, fd,
                           target.subspan(block * kBlockBytes, block_bytes(file, block)));
     });
@@ -159,11 +158,11 @@ Result<SegmentManifest::File> checksum_file(const std::string& directory, const 
     file.name = name;
     std::vector<std::byte> block(kBlockBytes);
     for (;;) {
-        QD_ASSIGN(const auto got, read_at(fd.get(), path, file.bytes, block));
-        if (got == 0) break;
-        file.checksums.push_back(checksum64(std::span(block).first(got)));
-        file.bytes += got;
-        if (got < block.size()) break;
+        QD_ASSIGN(const auto bytes_read, read_at(fd.get(), path, file.bytes, block));
+        if (bytes_read == 0) break;
+        file.checksums.push_back(checksum64(std::span(block).first(bytes_read)));
+        file.bytes += bytes_read;
+        if (bytes_read < block.size()) break;
     }
     return file;
 }
@@ -172,9 +171,10 @@ Status verify_file(const std::string& directory, const SegmentManifest::File& fi
                    const std::function<Status()>& check_cancelled) {
     const auto path = directory + "/" + file.name;
     std::vector<std::byte> block(kBlockBytes);
-    return each_block(path, file, [&](std::size_t which, int fd) -> Status {
+    return for_each_block(path, file, [&](std::size_t block_index, int fd) -> Status {
         if (check_cancelled) QD_TRY(check_cancelled());
-        return read_block(path, file, which, fd, std::span(block).first(block_bytes(file, which)));
+        return read_block(path, file, block_index, fd,
+                          std::span(block).first(block_bytes(file, block_index)));
     });
 }
 

@@ -22,7 +22,7 @@ class BlockFileTest : public ::testing::Test {
   protected:
     void SetUp() override {
         directory_ = ::testing::TempDir() + "/block_file_" +
-                  ::testing::UnitTest::GetInstance()->current_test_info()->name();
+                     ::testing::UnitTest::GetInstance()->current_test_info()->name();
         ASSERT_TRUE(storage::remove_tree(directory_).ok());
         ASSERT_TRUE(storage::create_directories_durably(directory_).ok());
         Random random(1);
@@ -56,7 +56,7 @@ class BlockFileTest : public ::testing::Test {
     std::vector<std::byte> content_;
 };
 
-TEST_F(BlockFileTest, GrowsBitByBitAndReadsBack) {
+TEST_F(BlockFileTest, AppendsAndReadsBack) {
     SegmentManifest::File file{"f", 0, {}};
     for (const std::size_t n :
          {std::size_t{100}, std::size_t{4096}, kBlockBytes, kBlockBytes + 1, content_.size()}) {
@@ -67,13 +67,13 @@ TEST_F(BlockFileTest, GrowsBitByBitAndReadsBack) {
     }
     EXPECT_EQ(checksum_file(directory_, "f").value(), file);
     EXPECT_TRUE(verify_file(directory_, file).ok());
-    // An older manifest still holds after the file has grown.
+    // An older manifest stays valid after the file has grown.
     SegmentManifest::File older{"f", 0, {}};
     extend_checksums(older, content(5000));
     EXPECT_TRUE(read(older).ok());
 }
 
-TEST_F(BlockFileTest, FindsDamage) {
+TEST_F(BlockFileTest, DetectsCorruption) {
     SegmentManifest::File file{"f", 0, {}};
     EXPECT_EQ(read({"f", 5, {1}}).error().code, ErrorCode::kChecksum);  // missing
     ASSERT_TRUE(write_durably(path(), 0, content_).ok());
@@ -101,7 +101,7 @@ class FailSync final : public storage::FileObserver {
     bool fail = true;
 };
 
-TEST_F(BlockFileTest, AMappedChunkIsKeptAndAFailedSyncIsNeverForgotten) {
+TEST_F(BlockFileTest, MappedChunkPersistsAndSyncFailureIsSticky) {
     {
         MappedChunks chunks(path());
         const auto memory = chunks.chunk(0, 8192).value();
@@ -120,11 +120,11 @@ TEST_F(BlockFileTest, AMappedChunkIsKeptAndAFailedSyncIsNeverForgotten) {
     EXPECT_TRUE(std::equal(memory.begin(), memory.end(), content_.begin()));
 }
 
-TEST_F(BlockFileTest, WhatAMappedChunkHadNoRoomForIsWrittenWithTheNextSync) {
+TEST_F(BlockFileTest, SyncWritesPagesThatHitAFullDisk) {
     MappedChunks chunks(path());
     const auto memory = chunks.chunk(0, 8192).value();
     std::copy_n(content_.begin(), 4096, memory.begin());
-    // What the system sends for a write without room; a process may send it to itself.
+    // Simulate the signal that the kernel sends when a mapped write finds the disk full.
     siginfo_t info{};
     info.si_signo = SIGBUS;
     info.si_code = BUS_ADRERR;
@@ -134,14 +134,14 @@ TEST_F(BlockFileTest, WhatAMappedChunkHadNoRoomForIsWrittenWithTheNextSync) {
     const auto file = [this] { return storage::read_file(path() + "0").value(); };
     const auto* bytes = reinterpret_cast<const char*>(content_.data());
     EXPECT_EQ(file().substr(4096), std::string(4096, '\0'));
-    // What is durable stays as the file has it: memory may have lost it.
+    // The durable prefix must not be rewritten, because memory may have lost it.
     memory[4500] = ~memory[4500];
     ASSERT_TRUE(chunks.sync(0, memory.first(6096), 5000).ok());
     EXPECT_EQ(file().substr(5000, 1096), std::string(bytes + 5000, 1096));
     EXPECT_EQ(file().substr(4096, 904), std::string(904, '\0'));
 }
 
-TEST(MappedChunksTest, LeaveMappingsForOthers) {
+TEST(MappedChunksTest, LeavesMappingsForOtherUses) {
     EXPECT_EQ(MappedChunks::chunks_max(65'530), 61'434U);
     EXPECT_EQ(MappedChunks::chunks_max(1'000), 500U);
 }

@@ -21,9 +21,9 @@ namespace {
 constexpr std::size_t kUsualMappings = 65'530;  // Linux, proc(5): max_map_count
 constexpr std::size_t kOtherMappings = 4096;
 
-std::atomic<std::size_t> chunks_mapped{0};  // in the process
+std::atomic<std::size_t> chunks_mapped{0};  // process-wide
 
-/// Read each time: an operator may raise it while the server runs.
+/// Not cached, because an operator may raise the limit while the server runs.
 std::size_t mappings_allowed() {
     std::ifstream file("/proc/sys/vm/max_map_count");
     std::size_t allowed = 0;
@@ -31,7 +31,7 @@ std::size_t mappings_allowed() {
 }
 
 Status check_mappings(const std::string& path) {
-    // Far below any limit nobody has to be asked.
+    // Avoid reading /proc while far below any realistic limit.
     const auto mapped = chunks_mapped.load();
     if (mapped < kOtherMappings) return {};
     const auto allowed = mappings_allowed();
@@ -51,7 +51,7 @@ std::size_t MappedChunks::chunks_max(std::size_t mappings) {
 MappedChunks::~MappedChunks() {
     for (auto& chunk : chunks_) {
         if (chunk.memory.empty()) continue;
-        chunk.cover = {};
+        chunk.guard = {};
         ::munmap(chunk.memory.data(), chunk.memory.size());
         chunks_mapped.fetch_sub(1);
     }
@@ -65,7 +65,7 @@ Result<std::span<std::byte>> MappedChunks::chunk(std::size_t index, std::size_t 
     if (fd < 0) return storage::file_error(errno, "cannot open", path);
     if (const int code = ::posix_fallocate(fd, 0, static_cast<off_t>(size)); code != 0) {
         ::close(fd);
-        return storage::file_error(code, "cannot take space for", path);
+        return storage::file_error(code, "cannot allocate space for", path);
     }
     auto* memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     const int code = errno;
@@ -81,7 +81,8 @@ Result<std::span<std::byte>> MappedChunks::chunk(std::size_t index, std::size_t 
 Status MappedChunks::sync(std::size_t index, std::span<const std::byte> content,
                           std::uint64_t durable) {
     const auto path = prefix_ + std::to_string(index);
-    if (lost_) return Error{ErrorCode::kIo, "cannot sync " + path + ": an earlier sync failed"};
+    if (sync_failed_)
+        return Error{ErrorCode::kIo, "cannot sync " + path + ": an earlier sync failed"};
     const int fd = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
     if (fd < 0) return storage::file_error(errno, "cannot open", path);
     if (is_detached(content)) {
@@ -92,8 +93,8 @@ Status MappedChunks::sync(std::size_t index, std::span<const std::byte> content,
     }
     auto synced = storage::sync_file(fd, path);
     ::close(fd);
-    // The kernel may have dropped the pages it could not write, and calls them clean now.
-    lost_ = !synced.ok();
+    // After a failed fsync, the kernel may have dropped the dirty pages and marked them clean.
+    sync_failed_ = !synced.ok();
     return synced;
 }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Chunks of rows that are files mapped into memory, for vectors that are to stay on disk.
-// Thread safety: one writer calls chunk(), one checkpointer sync(), at once. Ownership: owns the
-// mappings. Errors: kIo, kInsufficientStorage. The space of a chunk is taken when it is made; a
-// later write may find none even so, on file systems that copy on write, and then stays in memory
-// until sync() (common/file_pages.hpp).
+// Vector chunks that are memory-mapped files, for on-disk vectors. Disk space is allocated when a
+// chunk is created. On copy-on-write file systems a later write can still find the disk full, and
+// then stays in memory until sync() (see MappingGuard).
+//
+// Thread safety: one writer calls chunk(), concurrently with one checkpointer that calls sync().
+// Ownership: owns the mappings.
+// Errors: kIo, kInsufficientStorage.
 #pragma once
 
 #include <span>
@@ -17,28 +19,27 @@ namespace qdrantd::segment {
 
 class MappedChunks final : public vec::ChunkSource {
   public:
-    /// Files are named `prefix` + number of the chunk.
+    /// Each file is named `prefix` followed by the chunk number.
     explicit MappedChunks(std::string prefix) : prefix_(std::move(prefix)) {}
     ~MappedChunks() override;
 
     Result<std::span<std::byte>> chunk(std::size_t index, std::size_t size) override;
-    /// Makes `content`, which is in the chunk's memory from its beginning on, durable. So much of
-    /// it is already, and is not written again: memory may have lost it since.
-    /// kInsufficientStorage: there is no room for it now. After other failures every later call
-    /// fails.
+    /// Makes `content`, a prefix of the chunk's memory, durable. The first `durable` bytes are
+    /// already on disk and are not rewritten, because memory may have lost them since.
+    /// kInsufficientStorage can be retried; after a failed fsync, every later call fails.
     Status sync(std::size_t index, std::span<const std::byte> content, std::uint64_t durable);
 
-    /// Of a process whose system allows `mappings`: as many chunks. The rest is for memory, threads
-    /// and other files, which fail in worse ways.
+    /// The number of chunks that a process may map if its limit is `mappings`. The remainder is
+    /// reserved for memory, threads and other files, whose failures are harder to handle.
     [[nodiscard]] static std::size_t chunks_max(std::size_t mappings);
 
   private:
     struct Chunk {
-        std::span<std::byte> memory;  // empty: nobody asked for it
-        MappingGuard cover = {};
+        std::span<std::byte> memory;  // empty until the chunk is requested
+        MappingGuard guard = {};
     };
     const std::string prefix_;
-    bool lost_ = false;  // of the one checkpointer
+    bool sync_failed_ = false;  // owned by the checkpointer
     std::vector<Chunk> chunks_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file of points: which point was in which slot after one operation. Opening reads it and
-// follows the log from there, which takes a tenth of the time that the rows of the store take; they
-// are read where there is no good file. Format: docs/formats/segment.md.
+// The points file records the slot of every point as of one mutation. Loading it and replaying the
+// log from there is ten times faster than reading the points from the store, which is the fallback
+// if there is no usable file. docs/formats/segment.md describes the format.
 #include <algorithm>
 #include <array>
 
@@ -17,23 +17,23 @@ namespace qdrantd::segment {
 namespace {
 
 constexpr std::uint8_t kPointsVersion = 1;
-constexpr std::size_t kSlotsAtOnce = 4096;
-/// Following this much of the log takes some milliseconds.
-constexpr std::uint64_t kLeastLogged = 4UL << 20;
-/// Rows of fewer points are read as fast as a file.
-constexpr std::uint64_t kWorthAtStop = 10'000;
+constexpr std::size_t kPointsFileBatchSlots = 4096;
+/// Replaying this much log takes only a few milliseconds.
+constexpr std::uint64_t kLogBytesBeforeRewrite = 4UL << 20;
+/// Fewer points load from the store as fast as from a file.
+constexpr std::uint64_t kPointsForFileAtStop = 10'000;
 
-Error disagreeing(const std::string& what) {
-    return {ErrorCode::kChecksum, "the file of points and the segment disagree: " + what};
+Error inconsistent_points_file(const std::string& problem) {
+    return {ErrorCode::kChecksum, "the points file is inconsistent with the segment: " + problem};
 }
 
-/// A new file in parts, so that memory stays bounded.
-class PartWriter {
+/// Writes a new file in pieces, so that memory stays bounded.
+class PointsFileWriter {
   public:
-    PartWriter(std::string directory, std::string name) : directory_(std::move(directory)) {
+    PointsFileWriter(std::string directory, std::string name) : directory_(std::move(directory)) {
         file_.name = std::move(name);
     }
-    /// What is to be written next; call flush_full() now and then.
+    /// Append to this buffer and call flush_full() regularly.
     std::string& buffer() { return buffer_; }
     Status flush_full() {
         while (buffer_.size() >= kPartBytes)
@@ -67,21 +67,21 @@ class PartWriter {
 }  // namespace
 
 Result<SegmentManifest::File> Segment::Impl::write_points(const ReadView& view,
-                                                          const VectorColumnSet& list,
+                                                          const VectorColumnSet& vector_columns,
                                                           const std::string& name) const {
-    PartWriter writer(options.directory, name);
+    PointsFileWriter writer(options.directory, name);
     auto& out = writer.buffer();
     ByteWriter w(out);
     w.u8(kPointsVersion);
     w.u64(view.seq().value);
     w.u32(view.slots());
-    const auto& all = list.all;
+    const auto& all = vector_columns.all;
     w.varint(all.size());
     for (const auto& column : all)
         w.str(column->name());
     std::vector<Slot> slots;
     std::optional<model::PointId> from;
-    while (id_tracker.next_slots(view, from, from.has_value(), kSlotsAtOnce, slots)) {
+    while (id_tracker.next_slots(view, from, from.has_value(), kPointsFileBatchSlots, slots)) {
         for (const auto slot : slots) {
             w.u32(slot);
             w.u64(columns.version.load(slot));
@@ -99,23 +99,24 @@ Result<SegmentManifest::File> Segment::Impl::write_points(const ReadView& view,
     return writer.finish();
 }
 
-Status Segment::Impl::save_points(const ReadView& view, const VectorColumnSet& list, bool stopping,
-                                  std::uint64_t logged, SegmentManifest& manifest) {
-    const bool due = points_file
-                         ? logged >= std::max(points_file->file.bytes, kLeastLogged)
-                         : logged >= kLeastLogged || (stopping && view.live() >= kWorthAtStop);
+Status Segment::Impl::save_points(const ReadView& view, const VectorColumnSet& vector_columns,
+                                  bool stopping, std::uint64_t logged, SegmentManifest& manifest) {
+    const bool due =
+        points_file
+            ? logged >= std::max(points_file->file.bytes, kLogBytesBeforeRewrite)
+            : logged >= kLogBytesBeforeRewrite || (stopping && view.live() >= kPointsForFileAtStop);
     const bool is_current = points_file && points_file->seq == view.seq();
     if (view.slots() > 0 && due && !is_current) {
         points_file.reset();
         std::string name;
-        // Never one that a manifest still in force may use.
+        // Never reuse a name, because the current durable manifest may still refer to it.
         do {
             name = "points-" + std::to_string(++points_number);
         } while (storage::file_exists(options.directory + "/" + name));
-        auto written = write_points(view, list, name);
+        auto written = write_points(view, vector_columns, name);
         if (!written.ok()) {
             ignore_result(storage::remove_file(options.directory + "/" + name),
-                          "why it was not written says more");
+                          "the write error is reported instead");
             return written.error();
         }
         points_file = PointsFile{std::move(written).value(), view.seq()};
@@ -124,10 +125,10 @@ Status Segment::Impl::save_points(const ReadView& view, const VectorColumnSet& l
     return {};
 }
 
-/// Every slot counts as dead unless a point is in it.
+/// New slots start out tombstoned, and loading a point revives its slot.
 Status Segment::Impl::tombstone_until(Slot until) {
     if (until <= loaded_slots) return {};
-    // Vectors have room for what is in their files.
+    // The vector columns already have memory for the slots in their files.
     const auto first = std::max(loaded_slots, saved_slots);
     if (until > first) QD_TRY(reserve(first, until - first));
     columns.reserve(until - 1);
@@ -140,57 +141,60 @@ Status Segment::Impl::tombstone_until(Slot until) {
 }
 
 Status Segment::Impl::load_points_file(const SegmentManifest& manifest) {
-    const auto file = std::find_if(manifest.files.begin(), manifest.files.end(),
-                                   [](const auto& one) { return one.name.starts_with("points-"); });
+    const auto file =
+        std::find_if(manifest.files.begin(), manifest.files.end(),
+                     [](const auto& entry) { return entry.name.starts_with("points-"); });
     if (file == manifest.files.end() || options.log_first == OpSeq(UINT64_MAX)) return {};
-    const auto drop = [&](const std::string& why) {
-        log_warn("engine", "points_dropped", "file={} reason=\"{}\"; rows are read instead",
-                 file->name, why);
+    const auto discard = [&](const std::string& reason) {
+        log_warn("engine", "point_table_discarded",
+                 "file={}/{} reason=\"{}\"; loading points from the store", options.directory,
+                 file->name, reason);
         return Status();
     };
     std::string content(file->bytes, '\0');
     const auto read = read_verified(options.directory + "/" + file->name, *file,
                                     std::as_writable_bytes(std::span(content)));
-    if (!read.ok()) return drop(describe(read.error()));
+    if (!read.ok()) return discard(describe(read.error()));
     ByteReader r(content);
-    if (r.u8() != kPointsVersion) return drop("it is of another version");
+    if (r.u8() != kPointsVersion) return discard("it has an unknown version");
     const OpSeq seq(r.u64());
     const auto slots = r.u32();
     std::vector<VectorColumn*> named;
     const auto count = r.varint();
     for (std::uint64_t i = 0; i < count && r.ok(); ++i) {
         const auto column = column_of(std::string(r.str()));
-        if (!column.ok()) return drop("it has another vector");
+        if (!column.ok()) return discard("it refers to an unknown vector");
         named.push_back(*column);
     }
-    if (!r.ok() || seq > covered || slots > manifest.slots) return drop("its head is malformed");
+    if (!r.ok() || seq > covered || slots > manifest.slots)
+        return discard("its header is malformed");
     if (seq < covered && options.log_first.value > seq.value + 1)
-        return drop("the log does not reach back to it");
+        return discard("the log does not reach back to it");
     QD_TRY(load_point_rows(r.take(r.left()), slots, named));
     replayed_slots = slots;
     points_file = PointsFile{*file, seq};
     return {};
 }
 
-/// REQUIRES: tombstone_until() dealt with the slots of the checkpoint.
+/// REQUIRES: tombstone_until() has been called for the slots of the checkpoint.
 Status Segment::Impl::load_point_rows(std::string_view rows, Slot slots,
-                                   const std::vector<VectorColumn*>& named) {
-    constexpr std::size_t kRowLeast = sizeof(Slot) + sizeof(std::uint64_t) + 9;
+                                      const std::vector<VectorColumn*>& named) {
+    constexpr std::size_t kRowBytesMin = sizeof(Slot) + sizeof(std::uint64_t) + 9;
     std::vector<Slot> live;
-    live.reserve(rows.size() / kRowLeast);
+    live.reserve(rows.size() / kRowBytesMin);
     std::vector<std::int64_t> present(named.size());
     while (!rows.empty()) {
         ByteReader r(rows);
         const auto slot = r.u32();
         const auto version = r.u64();
         if (!r.ok() || slot >= slots || columns.tombstoned[slot] == 0)
-            return disagreeing("an impossible slot");
+            return inconsistent_points_file("invalid slot");
         rows = rows.substr(rows.size() - r.left());
         QD_ASSIGN(columns.id[slot], model::PointId::take_key(rows));
         columns.version[slot] = version;
         columns.tombstoned[slot] = 0;
         const auto mask = (named.size() + 7) / 8;
-        if (rows.size() < mask) return disagreeing("a cut row");
+        if (rows.size() < mask) return inconsistent_points_file("truncated row");
         for (std::size_t i = 0; i < named.size(); ++i) {
             if (named[i] == nullptr) continue;
             const bool has = (static_cast<unsigned>(rows[i / 8]) >> (i % 8) & 1U) != 0;
@@ -208,11 +212,11 @@ Status Segment::Impl::load_point_rows(std::string_view rows, Slot slots,
     return {};
 }
 
-/// Takes a point out of its slot, which nobody sees any more.
+/// No reader exists during replay, so the slot needs no sequence number.
 void Segment::Impl::tombstone_replayed(Slot slot) {
     columns.tombstoned[slot] = 1;
-    const auto list = vectors();
-    for (const auto& column : list->all)
+    const auto vector_columns = vectors();
+    for (const auto& column : vector_columns->all)
         column->count_live(column->has(slot) ? -1 : 0);
     --staging.live;
 }
@@ -223,23 +227,24 @@ Status Segment::Impl::replay_put(OpSeq seq, const std::vector<NewPoint>& points)
     added.reserve(points.size());
     for (const auto& point : points) {
         QD_TRY(admit(*point.vectors));
-        const auto list = vectors();
+        const auto vector_columns = vectors();
         const auto slot = replayed_slots++;
         if ((slot < saved_slots) != (seq <= covered))
-            return disagreeing("another number of slots than the log has");
-        if (const auto before = id_tracker.latest(*point.id); before != kNoSlot) tombstone_replayed(before);
+            return inconsistent_points_file("its slot count does not match the log");
+        if (const auto before = id_tracker.latest(*point.id); before != kNoSlot)
+            tombstone_replayed(before);
         columns.id[slot] = *point.id;
         if (seq > covered) {
             QD_TRY(put_vectors(slot, *point.vectors));
         } else {
-            // Its vectors are in their files.
-            for (const auto& column : list->all)
+            // The vectors are already in the checkpoint's files.
+            for (const auto& column : vector_columns->all)
                 column->set_present(slot,
                                     model::find_vector(*point.vectors, column->name()) != nullptr);
         }
         columns.version[slot] = seq.value;
         columns.tombstoned[slot] = 0;
-        for (const auto& column : list->all)
+        for (const auto& column : vector_columns->all)
             column->count_live(column->has(slot) ? 1 : 0);
         ++staging.live;
         added.push_back(slot);

@@ -17,7 +17,7 @@ namespace {
 using index::QuantizedPages;
 
 constexpr std::size_t kPagesPerFile = 32;
-// Then each page has a checksum of its own in the manifest.
+// This gives each page its own checksum in the manifest.
 static_assert(QuantizedPages::kBytes == kBlockBytes);
 
 }  // namespace
@@ -32,24 +32,26 @@ class QuantizedFiles::Saved final : public index::SavedQuantizedPages {
         const auto& file = files_[number / kPagesPerFile];
         const auto read =
             read_verified_block(directory_ + "/" + file.name, file, number % kPagesPerFile, page);
-        if (!read.ok() && !damaged_.exchange(true)) {
-            log_warn("engine", "codes_dropped", "file={} reason=\"{}\"; they are made anew",
+        if (!read.ok() && !corrupt_.exchange(true)) {
+            log_warn("engine", "quantized_vectors_discarded",
+                     "file={}/{} reason=\"{}\"; the vectors will be quantized again", directory_,
                      file.name, describe(read.error()));
         }
         return read.ok();
     }
-    [[nodiscard]] bool is_damaged() const { return damaged_.load(); }
+    [[nodiscard]] bool is_corrupt() const { return corrupt_.load(); }
 
   private:
     const std::string directory_;
     const std::vector<SegmentManifest::File> files_;
-    mutable std::atomic<bool> damaged_{false};
+    mutable std::atomic<bool> corrupt_{false};
 };
 
 QuantizedFiles::QuantizedFiles(std::string directory, std::uint32_t number)
     : directory_(std::move(directory)), prefix_("codes-" + std::to_string(number) + "-") {}
 
-std::shared_ptr<const index::SavedQuantizedPages> QuantizedFiles::load(const SegmentManifest& manifest) {
+std::shared_ptr<const index::SavedQuantizedPages> QuantizedFiles::load(
+    const SegmentManifest& manifest) {
     for (const auto& file : manifest.files) {
         if (file.name.starts_with(prefix_) && file.bytes == kPagesPerFile * QuantizedPages::kBytes)
             files_.push_back(file);
@@ -58,9 +60,10 @@ std::shared_ptr<const index::SavedQuantizedPages> QuantizedFiles::load(const Seg
     return loaded_;
 }
 
-Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages, std::size_t first) {
+Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages,
+                                                    std::size_t first) {
     SegmentManifest::File file;
-    // Never a name that a manifest still in force may use.
+    // Never reuse a name, because the current durable manifest may still refer to it.
     do {
         file.name = prefix_ + std::to_string(++last_number_);
     } while (storage::file_exists(directory_ + "/" + file.name));
@@ -69,7 +72,7 @@ Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages,
     for (std::size_t i = 0; i < kPagesPerFile; ++i) {
         pages.write(first + i, page);
         if (auto written = write_durably(path, file.bytes, page); !written.ok()) {
-            ignore_result(storage::remove_file(path), "why it was not written says more");
+            ignore_result(storage::remove_file(path), "the write error is reported instead");
             return std::move(written).error();
         }
         file.bytes += page.size();
@@ -79,20 +82,20 @@ Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages,
 }
 
 Status QuantizedFiles::save(const QuantizedPages& pages, Slot indexed_end) {
-    if (loaded_ != nullptr && loaded_->is_damaged()) files_.clear();
+    if (loaded_ != nullptr && loaded_->is_corrupt()) files_.clear();
     loaded_.reset();
-    const auto whole = pages.whole(indexed_end) / kPagesPerFile;
-    if (whole == 0) {
+    const auto complete_files = pages.whole(indexed_end) / kPagesPerFile;
+    if (complete_files == 0) {
         files_.clear();
         return {};
     }
     if (!files_.empty()) {
         std::vector<std::byte> first(QuantizedPages::kBytes);
         pages.write(0, first);
-        // Rows are coded in another way now.
+        // A different first page means that the quantizer has changed.
         if (checksum64(first) != files_.front().checksums.front()) files_.clear();
     }
-    while (files_.size() < whole) {
+    while (files_.size() < complete_files) {
         QD_ASSIGN(auto file, write(pages, files_.size() * kPagesPerFile));
         files_.push_back(std::move(file));
     }

@@ -1,28 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files of a graph's codes, so that a start need not code every row anew: full ones of 32 MiB,
-// which are written once. What is behind the last of them is coded again. How to use: load() before
-// anything else where there are files; save() and then list() at checkpoints. Thread safety: one
-// checkpointer. Ownership: owns the files. Errors: kIo, kInsufficientStorage; codes of files that
-// are missing or damaged are made anew. Format: docs/formats/vector-chunks.md.
+// Persists the quantized vectors of a graph, so that start-up need not quantize everything again.
+// Each file has exactly 32 MiB and is written once; the vectors after the last file are quantized
+// again. Call load() first if there are files, and save() followed by list() at checkpoints.
+// docs/formats/vector-chunks.md describes the format.
+//
+// Thread safety: one checkpointer.
+// Ownership: owns the files.
+// Errors: kIo, kInsufficientStorage. The contents of missing or corrupt files are recomputed.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include <qdrantd/segment/segment_manifest.hpp>
 #include <qdrantd/index/quantized_pages.hpp>
+#include <qdrantd/segment/segment_manifest.hpp>
 
 namespace qdrantd::segment {
 
 class QuantizedFiles {
   public:
-    /// `number`: of the vector, in file names.
+    /// `number` is the column's file number.
     QuantizedFiles(std::string directory, std::uint32_t number);
 
-    /// Null: the manifest has none.
+    /// Returns null if the manifest lists no such files.
     std::shared_ptr<const index::SavedQuantizedPages> load(const SegmentManifest& manifest);
-    /// Codes of slots below `indexed_end`.
+    /// Saves the quantized vectors of the slots below `indexed_end`.
     Status save(const index::QuantizedPages& pages, Slot indexed_end);
     void list(SegmentManifest& manifest) const;
     void invalidate() { files_.clear(); }
@@ -35,7 +38,7 @@ class QuantizedFiles {
     const std::string prefix_;
     std::uint64_t last_number_ = 0;
     std::vector<SegmentManifest::File> files_;
-    std::shared_ptr<const Saved> loaded_;  // until codes were made of it
+    std::shared_ptr<const Saved> loaded_;  // held until the next save()
 };
 
 }  // namespace qdrantd::segment

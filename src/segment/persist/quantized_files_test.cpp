@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Codes that come back from files are those that were made of the rows.
+// Quantized vectors that are loaded from files must equal the ones that were computed.
 #include <filesystem>
 #include <fstream>
 
@@ -13,9 +13,9 @@ namespace {
 using model::Distance;
 using model::PointId;
 
-class CodeFilesTest : public ::testing::Test {
+class QuantizedFilesTest : public ::testing::Test {
   protected:
-    /// 1,100 of them have codes of more than 32 MiB.
+    /// With this dimension, 1,100 quantized vectors exceed one 32 MiB file.
     static constexpr std::uint32_t kDimension = 32768;
 
     static model::CollectionConfig quantized() {
@@ -31,15 +31,15 @@ class CodeFilesTest : public ::testing::Test {
     void put(Random& random, std::uint64_t first, std::uint64_t end) {
         for (auto id = first; id < end; ++id) {
             model::DenseVector vector(kDimension);
-            for (auto& number : vector)
-                number = static_cast<float>(random.unit() - 0.5);
+            for (auto& component : vector)
+                component = static_cast<float>(random.unit() - 0.5);
             s_.put(PointId(id), std::move(vector));
         }
         s_.index_all();
         s_.checkpoint(true);
     }
 
-    std::vector<std::string> code_files() {
+    std::vector<std::string> quantized_files() {
         std::vector<std::string> names;
         for (const auto& file : s_.manifest().files) {
             if (file.name.starts_with("codes-")) names.push_back(file.name);
@@ -55,14 +55,14 @@ class CodeFilesTest : public ::testing::Test {
         s_.index_all();
     }
 
-    /// By codes alone.
-    std::string answers() {
+    /// Searches without rescoring.
+    std::string search_results() {
         Random random(7);
         std::string out;
         for (int i = 0; i < 5; ++i) {
             model::DenseVector vector(kDimension);
-            for (auto& number : vector)
-                number = static_cast<float>(random.unit() - 0.5);
+            for (auto& component : vector)
+                component = static_cast<float>(random.unit() - 0.5);
             auto request = nearest(std::move(vector), 10);
             request.params.rescore = false;
             const auto found = s_->query(request, Deadline::never()).value();
@@ -75,40 +75,40 @@ class CodeFilesTest : public ::testing::Test {
     SegmentFixture s_{quantized()};
 };
 
-TEST_F(CodeFilesTest, SpareAStartTheCoding) {
+TEST_F(QuantizedFilesTest, AreReusedAfterRestartAndRebuiltWhenCorrupt) {
     Random random(run_seed());
     put(random, 0, 600);
-    EXPECT_TRUE(code_files().empty()) << "few rows are coded in a moment";
+    EXPECT_TRUE(quantized_files().empty()) << "less than one file is not saved";
     put(random, 600, 1100);
-    const auto saved = code_files();
+    const auto saved = quantized_files();
     ASSERT_EQ(saved.size(), 1U);
-    const auto before = answers();
+    const auto before = search_results();
     reopen();
-    EXPECT_EQ(answers(), before);
+    EXPECT_EQ(search_results(), before);
     s_.checkpoint(true);
-    EXPECT_EQ(code_files(), saved) << "written once";
+    EXPECT_EQ(quantized_files(), saved) << "written once";
 
     const auto path = s_.directory() + "/" + saved.front();
     std::fstream(path, std::ios::in | std::ios::out | std::ios::binary).seekp(5 << 20).put('x');
     reopen();
-    EXPECT_EQ(answers(), before);
+    EXPECT_EQ(search_results(), before);
     s_.checkpoint(true);
-    const auto renewed = code_files();
+    const auto renewed = quantized_files();
     ASSERT_EQ(renewed.size(), 1U);
     EXPECT_NE(renewed, saved);
     EXPECT_FALSE(storage::file_exists(path));
 
     std::filesystem::remove(s_.directory() + "/" + renewed.front());
     reopen();
-    // The way to code rows was in that file, too.
-    EXPECT_NE(answers(), "");
+    // The file also held the quantizer's parameters, so the scores may differ.
+    EXPECT_NE(search_results(), "");
     s_.checkpoint(true);
-    EXPECT_EQ(code_files().size(), 1U);
+    EXPECT_EQ(quantized_files().size(), 1U);
 
     s_.config().quantization.reset();
     reopen();
     s_.checkpoint(true);
-    EXPECT_TRUE(code_files().empty());
+    EXPECT_TRUE(quantized_files().empty());
 }
 
 }  // namespace

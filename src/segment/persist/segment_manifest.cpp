@@ -9,34 +9,35 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Dense vectors of float32 that were there from the beginning, in the order of their numbers.
-constexpr std::uint8_t kFirstForm = 1;
-constexpr std::uint8_t kAnyVectors = 2;
+/// Version 1 can describe only dense float32 vectors that exist since the collection was created,
+/// in the order of their file numbers.
+constexpr std::uint8_t kManifestV1 = 1;
+constexpr std::uint8_t kManifestV2 = 2;
 
-Error damaged_manifest(const char* what) {
-    return {ErrorCode::kChecksum, std::string("segment manifest is damaged: ") + what};
+Error corrupt_manifest(const char* problem) {
+    return {ErrorCode::kChecksum, std::string("segment manifest is corrupt: ") + problem};
 }
 
-bool fits_first_form(const std::vector<SegmentManifest::Vector>& vectors) {
+bool fits_version_1(const std::vector<SegmentManifest::Vector>& vectors) {
     for (std::size_t i = 0; i < vectors.size(); ++i) {
         const auto& vector = vectors[i];
         if (vector.file_number != i || vector.first != 0 ||
             vector.kind != SegmentManifest::Kind::kDense ||
             vector.datatype != model::Datatype::kFloat32 ||
-            vector.distance != model::Distance::kCosine)  // only of names added later
+            vector.distance != model::Distance::kCosine)  // set only for vectors added later
             return false;
     }
     return true;
 }
 
-void write_vector(const SegmentManifest::Vector& vector, std::uint8_t form, ByteWriter& w) {
+void write_vector(const SegmentManifest::Vector& vector, std::uint8_t version, ByteWriter& w) {
     w.str(vector.name);
     w.u32(vector.dimension);
     w.str(vector.graph_file);
     w.u32(vector.graph_covers);
     w.u32(vector.m);
     w.u32(vector.ef_construct);
-    if (form == kFirstForm) return;
+    if (version == kManifestV1) return;
     w.u32(vector.file_number);
     w.u32(vector.first);
     w.u8(static_cast<std::uint8_t>(vector.kind));
@@ -45,27 +46,27 @@ void write_vector(const SegmentManifest::Vector& vector, std::uint8_t form, Byte
 }
 
 template <typename E>
-E word(ByteReader& r, E last, bool& known) {
+E read_enum(ByteReader& r, E last, bool& known) {
     const auto number = r.u8();
     known = known && number <= static_cast<std::uint8_t>(last);
     return known ? static_cast<E>(number) : last;
 }
 
-/// False: it has a word of a later build.
-bool read_vector(ByteReader& r, std::uint8_t form, SegmentManifest::Vector& vector) {
+/// Returns false if the entry has an enum value from a newer build.
+bool read_vector(ByteReader& r, std::uint8_t version, SegmentManifest::Vector& vector) {
     vector.name = std::string(r.str());
     vector.dimension = r.u32();
     vector.graph_file = std::string(r.str());
     vector.graph_covers = r.u32();
     vector.m = r.u32();
     vector.ef_construct = r.u32();
-    if (form == kFirstForm) return true;
+    if (version == kManifestV1) return true;
     bool known = true;
     vector.file_number = r.u32();
     vector.first = r.u32();
-    vector.kind = word(r, SegmentManifest::Kind::kUnconfigured, known);
-    vector.datatype = word(r, model::Datatype::kTurbo16, known);
-    vector.distance = word(r, model::Distance::kManhattan, known);
+    vector.kind = read_enum(r, SegmentManifest::Kind::kUnconfigured, known);
+    vector.datatype = read_enum(r, model::Datatype::kTurbo16, known);
+    vector.distance = read_enum(r, model::Distance::kManhattan, known);
     return known;
 }
 
@@ -84,16 +85,16 @@ const SegmentManifest::Vector* SegmentManifest::find_vector(const std::string& n
 }
 
 std::string SegmentManifest::encode() const {
-    const auto form = fits_first_form(vectors) ? kFirstForm : kAnyVectors;
+    const auto version = fits_version_1(vectors) ? kManifestV1 : kManifestV2;
     std::string out;
     ByteWriter w(out);
-    w.u8(form);
+    w.u8(version);
     w.u32(number);
     w.u64(covered.value);
     w.u32(slots);
     w.varint(vectors.size());
     for (const auto& vector : vectors)
-        write_vector(vector, form, w);
+        write_vector(vector, version, w);
     w.varint(files.size());
     for (const auto& file : files) {
         w.str(file.name);
@@ -107,13 +108,13 @@ std::string SegmentManifest::encode() const {
 }
 
 Result<SegmentManifest> SegmentManifest::decode(std::string_view bytes) {
-    const Error unknown{ErrorCode::kFormat, "segment manifest of an unknown version"};
-    if (bytes.size() < 9) return damaged_manifest("too short");
-    const auto form = static_cast<std::uint8_t>(bytes[0]);
-    if (form != kFirstForm && form != kAnyVectors) return unknown;
+    const Error unknown{ErrorCode::kFormat, "segment manifest has an unknown version"};
+    if (bytes.size() < 9) return corrupt_manifest("too short");
+    const auto version = static_cast<std::uint8_t>(bytes[0]);
+    if (version != kManifestV1 && version != kManifestV2) return unknown;
     const auto body = bytes.substr(0, bytes.size() - 8);
     if (ByteReader(bytes.substr(body.size())).u64() != checksum64(body)) {
-        return damaged_manifest("wrong checksum");
+        return corrupt_manifest("wrong checksum");
     }
     ByteReader r(body);
     r.u8();
@@ -125,7 +126,7 @@ Result<SegmentManifest> SegmentManifest::decode(std::string_view bytes) {
     for (std::uint64_t i = 0; i < vectors && r.ok(); ++i) {
         auto& vector = out.vectors.emplace_back();
         vector.file_number = static_cast<std::uint32_t>(i);
-        if (!read_vector(r, form, vector)) return unknown;
+        if (!read_vector(r, version, vector)) return unknown;
     }
     const auto files = r.varint();
     for (std::uint64_t i = 0; i < files && r.ok(); ++i) {
@@ -136,7 +137,7 @@ Result<SegmentManifest> SegmentManifest::decode(std::string_view bytes) {
         for (std::uint64_t k = 0; k < sums && r.ok(); ++k)
             file.checksums.push_back(r.u64());
     }
-    if (!r.ok() || !r.at_end()) return damaged_manifest("malformed");
+    if (!r.ok() || !r.at_end()) return corrupt_manifest("malformed");
     return out;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Creating, opening and replaying. The file of points (segment_points.cpp), or else the store, says
-// which points there are and in which slots; the files and the replayed effects must have a row of
-// vectors for each of them.
+// Creating, opening and replaying a segment. The points file (points_file.cpp), or else the store,
+// says which points exist and in which slots. The vector files and the replayed mutations together
+// must supply the vectors of each of them.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -11,20 +11,20 @@
 #include <qdrantd/model/config/vector_generations.hpp>
 #include <qdrantd/storage/file.hpp>
 
-#include "segment/segment_impl.hpp"
 #include "segment/persist/store_keys.hpp"
+#include "segment/segment_impl.hpp"
 
 namespace qdrantd::segment {
 namespace {
 
-Error disagree(const std::string& what) {
-    return {ErrorCode::kChecksum, "segment and store disagree: " + what};
+Error inconsistent_store(const std::string& problem) {
+    return {ErrorCode::kChecksum, "segment and store disagree: " + problem};
 }
 
-/// So few payloads are read before it is open: some ten milliseconds.
-constexpr std::size_t kLoadedAtOnce = 4096;
+/// Up to this many payloads are indexed while opening, which takes tens of milliseconds.
+constexpr std::size_t kPayloadsLoadedOnOpen = 4096;
 
-/// A store that cannot be read counts as one that has some.
+/// Also returns true if the store cannot be read.
 bool has_keys(const storage::KvStore& store, std::uint32_t segment) {
     const auto begin = segment_begin(segment);
     for (const auto family : {kPointsFamily, kSlotsFamily, kPayloadFamily}) {
@@ -37,7 +37,7 @@ bool has_keys(const storage::KvStore& store, std::uint32_t segment) {
 }  // namespace
 
 Result<std::unique_ptr<Segment>> Segment::create(SegmentOptions options) {
-    // Erased ranges make reading slower for long, so a new store gets none.
+    // Range tombstones slow down reads for a long time, so write them only when necessary.
     if (has_keys(*options.store, options.number)) {
         storage::WriteBatch batch;
         erase_keys(options.number, batch);
@@ -55,7 +55,7 @@ Result<std::unique_ptr<Segment>> Segment::create(SegmentOptions options) {
 Result<std::unique_ptr<Segment>> Segment::open(SegmentOptions options,
                                                const SegmentManifest& manifest) {
     if (manifest.number != options.number) {
-        return Error{ErrorCode::kFormat, "the manifest is of another segment"};
+        return Error{ErrorCode::kFormat, "the manifest belongs to another segment"};
     }
     QD_TRY(storage::create_directories_durably(options.directory));
     auto impl = std::make_unique<Impl>(std::move(options));
@@ -71,7 +71,7 @@ Result<std::unique_ptr<Segment>> Segment::open(SegmentOptions options,
     return segment;
 }
 
-/// Of a name that a point is said to have; null where it was removed since.
+/// Returns the column for a stored name that a point refers to, or null if the name was removed.
 Result<VectorColumn*> Segment::Impl::column_of(const std::string& stored) {
     if (auto* column = vectors()->stored(stored)) return column;
     switch (vector_state(config.params, stored)) {
@@ -80,24 +80,25 @@ Result<VectorColumn*> Segment::Impl::column_of(const std::string& stored) {
         case model::VectorState::kNewerThanConfig:
             return add_unconfigured_column(stored);
         default:
-            return disagree("a point has an unknown vector");
+            return inconsistent_store("a point has an unknown vector");
     }
 }
 
-/// From the rows of the store, which are as of the last operation that was applied.
+/// Loads the points from the store, which reflects the last applied mutation.
 Status Segment::Impl::load_points() {
     const auto begin = segment_begin(options.number);
     const auto end = segment_end(options.number);
     const auto points = options.store->iterate(kPointsFamily, begin, end);
     std::vector<Slot> live;
-    std::optional<std::string> names;  // of the point before, and the columns they name
+    std::optional<std::string> names;  // cached from the previous point, as is `named`
     std::vector<VectorColumn*> named;
     for (points->seek(begin); points->valid(); points->next()) {
         QD_ASSIGN(const auto id, point_of_key(points->key()));
         QD_ASSIGN(const auto value, view_point_value(points->value()));
-        if (value.slot >= kNoSlot - 1) return disagree("a point has an impossible slot");
+        if (value.slot >= kNoSlot - 1) return inconsistent_store("a point has an invalid slot");
         QD_TRY(tombstone_until(value.slot + 1));
-        if (columns.tombstoned[value.slot] == 0) return disagree("two points share a slot");
+        if (columns.tombstoned[value.slot] == 0)
+            return inconsistent_store("two points share a slot");
         columns.id[value.slot] = id;
         columns.version[value.slot] = value.version;
         columns.tombstoned[value.slot] = 0;
@@ -110,9 +111,9 @@ Status Segment::Impl::load_points() {
             }
             names = std::string(value.vectors);
         }
-        for (auto* known : named) {
-            known->set_present(value.slot, true);
-            known->count_live(1);
+        for (auto* present_column : named) {
+            present_column->set_present(value.slot, true);
+            present_column->count_live(1);
         }
         live.push_back(value.slot);
     }
@@ -130,26 +131,28 @@ Status Segment::replay(OpSeq seq, const Mutation& mutation) {
     const auto count = slots_needed(mutation);
     if (count == 0) return {};
     QD_TRY(impl.reserve(impl.replayed_slots, count));
-    const auto enter = [&](const model::PointId& id, const model::NamedVectors& vectors) -> Status {
+    const auto replay_point = [&](const model::PointId& id,
+                                  const model::NamedVectors& vectors) -> Status {
         QD_TRY(impl.admit(vectors));
         const auto slot = impl.replayed_slots++;
-        const bool known = slot < impl.loaded_slots;
-        if (!known) {
+        const bool is_loaded = slot < impl.loaded_slots;
+        if (!is_loaded) {
             impl.loaded_slots = slot + 1;
             impl.columns.tombstoned[slot] = 1;
             impl.columns.previous[slot] = kNoSlot;
         }
         if (impl.columns.tombstoned[slot] == 0) {
             if (!(impl.columns.id[slot] == id)) {
-                return disagree("slot " + std::to_string(slot) + " holds another point");
+                return inconsistent_store("slot " + std::to_string(slot) + " holds another point");
             }
-            const auto list = impl.vectors();
-            for (const auto& column : list->all) {
+            const auto vector_columns = impl.vectors();
+            for (const auto& column : vector_columns->all) {
                 const bool has = model::find_vector(vectors, column->name()) != nullptr;
                 if (column->has(slot) == has) continue;
-                // A row lacks names that were removed when it was written.
+                // The stored row omits names that counted as removed when it was written.
                 if (!has || model::configured_name(column->name()) == column->name())
-                    return disagree("point " + id.to_string() + " has other vectors");
+                    return inconsistent_store("point " + id.to_string() +
+                                              " has different vectors in the log");
                 column->count_live(1);
             }
         }
@@ -158,10 +161,10 @@ Status Segment::replay(OpSeq seq, const Mutation& mutation) {
     };
     if (const auto* put = std::get_if<PutPoints>(&mutation)) {
         for (const auto& point : put->points)
-            QD_TRY(enter(point.id, point.vectors));
+            QD_TRY(replay_point(point.id, point.vectors));
     } else if (const auto* vectors = std::get_if<PutVectors>(&mutation)) {
         for (const auto& point : vectors->points)
-            QD_TRY(enter(point.id, point.vectors));
+            QD_TRY(replay_point(point.id, point.vectors));
     }
     return {};
 }
@@ -169,9 +172,9 @@ Status Segment::replay(OpSeq seq, const Mutation& mutation) {
 Status Segment::finish_replay(OpSeq applied) {
     auto& impl = *impl_;
     QD_ASSERT(impl.replaying);
-    if (applied < impl.covered) return disagree("the files are ahead of the store");
+    if (applied < impl.covered) return inconsistent_store("the files are ahead of the store");
     if (impl.loaded_slots > impl.replayed_slots) {
-        return disagree("the log does not reach the last slot");
+        return inconsistent_store("the log does not reach the last slot");
     }
     QD_TRY(impl.begin_payload_load());
     QD_TRY(impl.erase_leftovers());
@@ -179,9 +182,9 @@ Status Segment::finish_replay(OpSeq applied) {
     const auto live = impl.staging.live;
     impl.staging.restart(impl.replayed_slots, live);
     impl.views.publish({applied, impl.replayed_slots, live});
-    const auto list = impl.vectors();
-    for (const auto& column : list->all) {
-        // Others keep no statistics.
+    const auto vector_columns = impl.vectors();
+    for (const auto& column : vector_columns->all) {
+        // Only variable-length columns keep statistics.
         if (dynamic_cast<const VariableLengthColumn*>(column.get()) == nullptr) continue;
         impl.each_live(*column, [&](Slot slot) { column->on_point_added(slot); });
     }
@@ -192,22 +195,22 @@ Status Segment::Impl::begin_payload_load() {
     for (const auto& [path, schema] : options.schema) {
         const auto added = payload_index.add_field(path, schema);
         if (added.ok()) continue;
-        // Its filters read payloads then; better than to serve nothing.
-        log_error("engine", "field_not_indexed", "path={} error={:?}", path.to_string(),
-                  describe(added.error()));
+        // Filters on this field fall back to reading payloads, which is better than failing.
+        log_error("engine", "payload_index_failed", "directory={:?} path={} error={:?}",
+                  options.directory, path.to_string(), describe(added.error()));
     }
     std::vector<Slot> live;
     for (Slot slot = 0; slot < replayed_slots; ++slot) {
         if (columns.tombstoned[slot] == 0) live.push_back(slot);
     }
-    const bool later = options.defer_payload_load && live.size() > kLoadedAtOnce;
+    const bool is_deferred = options.defer_payload_load && live.size() > kPayloadsLoadedOnOpen;
     payload_index_load.begin(std::move(live), !options.schema.empty());
-    return later ? Status() : payload_index_load.finish();
+    return is_deferred ? Status() : payload_index_load.finish();
 }
 
 PayloadIndexLoad& Segment::payload_index_load() const { return impl_->payload_index_load; }
 
-/// Payloads that readers could see when the process ended, and nobody can now.
+/// Erases the payloads of tombstoned slots that had not been purged when the process ended.
 Status Segment::Impl::erase_leftovers() {
     const auto begin = segment_begin(options.number);
     const auto end = segment_end(options.number);
@@ -217,14 +220,14 @@ Status Segment::Impl::erase_leftovers() {
     if (!slots->valid()) return slots->status();
     for (; slots->valid(); slots->next()) {
         QD_ASSIGN(const auto slot, slot_of_key(slots->key()));
-        // There was once a row for every slot, also for those in use.
+        // Older builds wrote a row for every slot, including live ones.
         if (slot >= replayed_slots || columns.tombstoned[slot] != 0) payloads.erase(slot, batch);
     }
     QD_TRY(slots->status());
     batch.erase_range(kSlotsFamily, begin, end);
-    // Only a clean-up: a store that cannot write now will say so to the next operation.
+    // This is only clean-up. If the store cannot write, the next update will report that.
     if (const auto written = options.store->write(batch, storage::Sync::kNoSync); !written.ok()) {
-        log_warn("engine", "leftovers_kept", "segment={} reason=\"{}\"", options.number,
+        log_warn("engine", "stale_rows_not_removed", "segment={} reason=\"{}\"", options.number,
                  describe(written.error()));
     }
     return {};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A segment that is opened again is the one that was closed, or is not opened.
+// A reopened segment must equal the one that was closed, or else fail to open.
 #include <atomic>
 #include <filesystem>
 #include <fstream>
@@ -9,8 +9,8 @@
 
 #include <qdrantd/base/fault_point.hpp>
 
-#include "segment/testing/segment_fixture.hpp"
 #include "segment/persist/store_keys.hpp"
+#include "segment/testing/segment_fixture.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -18,7 +18,7 @@ namespace {
 using model::Distance;
 using model::PointId;
 
-/// Everything a reader can see, as text.
+/// Returns everything that a reader can see, as text.
 std::string content(Segment& segment) {
     model::ScrollRequest request;
     request.limit = 1'000'000;
@@ -37,7 +37,7 @@ std::string content(Segment& segment) {
     return out;
 }
 
-std::string answers(Segment& segment, std::uint32_t dimension, bool exact) {
+std::string search_results_of(Segment& segment, std::uint32_t dimension, bool exact) {
     Random random(5);
     std::string out;
     for (int i = 0; i < 20; ++i) {
@@ -55,8 +55,8 @@ std::string answers(Segment& segment, std::uint32_t dimension, bool exact) {
     return out;
 }
 
-/// Points are then read from the store.
-void forget_points(const SegmentFixture& s) {
+/// Forces the next open() to read the points from the store.
+void remove_points_files(const SegmentFixture& s) {
     for (const auto& file : std::filesystem::directory_iterator(s.directory())) {
         if (file.path().filename().string().starts_with("points-"))
             std::filesystem::remove(file.path());
@@ -122,15 +122,15 @@ TEST_P(ReopenTest, IsTheSameAfterACrashAtAnyTime) {
             s.checkpoint(random.chance(0.3), random.chance(0.5) ? UINT64_MAX : 0);
         churn(s, random, static_cast<int>(random.below(60)), kDimension);
         const auto before = content(s.segment());
-        const auto exact = answers(s.segment(), kDimension, true);
+        const auto exact = search_results_of(s.segment(), kDimension, true);
         const auto info = s->info();
         model::CountRequest count{below_filter("n", 20), true};
         const auto matching = s->count(count, Deadline::never()).value();
-        if (random.chance(0.4)) forget_points(s);
+        if (random.chance(0.4)) remove_points_files(s);
         const auto reopened = s.reopen();
         ASSERT_TRUE(reopened.ok()) << describe(reopened.error());
         EXPECT_EQ(content(s.segment()), before);
-        EXPECT_EQ(answers(s.segment(), kDimension, true), exact);
+        EXPECT_EQ(search_results_of(s.segment(), kDimension, true), exact);
         EXPECT_EQ(s->info().points, info.points);
         EXPECT_EQ(s->info().slots, info.slots);
         EXPECT_EQ(s->count(count, Deadline::never()).value(), matching);
@@ -144,15 +144,15 @@ TEST_P(ReopenTest, KeepsTheGraphOfACheckpoint) {
     churn(s, random, 1500, kDimension);
     s.index_all();
     s.checkpoint();
-    const auto linked = s->info().indexed_vectors;
-    EXPECT_GT(linked, 200U);
+    const auto indexed = s->info().indexed_vectors;
+    EXPECT_GT(indexed, 200U);
     churn(s, random, 30, kDimension);
-    const auto before = answers(s.segment(), kDimension, false);
+    const auto before = search_results_of(s.segment(), kDimension, false);
     ASSERT_TRUE(s.reopen().ok());
-    EXPECT_EQ(s->info().indexed_vectors, linked);
+    EXPECT_EQ(s->info().indexed_vectors, indexed);
     EXPECT_GT(s->info().pending_vectors, 0U);
-    EXPECT_EQ(answers(s.segment(), kDimension, false), before);
-    // Little growth is not worth a file; stopping saves it all the same.
+    EXPECT_EQ(search_results_of(s.segment(), kDimension, false), before);
+    // A small growth is saved only when stopping.
     const auto saved = s.manifest().vectors.at(0);
     s.index_all();
     s.checkpoint();
@@ -164,7 +164,7 @@ TEST_P(ReopenTest, KeepsTheGraphOfACheckpoint) {
     EXPECT_EQ(s->info().pending_vectors, 0U);
 }
 
-TEST_P(ReopenTest, RowsAreSavedWhereAGraphFindsNoSpace) {
+TEST_P(ReopenTest, SavesVectorsWhenTheGraphHitsAFullDisk) {
     constexpr std::uint32_t kDimension = 16;
     SegmentFixture s(small_graph(kDimension, GetParam()));
     Random random(4);
@@ -195,7 +195,7 @@ void flip_byte(const std::string& path, std::streamoff at, int mask = 1) {
     file.put(byte);
 }
 
-void corruption(const std::string& path, Random& random) {
+void corrupt_file(const std::string& path, Random& random) {
     const auto size = std::filesystem::file_size(path);
     switch (random.below(3)) {
         case 0:
@@ -211,7 +211,7 @@ void corruption(const std::string& path, Random& random) {
     }
 }
 
-TEST_P(ReopenTest, ADamagedFileOfVectorsIsFound) {
+TEST_P(ReopenTest, DetectsCorruptVectorFile) {
     const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
@@ -219,18 +219,18 @@ TEST_P(ReopenTest, ADamagedFileOfVectorsIsFound) {
         SegmentFixture s(small_graph(16, GetParam()));
         churn(s, random, 150, 16);
         s.checkpoint();
-        // Only the covered part counts; a file on disk is as long as its chunk.
+        // Truncate to the covered part, because an on-disk file is as long as its whole chunk.
         const auto path = s.directory() + "/vec-0-0";
         const auto covered = s.manifest().find_file("vec-0-0")->bytes;
         std::filesystem::resize_file(path, covered);
-        corruption(path, random);
+        corrupt_file(path, random);
         const auto opened = s.reopen();
         ASSERT_FALSE(opened.ok());
         EXPECT_EQ(opened.error().code, ErrorCode::kChecksum) << describe(opened.error());
     }
 }
 
-TEST_P(ReopenTest, ADamagedGraphIsLinkedAgain) {
+TEST_P(ReopenTest, RebuildsCorruptGraph) {
     const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
@@ -241,11 +241,11 @@ TEST_P(ReopenTest, ADamagedGraphIsLinkedAgain) {
         s.checkpoint();
         const auto graph = s.manifest().vectors.at(0).graph_file;
         ASSERT_FALSE(graph.empty());
-        const auto exact = answers(s.segment(), 16, true);
-        corruption(s.directory() + "/" + graph, random);
+        const auto exact = search_results_of(s.segment(), 16, true);
+        corrupt_file(s.directory() + "/" + graph, random);
         ASSERT_TRUE(s.reopen().ok());
         EXPECT_EQ(s->info().indexed_vectors, 0U);
-        EXPECT_EQ(answers(s.segment(), 16, true), exact);
+        EXPECT_EQ(search_results_of(s.segment(), 16, true), exact);
         s.index_all();
         EXPECT_EQ(s->info().pending_vectors, 0U);
         s.checkpoint();
@@ -254,7 +254,7 @@ TEST_P(ReopenTest, ADamagedGraphIsLinkedAgain) {
     }
 }
 
-TEST_P(ReopenTest, ADamagedFileOfPointsIsNotNeeded) {
+TEST_P(ReopenTest, ToleratesCorruptPointsFile) {
     const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
@@ -265,7 +265,7 @@ TEST_P(ReopenTest, ADamagedFileOfPointsIsNotNeeded) {
         churn(s, random, 30, 16);
         const auto before = content(s.segment());
         ASSERT_TRUE(storage::file_exists(s.directory() + "/points-1"));
-        corruption(s.directory() + "/points-1", random);
+        corrupt_file(s.directory() + "/points-1", random);
         ASSERT_TRUE(s.reopen().ok());
         EXPECT_EQ(content(s.segment()), before);
         s.checkpoint();
@@ -276,7 +276,7 @@ TEST_P(ReopenTest, ADamagedFileOfPointsIsNotNeeded) {
     }
 }
 
-TEST_P(ReopenTest, AFileOfPointsIsFollowedAsFarBackAsTheLogReaches) {
+TEST_P(ReopenTest, UsesPointsFileOnlyIfTheLogReachesIt) {
     SegmentFixture s(small_graph(16, GetParam()));
     Random random(6);
     churn(s, random, 200, 16);
@@ -299,17 +299,17 @@ TEST_P(ReopenTest, AFileOfPointsIsFollowedAsFarBackAsTheLogReaches) {
 INSTANTIATE_TEST_SUITE_P(Memory, ReopenTest, ::testing::Values(false, true),
                          [](const auto& tested) { return tested.param ? "OnDisk" : "Resident"; });
 
-TEST(SegmentOpen, RefusesAStoreThatDisagrees) {
+TEST(SegmentOpen, RejectsInconsistentStore) {
     SegmentFixture s(config_of(2, Distance::kDot));
     s.put(PointId(1), {1, 2});
     s.checkpoint();
     s.put(PointId(2), {3, 4});
-    const auto refused = [&](const char* what) {
+    const auto expect_rejected = [&](const char* scenario) {
         const auto opened = s.reopen();
-        ASSERT_FALSE(opened.ok()) << what;
+        ASSERT_FALSE(opened.ok()) << scenario;
         EXPECT_EQ(opened.error().code, ErrorCode::kChecksum) << describe(opened.error());
     };
-    forget_points(s);
+    remove_points_files(s);
     ASSERT_TRUE(s.reopen().ok());
     const auto change = [&](storage::ColumnFamily family, const std::string& key,
                             const std::string& value) {
@@ -323,11 +323,11 @@ TEST(SegmentOpen, RefusesAStoreThatDisagrees) {
     };
     const auto key = point_key(1, PointId(2));
     change(kPointsFamily, key, encode_point_value({7, 2, {""}}));
-    refused("a slot that was never written");
+    expect_rejected("a slot that was never written");
     change(kPointsFamily, key, encode_point_value({0, 2, {""}}));
-    refused("two points in one slot");
+    expect_rejected("two points in one slot");
     change(kPointsFamily, key, encode_point_value({1, 2, {}}));
-    refused("other vectors than the log");
+    expect_rejected("other vectors than the log");
     change(kPointsFamily, key, encode_point_value({1, 2, {""}}));
     EXPECT_TRUE(s.reopen().ok());
 }
@@ -341,7 +341,7 @@ TEST(SegmentOpen, LeftoversOfACrashAreErased) {
             ++left;
         return left;
     };
-    // As older builds have it.
+    // Older builds wrote a row for every slot.
     storage::WriteBatch old;
     old.put(kSlotsFamily, slot_key(1, 0), "a point");
     old.put(kSlotsFamily, slot_key(1, 29), "a point");
@@ -355,7 +355,7 @@ TEST(SegmentOpen, LeftoversOfACrashAreErased) {
     EXPECT_EQ(count(kPayloadFamily), 1U);
     EXPECT_EQ(count(kSlotsFamily), 0U);
     EXPECT_EQ(s->payload_of(PointId(1)).value().json(), R"({"a":1})");
-    // Another segment of the number finds nothing.
+    // A new segment with the same number starts empty.
     auto again = Segment::create(s.options()).value();
     EXPECT_EQ(again->info().points, 0U);
     const auto rows = s.store().iterate(kPointsFamily, segment_begin(1), segment_end(1));
@@ -363,7 +363,7 @@ TEST(SegmentOpen, LeftoversOfACrashAreErased) {
     EXPECT_FALSE(rows->valid());
 }
 
-/// 64 rows of 64 KiB fill a chunk.
+/// 64 vectors of 64 KiB fill one chunk.
 TEST(SegmentOpen, FullChunksAreReadFromTheirFilesAndThenFromMemory) {
     constexpr std::uint32_t kDimension = 16384;
     SegmentFixture s(config_of(kDimension, Distance::kDot));
@@ -373,13 +373,13 @@ TEST(SegmentOpen, FullChunksAreReadFromTheirFilesAndThenFromMemory) {
         s.put(PointId(id), std::move(vector));
     }
     s.checkpoint();
-    const auto before = answers(s.segment(), kDimension, true);
+    const auto before = search_results_of(s.segment(), kDimension, true);
     ASSERT_TRUE(s.reopen().ok());
-    EXPECT_EQ(answers(s.segment(), kDimension, true), before);
+    EXPECT_EQ(search_results_of(s.segment(), kDimension, true), before);
     std::atomic<bool> loaded{false};
     std::thread reader([&] {
         do {
-            EXPECT_EQ(answers(s.segment(), kDimension, true), before);
+            EXPECT_EQ(search_results_of(s.segment(), kDimension, true), before);
         } while (!loaded);
     });
     EXPECT_TRUE(s->load_some().value());
@@ -387,7 +387,7 @@ TEST(SegmentOpen, FullChunksAreReadFromTheirFilesAndThenFromMemory) {
     EXPECT_FALSE(s->load_some().value());
     loaded = true;
     reader.join();
-    EXPECT_EQ(answers(s.segment(), kDimension, true), before);
+    EXPECT_EQ(search_results_of(s.segment(), kDimension, true), before);
     s.put(PointId(200), model::DenseVector(kDimension, 0.5F));
     s.checkpoint();
     ASSERT_TRUE(s.reopen().ok());
@@ -398,7 +398,7 @@ TEST(SegmentOpen, FullChunksAreReadFromTheirFilesAndThenFromMemory) {
     EXPECT_EQ(s.reopen().error().code, ErrorCode::kChecksum);
 }
 
-TEST(SegmentOpen, DamageInAFullChunkIsFound) {
+TEST(SegmentOpen, DetectsCorruptionInAFullChunk) {
     const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
@@ -407,15 +407,15 @@ TEST(SegmentOpen, DamageInAFullChunkIsFound) {
         for (std::uint64_t id = 0; id < 70; ++id)
             s.put(PointId(id), model::DenseVector(16384, 1.0F));
         s.checkpoint();
-        corruption(s.directory() + "/vec-0-0", random);
+        corrupt_file(s.directory() + "/vec-0-0", random);
         const auto opened = s.reopen();
         ASSERT_FALSE(opened.ok());
         EXPECT_EQ(opened.error().code, ErrorCode::kChecksum) << describe(opened.error());
     }
 }
 
-/// Of more vectors than an opening reads.
-TEST_P(ReopenTest, DamageInOldFilesIsFoundAfterTheOpening) {
+/// Uses more vector data than open() verifies.
+TEST_P(ReopenTest, DetectsCorruptionInOldFilesAfterOpening) {
     constexpr std::uint32_t kDimension = 65536;
     auto config = config_of(kDimension, Distance::kDot);
     config.params.vectors.by_name.at("").on_disk = GetParam();
@@ -444,7 +444,7 @@ TEST_P(ReopenTest, DamageInOldFilesIsFoundAfterTheOpening) {
     EXPECT_FALSE(storage::file_exists(s.directory() + "/vec-0-0"));
 }
 
-TEST(SegmentOpen, TakesAnEffectThatNamesAVectorTwice) {
+TEST(SegmentOpen, ReplaysMutationThatNamesAVectorTwice) {
     SegmentFixture s(config_of(1, Distance::kDot));
     PutPoints put;
     put.points.push_back(
@@ -455,7 +455,7 @@ TEST(SegmentOpen, TakesAnEffectThatNamesAVectorTwice) {
     EXPECT_EQ(s->info().points, 1U);
 }
 
-TEST(SegmentOpen, RefusesAManifestOfOtherVectors) {
+TEST(SegmentOpen, RejectsMismatchedManifest) {
     SegmentFixture s(config_of(4, Distance::kDot));
     s.put(PointId(1), {1, 2, 3, 4});
     s.checkpoint();
@@ -475,9 +475,9 @@ class FailStep final : public storage::FileObserver {
     storage::FileStep failing = storage::FileStep::kWrite;
 };
 
-TEST(SegmentOpen, AFailedCheckpointLeavesTheLastOneInForce) {
-    for (const auto step :
-         {storage::FileStep::kWrite, storage::FileStep::kSyncFile, storage::FileStep::kSyncDirectory}) {
+TEST(SegmentOpen, FailedCheckpointKeepsThePreviousOneValid) {
+    for (const auto step : {storage::FileStep::kWrite, storage::FileStep::kSyncFile,
+                            storage::FileStep::kSyncDirectory}) {
         SegmentFixture s(config_of(4, Distance::kDot));
         s.put(PointId(1), {1, 2, 3, 4});
         s.checkpoint();

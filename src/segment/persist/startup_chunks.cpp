@@ -12,7 +12,7 @@
 namespace qdrantd::segment {
 namespace {
 
-std::atomic<std::size_t> mapped{0};  // in the process
+std::atomic<std::size_t> file_mapping_count{0};  // process-wide
 
 void* address_of(std::span<const std::byte> bytes) { return const_cast<std::byte*>(bytes.data()); }
 
@@ -20,23 +20,23 @@ void* address_of(std::span<const std::byte> bytes) { return const_cast<std::byte
 
 StartupChunks::~StartupChunks() {
     for (auto& chunk : chunks_) {
-        chunk.cover = {};
+        chunk.guard = {};
         ::munmap(address_of(chunk.bytes), chunk.bytes.size());
     }
-    mapped.fetch_sub(chunks_.size());
+    file_mapping_count.fetch_sub(chunks_.size());
 }
 
 std::span<const std::byte> StartupChunks::map(const std::string& directory,
-                                            const SegmentManifest::File& file, Slot first) {
-    if (mapped.fetch_add(1) >= kMappedMax) {
-        mapped.fetch_sub(1);
+                                              const SegmentManifest::File& file, Slot first) {
+    if (file_mapping_count.fetch_add(1) >= kMappedMax) {
+        file_mapping_count.fetch_sub(1);
         return {};
     }
     const int fd = ::open((directory + "/" + file.name).c_str(), O_RDONLY | O_CLOEXEC);
     void* memory = fd < 0 ? MAP_FAILED : ::mmap(nullptr, file.bytes, PROT_READ, MAP_SHARED, fd, 0);
     if (fd >= 0) ::close(fd);
     if (memory == MAP_FAILED) {
-        mapped.fetch_sub(1);
+        file_mapping_count.fetch_sub(1);
         return {};
     }
     const std::span bytes(static_cast<const std::byte*>(memory), file.bytes);
@@ -52,8 +52,8 @@ const StartupChunks::Chunk* StartupChunks::next() const {
 void StartupChunks::done() {
     const auto& chunk = chunks_[done_++];
     bytes_.fetch_sub(chunk.bytes.size(), std::memory_order_relaxed);
-    // A reader that still has its address finds the same bytes in the file, but for pages that the
-    // disk refused.
+    // A reader that still has this address faults the same bytes back in from the file. That does
+    // not hold for detached pages, so a chunk with such pages is kept.
     if (!is_detached(chunk.bytes))
         ::madvise(address_of(chunk.bytes), chunk.bytes.size(), MADV_DONTNEED);
 }
@@ -65,30 +65,31 @@ bool StartupChunks::holds(Slot first, const std::byte* rows) const {
     return found != chunks_.end() && found->first == first && found->bytes.data() == rows;
 }
 
-OffloadedChunks::~OffloadedChunks() { mapped.fetch_sub(covers_.size()); }
+OffloadedChunks::~OffloadedChunks() { file_mapping_count.fetch_sub(guards_.size()); }
 
 void OffloadedChunks::remap_to_file(std::size_t chunk, const std::string& directory,
-                                 const SegmentManifest::File& file, std::span<std::byte> memory) {
-    // The disk refused a page of it once.
+                                    const SegmentManifest::File& file,
+                                    std::span<std::byte> memory) {
+    // A page of this chunk has already had an I/O error.
     if (is_detached(memory)) return;
-    if (mapped.fetch_add(1) >= StartupChunks::kMappedMax) {
-        mapped.fetch_sub(1);
+    if (file_mapping_count.fetch_add(1) >= StartupChunks::kMappedMax) {
+        file_mapping_count.fetch_sub(1);
         return;
     }
-    MappingGuard cover(memory, directory);
+    MappingGuard guard(memory, directory);
     const int fd = ::open((directory + "/" + file.name).c_str(), O_RDONLY | O_CLOEXEC);
-    // The mapping changes at once for everybody (mmap(2), MAP_FIXED).
-    void* now = fd < 0 ? MAP_FAILED
-                       : ::mmap(memory.data(), memory.size(), PROT_READ | PROT_WRITE,
-                                MAP_PRIVATE | MAP_FIXED, fd, 0);
+    // MAP_FIXED replaces the mapping atomically for all threads.
+    void* remapped = fd < 0 ? MAP_FAILED
+                            : ::mmap(memory.data(), memory.size(), PROT_READ | PROT_WRITE,
+                                     MAP_PRIVATE | MAP_FIXED, fd, 0);
     if (fd >= 0) ::close(fd);
-    if (now == MAP_FAILED) {
-        mapped.fetch_sub(1);
+    if (remapped == MAP_FAILED) {
+        file_mapping_count.fetch_sub(1);
         return;
     }
-    covers_.push_back(std::move(cover));
-    if (taken_.size() <= chunk) taken_.resize(chunk + 1);
-    taken_[chunk] = true;
+    guards_.push_back(std::move(guard));
+    if (offloaded_.size() <= chunk) offloaded_.resize(chunk + 1);
+    offloaded_[chunk] = true;
     bytes_.fetch_add(memory.size(), std::memory_order_relaxed);
 }
 

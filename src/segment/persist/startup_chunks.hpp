@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Full chunks of rows that are read from their files, mapped, until somebody copies them into
-// memory with large pages: so a segment is open before its vectors were copied. How to use: map()
-// while the segment is opened; then next() and done(), for one after the other, from the
-// background. Thread safety: one thread at a time; readers of the mapped bytes need nothing.
-// Ownership: owns the mappings, and keeps them as long as it lives, since a reader may have begun
-// before the copy; pages that nobody reads cost nothing. The process has at most kMappedMax of
-// them, for the system's limit is 65,530 (proc(5), max_map_count).
+// Full vector chunks that are served from mapped files until they have been copied into huge-page
+// memory, so that a segment can open before its vectors are loaded. Call map() while opening, then
+// next() and done() for each chunk in the background.
+//
+// Thread safety: one thread at a time. Reading the mapped bytes needs no synchronization.
+// Ownership: owns the mappings and keeps them for its whole lifetime, because a reader may have
+// started before the copy; untouched pages cost nothing. A process has at most kMappedMax such
+// mappings, because the default of vm.max_map_count is 65,530.
 #pragma once
 
 #include <atomic>
@@ -28,7 +29,7 @@ class StartupChunks {
         Slot first = 0;
         SegmentManifest::File file;
         std::span<const std::byte> bytes;
-        MappingGuard cover = {};
+        MappingGuard guard = {};
     };
 
     StartupChunks() = default;
@@ -36,18 +37,18 @@ class StartupChunks {
     StartupChunks(const StartupChunks&) = delete;
     StartupChunks& operator=(const StartupChunks&) = delete;
 
-    /// Maps the file of the chunk that begins with slot `first`. Empty where that cannot be done:
-    /// then the file is to be read.
+    /// Maps the file of the chunk that starts at slot `first`. Returns an empty span on failure, in
+    /// which case the caller must read the file.
     std::span<const std::byte> map(const std::string& directory, const SegmentManifest::File& file,
                                    Slot first);
-    /// The next one to copy; nullptr at the end.
+    /// The next chunk to copy, or nullptr if none is left.
     [[nodiscard]] const Chunk* next() const;
-    /// That one is in memory now.
+    /// Records that the chunk from next() has been copied.
     void done();
-    /// Whether `rows` are those of the chunk that begins with slot `first`, in its file. From any
-    /// thread, once all are mapped.
+    /// Whether `rows` is the mapping of the chunk that starts at slot `first`. Thread-safe once all
+    /// chunks are mapped.
     [[nodiscard]] bool holds(Slot first, const std::byte* rows) const;
-    /// Of chunks that are still read from their files.
+    /// The size of the chunks that are still served from their files.
     [[nodiscard]] std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
   private:
@@ -56,9 +57,10 @@ class StartupChunks {
     std::atomic<std::size_t> bytes_{0};
 };
 
-/// Chunks whose memory was given back: their files are mapped in its place, at the same address, so
-/// that readers notice nothing. Thread safety: one thread calls remap_to_file(); bytes() from any.
-/// Ownership: the memory stays its owner's, who unmaps it.
+/// Chunks whose anonymous memory was released by mapping their files at the same address, which is
+/// transparent to readers.
+/// Thread safety: one thread calls remap_to_file(); any thread may call bytes().
+/// Ownership: the address range stays with its owner, who unmaps it.
 class OffloadedChunks {
   public:
     OffloadedChunks() = default;
@@ -66,18 +68,18 @@ class OffloadedChunks {
     OffloadedChunks(const OffloadedChunks&) = delete;
     OffloadedChunks& operator=(const OffloadedChunks&) = delete;
 
-    /// `memory`: whole pages that hold what the file does. Nothing happens where the system or
-    /// kMappedMax does not allow it.
-    void remap_to_file(std::size_t chunk, const std::string& directory, const SegmentManifest::File& file,
-                   std::span<std::byte> memory);
+    /// `memory` must be whole pages with the same content as the file. Does nothing if the mapping
+    /// fails or would exceed kMappedMax.
+    void remap_to_file(std::size_t chunk, const std::string& directory,
+                       const SegmentManifest::File& file, std::span<std::byte> memory);
     [[nodiscard]] bool has(std::size_t chunk) const {
-        return chunk < taken_.size() && taken_[chunk];
+        return chunk < offloaded_.size() && offloaded_[chunk];
     }
     [[nodiscard]] std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
   private:
-    std::vector<bool> taken_;
-    std::vector<MappingGuard> covers_;  // one for each that was taken over
+    std::vector<bool> offloaded_;
+    std::vector<MappingGuard> guards_;  // one per offloaded chunk
     std::atomic<std::size_t> bytes_{0};
 };
 

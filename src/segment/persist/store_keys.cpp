@@ -8,8 +8,8 @@ namespace {
 
 constexpr std::uint8_t kPointValueVersion = 1;
 
-Error corrupt_record(std::string_view what) {
-    return {ErrorCode::kFormat, "segment store: " + std::string(what)};
+Error corrupt_record(std::string_view problem) {
+    return {ErrorCode::kFormat, "segment store: " + std::string(problem)};
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ Result<model::PointId> point_of_key(std::string_view key) {
 }
 
 Result<Slot> slot_of_key(std::string_view key) {
-    if (key.size() != 8) return corrupt_record("slot key of a wrong size");
+    if (key.size() != 8) return corrupt_record("slot key has the wrong size");
     ByteReader r(key);
     r.u32_be();
     return r.u32_be();
@@ -63,7 +63,7 @@ std::string encode_point_value(const PointValue& value) {
 
 Result<PointRow> view_point_value(std::string_view bytes) {
     ByteReader r(bytes);
-    if (r.u8() != kPointValueVersion) return corrupt_record("point value of an unknown version");
+    if (r.u8() != kPointValueVersion) return corrupt_record("point value has an unknown version");
     PointRow row;
     row.slot = r.u32();
     row.version = r.u64();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys and values of a segment in the shard's store (format: docs/formats/segment.md).
-// Thread safety: free functions. Errors: decoding gives kFormat for bytes it did not write.
+// Encodes a segment's keys and values in the shard's store (docs/formats/segment.md).
+// Thread safety: pure functions.
+// Errors: decoding returns kFormat for malformed bytes.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@
 
 namespace qdrantd::segment {
 
-/// First key of segment `number` in any of its families, and the first behind them.
+/// The key range [begin, end) of segment `number`, in any column family.
 std::string segment_begin(std::uint32_t number);
 std::string segment_end(std::uint32_t number);
 
@@ -23,14 +24,15 @@ std::string slot_key(std::uint32_t number, Slot slot);
 Result<model::PointId> point_of_key(std::string_view key);
 Result<Slot> slot_of_key(std::string_view key);
 
-/// Value of the points family.
+/// A value in the points column family.
 struct PointValue {
     Slot slot = kNoSlot;
     std::uint64_t version = 0;
-    std::vector<std::string> vectors;  // names of those the point has
+    std::vector<std::string> vectors;  // the stored names of the point's vectors
 };
 std::string encode_point_value(const PointValue& value);
-/// Read in two steps, for most points have the same vectors.
+/// A partially decoded PointValue. Most points have the same vectors, so decoding the names can
+/// usually be skipped.
 struct PointRow {
     Slot slot = kNoSlot;
     std::uint64_t version = 0;

@@ -1,38 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bytes of vector chunk files (docs/formats/vector-chunks.md), of vector records
-// (docs/formats/vector-records.md) and of the file of points (docs/formats/segment.md).
-#include <cstdlib>
-
+// Golden tests for vector chunks (docs/formats/vector-chunks.md), vector records
+// (docs/formats/vector-records.md) and the points file (docs/formats/segment.md).
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <qdrantd/storage/file.hpp>
 
+#include "segment/testing/golden_file.hpp"
 #include "segment/testing/segment_fixture.hpp"
 
 namespace qdrantd::segment {
 namespace {
 
-std::string hex_of(std::string_view name, std::string_view bytes) {
-    std::string out(name);
-    for (const char c : bytes)
-        out += fmt::format(" {:02x}", static_cast<unsigned char>(c));
-    return out + "\n";
-}
-
-/// Two rows of three floats: 64 bytes each.
+/// Writes two vectors of three floats, which take 64 bytes each.
 void put_rows(SegmentFixture& segment) {
     segment.put(model::PointId(1), {1.0F, -2.5F, 0.125F});
     segment.put(model::PointId(2), {0.0F, 1e10F, -0.0F});
     segment.checkpoint();
-}
-
-void expect_golden(const std::string& name, const std::string& text) {
-    const auto golden = std::string(QD_GOLDEN_FOLDER) + "/" + name;
-    if (std::getenv("QDRANTD_REWRITE") != nullptr) {
-        ASSERT_TRUE(storage::write_file_durably(golden, text).ok());
-    }
-    EXPECT_EQ(storage::read_file(golden).value(), text);
 }
 
 TEST(VectorChunks, BytesMatchTheGoldenFile) {
@@ -96,9 +80,9 @@ TEST(VectorChunks, AMappedFileHoldsTheSameRowsAtFullLength) {
     SegmentFixture mapped(config);
     put_rows(mapped);
     const auto rows = storage::read_file(resident.directory() + "/vec-0-0").value();
-    const auto whole = storage::read_file(mapped.directory() + "/vec-0-0").value();
-    EXPECT_EQ(whole.size(), 4U << 20);
-    EXPECT_EQ(whole.substr(0, rows.size()), rows);
+    const auto mapped_bytes = storage::read_file(mapped.directory() + "/vec-0-0").value();
+    EXPECT_EQ(mapped_bytes.size(), 4U << 20);
+    EXPECT_EQ(mapped_bytes.substr(0, rows.size()), rows);
     EXPECT_EQ(*mapped.manifest().find_file("vec-0-0"), *resident.manifest().find_file("vec-0-0"));
 }
 

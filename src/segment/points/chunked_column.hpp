@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// One column of a segment, addressed by slot, in chunks that never move: readers need no lock.
-// Chunk k holds 1024 * 2^k values, so the table of chunks is tiny and an empty segment costs
-// nothing. How to use: one writer calls reserve(slot), then writes; it publishes by its own means.
-// Thread safety: one writer; any number of readers of slots published to them. Ownership: owns the
-// chunks. Invariants: new values are all zero bytes.
+// An array indexed by slot whose chunks never move, so readers need no lock. Chunk k holds 1024 *
+// 2^k values, so the chunk table is tiny and an empty segment costs nothing. The writer calls
+// reserve(slot), writes the value and publishes the slot by its own means.
+//
+// Thread safety: one writer, and any number of readers of published slots.
+// Ownership: owns the chunks.
+// Invariants: new values are zero-filled.
 #pragma once
 
 #include <array>
@@ -32,11 +34,11 @@ class ChunkedColumn {
             std::free(static_cast<void*>(chunk.load(std::memory_order_relaxed)));
     }
 
-    /// Makes sure that `slot` and all below it have memory.
+    /// Allocates memory for all slots up to and including `slot`.
     void reserve(Slot slot) {
-        const auto last = place(slot).chunk;
+        const auto last = locate(slot).chunk;
         for (; chunk_count_ <= last; ++chunk_count_) {
-            // calloc: pages are zero and cost nothing until they are touched.
+            // calloc returns zero pages that are not resident until they are touched.
             auto* chunk = static_cast<T*>(std::calloc(kFirst << chunk_count_, sizeof(T)));
             QD_ASSERT(chunk != nullptr);
             chunks_[chunk_count_].store(chunk, std::memory_order_release);
@@ -46,7 +48,7 @@ class ChunkedColumn {
     T& operator[](Slot slot) noexcept { return *address(slot); }
     const T& operator[](Slot slot) const noexcept { return *address(slot); }
 
-    /// For values that readers may look at while they change.
+    /// Atomic access, for values that change while readers are active.
     [[nodiscard]] T load(Slot slot) const noexcept {
         return std::atomic_ref<T>(*address(slot)).load(std::memory_order_acquire);
     }
@@ -59,18 +61,18 @@ class ChunkedColumn {
     static constexpr unsigned kFirstBits = 11;  // bit_width(kFirst)
     static constexpr std::size_t kChunks = 23;  // enough for every 32-bit slot
 
-    struct Place {
+    struct Location {
         std::size_t chunk;
-        std::size_t at;
+        std::size_t offset;
     };
-    static Place place(Slot slot) noexcept {
+    static Location locate(Slot slot) noexcept {
         const std::uint64_t n = std::uint64_t{slot} + kFirst;
         const auto chunk = static_cast<std::size_t>(std::bit_width(n)) - kFirstBits;
         return {chunk, n - (kFirst << chunk)};
     }
     T* address(Slot slot) const noexcept {
-        const auto where = place(slot);
-        return chunks_[where.chunk].load(std::memory_order_acquire) + where.at;
+        const auto location = locate(slot);
+        return chunks_[location.chunk].load(std::memory_order_acquire) + location.offset;
     }
 
     std::array<std::atomic<T*>, kChunks> chunks_{};

@@ -12,15 +12,15 @@ using Offset = std::vector<Slot>::difference_type;
 }  // namespace
 
 std::size_t IdOrder::block_of(const model::PointId& id) const {
-    const auto behind = std::upper_bound(
+    const auto next_block = std::upper_bound(
         blocks_.begin(), blocks_.end(), id,
         [&](const model::PointId& a, const Block& b) { return a < columns_.id[b.front()]; });
-    return behind == blocks_.begin()
+    return next_block == blocks_.begin()
                ? 0
-               : static_cast<std::size_t>(std::distance(blocks_.begin(), behind)) - 1;
+               : static_cast<std::size_t>(std::distance(blocks_.begin(), next_block)) - 1;
 }
 
-std::size_t IdOrder::place_in(const Block& block, const model::PointId& id) const {
+std::size_t IdOrder::position_in(const Block& block, const model::PointId& id) const {
     const auto at =
         std::lower_bound(block.begin(), block.end(), id,
                          [&](Slot slot, const model::PointId& b) { return columns_.id[slot] < b; });
@@ -33,17 +33,17 @@ void IdOrder::put(Slot slot) {
         blocks_.push_back({slot});
         return;
     }
-    // Ids often come in their order, as they do when a segment is opened.
+    // Fast path: ids often arrive in order, for example when a segment is opened.
     const bool is_last = columns_.id[blocks_.back().back()] < id;
-    const auto which = is_last ? blocks_.size() - 1 : block_of(id);
-    auto* block = &blocks_[which];
-    auto at = is_last ? block->size() : place_in(*block, id);
+    const auto block_index = is_last ? blocks_.size() - 1 : block_of(id);
+    auto* block = &blocks_[block_index];
+    auto at = is_last ? block->size() : position_in(*block, id);
     if (at < block->size() && columns_.id[(*block)[at]] == id) {
         (*block)[at] = slot;
         return;
     }
     if (block->size() == kBlockMax) {
-        const auto next = blocks_.begin() + static_cast<Offset>(which) + 1;
+        const auto next = blocks_.begin() + static_cast<Offset>(block_index) + 1;
         if (at == kBlockMax) {
             blocks_.insert(next, Block{slot});
             return;
@@ -52,10 +52,10 @@ void IdOrder::put(Slot slot) {
         Block upper(block->begin() + kHalf, block->end());
         block->resize(kBlockMax / 2);
         blocks_.insert(next, std::move(upper));
-        block = &blocks_[which];
+        block = &blocks_[block_index];
         if (at > block->size()) {
             at -= block->size();
-            block = &blocks_[which + 1];
+            block = &blocks_[block_index + 1];
         }
     }
     block->insert(block->begin() + static_cast<Offset>(at), slot);
@@ -63,28 +63,29 @@ void IdOrder::put(Slot slot) {
 
 void IdOrder::erase(const model::PointId& id) {
     if (blocks_.empty()) return;
-    const auto which = block_of(id);
-    auto& block = blocks_[which];
-    const auto at = place_in(block, id);
+    const auto block_index = block_of(id);
+    auto& block = blocks_[block_index];
+    const auto at = position_in(block, id);
     if (at == block.size() || !(columns_.id[block[at]] == id)) return;
     block.erase(block.begin() + static_cast<Offset>(at));
-    if (block.empty()) blocks_.erase(blocks_.begin() + static_cast<Offset>(which));
+    if (block.empty()) blocks_.erase(blocks_.begin() + static_cast<Offset>(block_index));
 }
 
 void IdOrder::collect(const std::optional<model::PointId>& from, bool exclusive, std::size_t max,
                       std::vector<Slot>& out) const {
     if (blocks_.empty()) return;
-    std::size_t which = 0;
+    std::size_t block_index = 0;
     std::size_t at = 0;
     if (from) {
-        which = block_of(*from);
-        at = place_in(blocks_[which], *from);
-        if (exclusive && at < blocks_[which].size() && columns_.id[blocks_[which][at]] == *from) {
+        block_index = block_of(*from);
+        at = position_in(blocks_[block_index], *from);
+        if (exclusive && at < blocks_[block_index].size() &&
+            columns_.id[blocks_[block_index][at]] == *from) {
             ++at;
         }
     }
-    for (; which < blocks_.size() && max > 0; ++which, at = 0) {
-        const auto& block = blocks_[which];
+    for (; block_index < blocks_.size() && max > 0; ++block_index, at = 0) {
+        const auto& block = blocks_[block_index];
         const auto n = std::min(max, block.size() - at);
         const auto first = block.begin() + static_cast<Offset>(at);
         out.insert(out.end(), first, first + static_cast<Offset>(n));

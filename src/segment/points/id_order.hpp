@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The slots of a segment in the order of their point ids, for scrolling: sorted blocks of slots,
-// the ids stay in the slot columns. Insertion moves at most one block; ids that come in order fill
-// the blocks to the end. Thread safety: none; point_directory.hpp locks. Ownership: borrows the
-// columns. Invariants: one slot per id; no block is empty.
+// The slots of a segment in point id order, for scrolling. It stores sorted blocks of slots, and
+// the ids stay in the slot columns. An insertion shifts at most one block, and ids that arrive in
+// order fill each block completely.
+//
+// Thread safety: not thread-safe; IdTracker holds the lock.
+// Ownership: borrows the columns.
+// Invariants: one slot per id, and no block is empty.
 #pragma once
 
 #include <optional>
@@ -16,11 +19,11 @@ class IdOrder {
   public:
     explicit IdOrder(const SlotColumns& columns) : columns_(columns) {}
 
-    /// Adds the id of `slot`, or moves it there.
+    /// Inserts the id of `slot`, or points an existing id at `slot`.
     void put(Slot slot);
     void erase(const model::PointId& id);
-    /// Appends up to `max` slots to `out`, in id order, of ids from `from` on, or behind it when
-    /// `exclusive`.
+    /// Appends up to `max` slots to `out` in id order, starting at `from` or, if `exclusive`, after
+    /// it.
     void collect(const std::optional<model::PointId>& from, bool exclusive, std::size_t max,
                  std::vector<Slot>& out) const;
     [[nodiscard]] std::size_t bytes() const;
@@ -29,9 +32,9 @@ class IdOrder {
     static constexpr std::size_t kBlockMax = 512;
 
     using Block = std::vector<Slot>;
-    /// The block that holds `id` or would take it. REQUIRES: there is one.
+    /// The block that contains `id` or would receive it. REQUIRES: at least one block exists.
     [[nodiscard]] std::size_t block_of(const model::PointId& id) const;
-    [[nodiscard]] std::size_t place_in(const Block& block, const model::PointId& id) const;
+    [[nodiscard]] std::size_t position_in(const Block& block, const model::PointId& id) const;
 
     const SlotColumns& columns_;
     std::vector<Block> blocks_;

@@ -10,8 +10,8 @@
 namespace qdrantd::segment {
 
 std::size_t IdTable::home_bucket(const model::PointId& id) const {
-    // The hash ring uses the upper part of the same hash, so one shard's ids share it; the finisher
-    // of splitmix64 spreads what is left over all bits.
+    // The hash ring uses the upper bits of the same hash, so the ids of one shard share them. The
+    // splitmix64 finalizer spreads the remaining entropy over all bits.
     auto h = id.stable_hash();
     h = (h ^ (h >> 30)) * 0xBF58476D1CE4E5B9ULL;
     h = (h ^ (h >> 27)) * 0x94D049BB133111EBULL;
@@ -80,15 +80,15 @@ void IdTable::rebuild(std::size_t wanted) {
 void IdTable::put_new(std::span<const Slot> slots) {
     std::array<std::size_t, kPrefetchedCells> homes;
     for (std::size_t next = 0; next < slots.size() + homes.size(); ++next) {
-        auto& place = homes[next % homes.size()];
+        auto& cell = homes[next % homes.size()];
         if (next >= homes.size()) {
-            while (cells_[place] != kEmpty)
-                place = (place + 1) & (cells_.size() - 1);
-            cells_[place] = slots[next - homes.size()];
+            while (cells_[cell] != kEmpty)
+                cell = (cell + 1) & (cells_.size() - 1);
+            cells_[cell] = slots[next - homes.size()];
         }
         if (next >= slots.size()) continue;
-        place = home_bucket(columns_.id[slots[next]]);
-        prefetch(&cells_[place]);
+        cell = home_bucket(columns_.id[slots[next]]);
+        prefetch(&cells_[cell]);
     }
     size_ += slots.size();
     used_ += slots.size();

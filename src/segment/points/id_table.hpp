@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Hash table from point id to slot: open addressing over 4-byte slots; the ids themselves stay in
-// the slot columns. Thread safety: none; point_directory.hpp locks. Ownership: borrows the columns.
+// A hash table from point id to slot. It uses open addressing over 4-byte slot numbers, and the ids
+// stay in the slot columns.
+//
+// Thread safety: not thread-safe; IdTracker holds the lock.
+// Ownership: borrows the columns.
 // Invariants: at most two thirds of the cells are in use.
 #pragma once
 
@@ -15,13 +18,13 @@ class IdTable {
   public:
     explicit IdTable(const SlotColumns& columns) : columns_(columns) {}
 
-    /// kNoSlot when unknown.
+    /// Returns kNoSlot for an unknown id.
     [[nodiscard]] Slot find(const model::PointId& id) const;
-    /// Makes room for `more` ids at once.
+    /// Reserves capacity for `more` additional ids.
     void reserve(std::size_t more);
-    /// Adds the id of `slot`, or moves it there.
+    /// Inserts the id of `slot`, or points an existing id at `slot`.
     void put(Slot slot);
-    /// The same for ids that are not there. REQUIRES: reserve() made room for them.
+    /// Inserts ids that are not in the table. REQUIRES: reserve() has been called for them.
     void put_new(std::span<const Slot> slots);
     void erase(const model::PointId& id);
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -30,16 +33,16 @@ class IdTable {
   private:
     static constexpr Slot kEmpty = kNoSlot;
     static constexpr Slot kErased = kNoSlot - 1;
-    /// Cells that are on their way from memory at a time.
+    /// The number of prefetches that put_new() keeps in flight.
     static constexpr std::size_t kPrefetchedCells = 16;
 
     [[nodiscard]] std::size_t home_bucket(const model::PointId& id) const;
     void rebuild(std::size_t wanted);
 
     const SlotColumns& columns_;
-    std::vector<Slot> cells_;  // a power of two, or none
+    std::vector<Slot> cells_;  // the size is zero or a power of two
     std::size_t size_ = 0;
-    std::size_t used_ = 0;  // with erased cells
+    std::size_t used_ = 0;  // includes erased cells
 };
 
 }  // namespace qdrantd::segment

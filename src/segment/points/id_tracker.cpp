@@ -46,7 +46,7 @@ Slot IdTracker::slot_at(const model::PointId& id, const ReadView& view) const {
 }
 
 bool IdTracker::next_slots(const ReadView& view, std::optional<model::PointId>& from,
-                                bool exclusive, std::size_t max, std::vector<Slot>& out) const {
+                           bool exclusive, std::size_t max, std::vector<Slot>& out) const {
     const auto begin = out.size();
     const std::shared_lock lock(mutex_);
     order_.collect(from, exclusive, max, out);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where a point is: id to slot, and all slots in id order, for readers of any view.
-// How to use: the writer changes it with lock(), in one go per publication; readers call slot_at()
-// and next_slots(). An id stays listed after its removal until no view can see it, and leads to the
-// latest slot, from which `previous` leads back to the one a view sees. Thread safety: all methods;
-// readers share a lock held for a few microseconds. Ownership: borrows the columns.
+// Maps point ids to slots and iterates over slots in id order, for readers of any view. The writer
+// calls change() once per publication. An id maps to its latest slot, from which
+// SlotColumns::previous leads to the slot that an older view sees. A deleted id stays until no view
+// can see it.
+//
+// Thread safety: all methods are thread-safe. Readers hold a shared lock for microseconds.
+// Ownership: borrows the columns.
 #pragma once
 
 #include <optional>
@@ -22,16 +24,16 @@ class IdTracker {
     explicit IdTracker(const SlotColumns& columns)
         : columns_(columns), table_(columns), order_(columns) {}
 
-    /// Lists the points of `slots`, which come in id order. REQUIRES: none is listed yet.
+    /// Adds the points of `slots`, which are in id order. REQUIRES: none of them is tracked yet.
     void load(std::span<const Slot> slots);
-    /// Lists the points of `added`, and forgets those of `dropped` whose latest slot that is.
+    /// Adds the points of `added`, and removes each point whose latest slot is in `dropped`.
     void change(std::span<const Slot> added, std::span<const Slot> dropped);
-    /// Latest slot of a point, dead or alive; kNoSlot when unlisted.
+    /// The point's latest slot, even if tombstoned, or kNoSlot if the id is not tracked.
     [[nodiscard]] Slot latest(const model::PointId& id) const;
-    /// The slot of the point that `view` sees; kNoSlot when it sees none.
+    /// The point's slot in `view`, or kNoSlot if the view does not see the point.
     [[nodiscard]] Slot slot_at(const model::PointId& id, const ReadView& view) const;
-    /// The next listed slots in id order, resolved for `view`. `from` is where to begin (the first
-    /// point when unset) and becomes the last id looked at; false at the end.
+    /// Appends the slots of the next `max` ids that `view` sees, starting at `from` or at the first
+    /// id, and sets `from` to the last id examined. Returns false at the end.
     bool next_slots(const ReadView& view, std::optional<model::PointId>& from, bool exclusive,
                     std::size_t max, std::vector<Slot>& out) const;
     [[nodiscard]] std::size_t bytes() const;

@@ -11,9 +11,9 @@
 namespace qdrantd::segment {
 namespace {
 
-std::uint64_t run_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+std::uint64_t id_table_seed() {
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : Random::entropy();
 }
 
 model::PointId id_of(std::uint64_t n) {
@@ -39,9 +39,9 @@ TEST(ChunkedColumn, KeepsValuesInPlaceWhileItGrows) {
 }
 
 TEST(IdTable, AgreesWithAMap) {
-    const auto seed = run_seed();
+    const auto seed = id_table_seed();
     SCOPED_TRACE("replay: QDRANTD_SEED=" + std::to_string(seed) +
-                 " engine_test --gtest_filter=IdTable.*");
+                 " segment_test --gtest_filter=IdTable.*");
     Random random(seed);
     SlotColumns columns;
     IdTable table(columns);
@@ -61,28 +61,28 @@ TEST(IdTable, AgreesWithAMap) {
             order.erase(id);
             expected.erase(id);
         }
-        const auto asked = id_of(random.below(4000));
-        const auto at = expected.find(asked);
-        ASSERT_EQ(table.find(asked), at == expected.end() ? kNoSlot : at->second);
+        const auto probe = id_of(random.below(4000));
+        const auto at = expected.find(probe);
+        ASSERT_EQ(table.find(probe), at == expected.end() ? kNoSlot : at->second);
         ASSERT_EQ(table.size(), expected.size());
         if (step % 500 != 0) continue;
         std::vector<Slot> slots;
         order.collect(std::nullopt, false, 100'000, slots);
         ASSERT_EQ(slots.size(), expected.size());
         std::size_t i = 0;
-        for (const auto& [known, slot] : expected)
+        for (const auto& [expected_id, slot] : expected)
             ASSERT_EQ(slots[i++], slot);
         slots.clear();
         const bool exclusive = random.chance(0.5);
-        order.collect(asked, exclusive, 10, slots);
-        auto from = exclusive ? expected.upper_bound(asked) : expected.lower_bound(asked);
+        order.collect(probe, exclusive, 10, slots);
+        auto from = exclusive ? expected.upper_bound(probe) : expected.lower_bound(probe);
         for (const auto slot : slots)
             ASSERT_EQ(slot, (from++)->second);
         ASSERT_TRUE(slots.size() == 10 || from == expected.end());
     }
 }
 
-TEST(IdOrder, FillsBlocksWhenIdsCome) {
+TEST(IdOrder, FillsBlocksWhenIdsArriveInOrder) {
     SlotColumns columns;
     IdOrder order(columns);
     for (Slot slot = 0; slot < 20'000; ++slot) {
@@ -115,7 +115,7 @@ TEST(ReadView, KeepsItsStateWhileTheSegmentMovesOn) {
     EXPECT_TRUE(now.is_visible(columns, 2));
 }
 
-TEST(ReadView, OldestIsThatOfTheOldestViewInUse) {
+TEST(ReadView, OldestTracksTheOldestViewInUse) {
     ViewTracker tracker;
     tracker.publish({OpSeq(1), 0, 0});
     EXPECT_EQ(tracker.oldest(), OpSeq(1));
@@ -135,7 +135,7 @@ TEST(ReadView, OldestIsThatOfTheOldestViewInUse) {
     EXPECT_EQ(tracker.oldest(), OpSeq(3));
 }
 
-TEST(IdTracker, LeadsEveryViewToItsSlot) {
+TEST(IdTracker, ResolvesTheSlotOfEachView) {
     SlotColumns columns;
     IdTracker id_tracker(columns);
     ViewTracker tracker;
@@ -166,7 +166,7 @@ TEST(IdTracker, LeadsEveryViewToItsSlot) {
     EXPECT_EQ(id_tracker.slot_at(id, second), 1U);
     EXPECT_EQ(id_tracker.slot_at(id, removed), kNoSlot);
     EXPECT_EQ(id_tracker.slot_at(id, last), 2U);
-    // Purging an older slot does not unlist the point.
+    // Purging an older slot does not remove the id.
     id_tracker.change({}, std::vector<Slot>{1});
     EXPECT_EQ(id_tracker.slot_at(id, last), 2U);
     id_tracker.change({}, std::vector<Slot>{2});

@@ -12,30 +12,30 @@ namespace qdrantd::segment {
 
 namespace {
 
-constexpr std::size_t kPart = 4096;  // payloads
+constexpr std::size_t kPayloadsPerPart = 4096;
 constexpr std::size_t kThreadsMax = 8;
 
 std::size_t threads_for(std::size_t payloads) {
-    const std::size_t processors = std::max(std::thread::hardware_concurrency(), 1U);
-    return std::min({processors, kThreadsMax, 1 + payloads / kPart});
+    const std::size_t cpus = std::max(std::thread::hardware_concurrency(), 1U);
+    return std::min({cpus, kThreadsMax, 1 + payloads / kPayloadsPerPart});
 }
 
 }  // namespace
 
-/// What one thread is at.
+/// The range of slots that one thread is loading.
 struct PayloadIndexLoad::Part {
     std::unique_ptr<PayloadCursor> cursor;
-    std::size_t begin, end;  // of slots_
+    std::size_t begin, end;  // indexes into slots_
 };
 
 PayloadIndexLoad::PayloadIndexLoad(const PayloadStorage& payloads, index::PayloadIndex& index,
-                               std::function<void()> on_done)
+                                   std::function<void()> on_done)
     : payloads_(payloads), index_(index), on_done_(std::move(on_done)) {}
 PayloadIndexLoad::~PayloadIndexLoad() = default;
 
-void PayloadIndexLoad::begin(std::vector<Slot> slots, bool by_fields) {
+void PayloadIndexLoad::begin(std::vector<Slot> slots, bool has_fields) {
     index_.begin_loading(slots);
-    if (!by_fields || slots.empty()) return;
+    if (!has_fields || slots.empty()) return;
     const std::lock_guard lock(mutex_);
     slots_ = std::move(slots);
     for (auto left = threads_for(slots_.size()); left > 0; --left)
@@ -43,9 +43,9 @@ void PayloadIndexLoad::begin(std::vector<Slot> slots, bool by_fields) {
     done_.store(false);
 }
 
-std::optional<PayloadIndexLoad::Part> PayloadIndexLoad::take() {
+std::optional<PayloadIndexLoad::Part> PayloadIndexLoad::claim_part() {
     if (failure_ || cursors_.empty() || next_ == slots_.size()) return std::nullopt;
-    const auto end = std::min(next_ + kPart, slots_.size());
+    const auto end = std::min(next_ + kPayloadsPerPart, slots_.size());
     Part part{std::move(cursors_.back()), std::exchange(next_, end), end};
     cursors_.pop_back();
     ++active_workers_;
@@ -62,14 +62,14 @@ Status PayloadIndexLoad::load(Part& part) {
     return {};
 }
 
-void PayloadIndexLoad::give_back(Part part, const Status& loaded) {
+void PayloadIndexLoad::complete_part(Part part, const Status& loaded) {
     std::unique_lock lock(mutex_);
     cursors_.push_back(std::move(part.cursor));
     --active_workers_;
     if (!loaded.ok() && !failure_) failure_ = loaded.error();
     const bool last = !failure_ && active_workers_ == 0 && next_ == slots_.size();
     if (last) {
-        // Nobody else finds anything to do here.
+        // No other thread can claim work now, so the lock can be released.
         lock.unlock();
         index_.end_loading();
         on_done_();
@@ -87,22 +87,22 @@ Result<bool> PayloadIndexLoad::load_some() {
     std::optional<Part> part;
     {
         const std::lock_guard lock(mutex_);
-        part = take();
+        part = claim_part();
         if (!part && failure_) return *failure_;
     }
     if (!part) return false;
-    // Whoever is told of an error opens the segment anew.
+    // A caller that receives an error reopens the segment.
     auto loaded = catch_out_of_memory([&] { return load(*part); });
-    give_back(std::move(*part), loaded);
+    complete_part(std::move(*part), loaded);
     if (!loaded.ok()) return std::move(loaded).error();
     return !is_done();
 }
 
-bool PayloadIndexLoad::is_needed_for(const model::ReferencedFields& asked) const {
+bool PayloadIndexLoad::is_needed_for(const model::ReferencedFields& fields) const {
     if (is_done()) return false;
-    return std::any_of(asked.filters.begin(), asked.filters.end(),
+    return std::any_of(fields.filters.begin(), fields.filters.end(),
                        [this](const auto* filter) { return index_.is_loading(*filter); }) ||
-           std::any_of(asked.fields.begin(), asked.fields.end(),
+           std::any_of(fields.fields.begin(), fields.fields.end(),
                        [this](const auto& field) { return index_.is_loading(field); });
 }
 

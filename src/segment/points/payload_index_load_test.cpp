@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Payload indexes that are loaded while the segment is written to say what those say that were
-// loaded before.
+// Payload indexes that load concurrently with writes must equal those that load while opening.
 #include <qdrantd/segment/payload_index_load.hpp>
 
 #include <thread>
@@ -15,7 +14,7 @@ namespace {
 using model::FieldType;
 using model::PointId;
 
-constexpr std::uint64_t kLoadedPoints = 10'000;  // more than are loaded at once
+constexpr std::uint64_t kLoadedPoints = 10'000;  // enough to load after opening
 
 std::string random_payload(Random& random) {
     return fmt::format(
@@ -27,7 +26,7 @@ std::string random_payload(Random& random) {
         random.below(30), random.below(30));
 }
 
-std::map<model::JsonPath, model::FieldSchema> kinds_of_index() {
+std::map<model::JsonPath, model::FieldSchema> all_index_types() {
     std::map<model::JsonPath, model::FieldSchema> all;
     const std::pair<const char*, FieldType> kinds[] = {
         {"n", FieldType::kInteger},  {"f", FieldType::kFloat}, {"k", FieldType::kKeyword},
@@ -46,16 +45,16 @@ model::Filter filter_on(const char* path, decltype(model::FieldCondition::clause
     return filter;
 }
 
-class PayloadLoadingTest : public ::testing::Test {
+class PayloadIndexLoadTest : public ::testing::Test {
   protected:
-    PayloadLoadingTest() : random_(run_seed()), s_(config_of(1, model::Distance::kDot)) {
+    PayloadIndexLoadTest() : random_(run_seed()), s_(config_of(1, model::Distance::kDot)) {
         for (std::uint64_t id = 0; id < kLoadedPoints;) {
             PutPoints put;
             for (int i = 0; i < 500; ++i)
                 put.points.push_back(point(id++));
             s_.apply(std::move(put));
         }
-        s_.schema() = kinds_of_index();
+        s_.schema() = all_index_types();
     }
     model::Point point(std::uint64_t id) {
         return {PointId(id),
@@ -72,34 +71,35 @@ class PayloadLoadingTest : public ::testing::Test {
         patch.payload = payload_of_json(random_payload(random_));
         s_.apply(std::move(patch));
     }
-    void open(bool later) {
-        s_.set_defer_payload_load(later);
+    void open(bool deferred) {
+        s_.set_defer_payload_load(deferred);
         const auto opened = s_.reopen();
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
-        ASSERT_EQ(s_->payload_index_load().is_done(), !later);
+        ASSERT_EQ(s_->payload_index_load().is_done(), !deferred);
     }
 
-    /// Of every index.
-    std::string answers() {
+    /// Queries every index and returns the results as text.
+    std::string index_results() {
         std::string out;
-        const auto show = [&](const model::Filter& filter) {
+        const auto append_matches = [&](const model::Filter& filter) {
             for (const auto& id : ids_matching(*s_, filter))
                 out += id.to_string() + " ";
             out += "\n";
         };
         using model::Match;
-        show(below_filter("n", 700));
-        show(below_filter("f", 9));
-        show(keyword_filter("k", "k7"));
-        show(keyword_filter("u", "550e8400e29b41d4a716446655440011"));
-        show(filter_on("t", Match(model::MatchText{model::MatchText::Kind::kText, "fox 7"})));
-        show(filter_on("b", Match(model::MatchValue{true})));
-        show(filter_on("d", model::DatetimeRange{.gte = 1'705'000'000'000'000}));
-        show(filter_on("g", model::GeoBoundingBox{{0, 2}, {30, 0}}));
+        append_matches(below_filter("n", 700));
+        append_matches(below_filter("f", 9));
+        append_matches(keyword_filter("k", "k7"));
+        append_matches(keyword_filter("u", "550e8400e29b41d4a716446655440011"));
+        append_matches(
+            filter_on("t", Match(model::MatchText{model::MatchText::Kind::kText, "fox 7"})));
+        append_matches(filter_on("b", Match(model::MatchValue{true})));
+        append_matches(filter_on("d", model::DatetimeRange{.gte = 1'705'000'000'000'000}));
+        append_matches(filter_on("g", model::GeoBoundingBox{{0, 2}, {30, 0}}));
         model::Filter nested;
         nested.must.emplace_back(model::NestedCondition{
             path_of("o[]"), std::make_shared<const model::Filter>(below_filter("x", 3))});
-        show(nested);
+        append_matches(nested);
         for (const auto* path : {"k", "n", "u", "b"}) {
             const auto hits = s_->facet({path_of(path), 1000, {}, true}, Deadline::never());
             EXPECT_TRUE(hits.ok()) << path;
@@ -112,16 +112,16 @@ class PayloadLoadingTest : public ::testing::Test {
             request.order_by = model::OrderBy{path_of(path), true, {}};
             const auto page = s_->scroll(request, Deadline::never());
             EXPECT_TRUE(page.ok()) << path;
-            for (const auto& one : page->points)
-                out += one.id.to_string() + " ";
+            for (const auto& point_hit : page->points)
+                out += point_hit.id.to_string() + " ";
         }
         model::QueryRequest text;
         text.using_vector = "t";
         text.ranking = model::TextScore{"fox 11"};
         const auto found = s_->query(text, Deadline::never());
         EXPECT_TRUE(found.ok());
-        for (const auto& one : *found)
-            out += fmt::format("{}@{:.3f} ", one.id.to_string(), one.score);
+        for (const auto& point_hit : *found)
+            out += fmt::format("{}@{:.3f} ", point_hit.id.to_string(), point_hit.score);
         for (const auto& [path, points] : s_->info().indexed_payloads)
             out += fmt::format("{}={} ", path.to_string(), points);
         return out;
@@ -131,7 +131,7 @@ class PayloadLoadingTest : public ::testing::Test {
     SegmentFixture s_;
 };
 
-TEST_F(PayloadLoadingTest, GivesTheSameIndexesBesideWrites) {
+TEST_F(PayloadIndexLoadTest, BuildsTheSameIndexesDuringWrites) {
     SCOPED_TRACE(replay_command(run_seed()));
     open(true);
     std::vector<std::thread> loaders;
@@ -148,33 +148,33 @@ TEST_F(PayloadLoadingTest, GivesTheSameIndexesBesideWrites) {
         write();
     for (auto& loader : loaders)
         loader.join();
-    const auto here = answers();
+    const auto concurrent_results = index_results();
     open(false);
-    EXPECT_EQ(answers(), here);
+    EXPECT_EQ(index_results(), concurrent_results);
 }
 
-TEST_F(PayloadLoadingTest, HoldsUpWhoAsksAnIndexAlone) {
+TEST_F(PayloadIndexLoadTest, BlocksOnlyRequestsThatNeedAnIndex) {
     open(false);
-    const auto wanted = ids_matching(*s_, keyword_filter("k", "k7"));
+    const auto expected = ids_matching(*s_, keyword_filter("k", "k7"));
     open(true);
     const auto& loading = s_->payload_index_load();
-    const auto asked = [&](const model::Filter& filter) {
+    const auto is_blocked = [&](const model::Filter& filter) {
         model::CountRequest request{filter, true};
         return loading.is_needed_for(model::referenced_fields(request));
     };
-    EXPECT_TRUE(asked(keyword_filter("k", "k7")));
-    EXPECT_TRUE(asked(filter_on("o[].x", model::FieldIsEmpty{true})));
-    EXPECT_FALSE(asked(keyword_filter("other", "k7")));
-    EXPECT_TRUE(
-        loading.is_needed_for(model::referenced_fields(model::FacetRequest{path_of("n"), 1, {}, true})));
+    EXPECT_TRUE(is_blocked(keyword_filter("k", "k7")));
+    EXPECT_TRUE(is_blocked(filter_on("o[].x", model::FieldIsEmpty{true})));
+    EXPECT_FALSE(is_blocked(keyword_filter("other", "k7")));
+    EXPECT_TRUE(loading.is_needed_for(
+        model::referenced_fields(model::FacetRequest{path_of("n"), 1, {}, true})));
     EXPECT_FALSE(loading.is_needed_for(model::referenced_fields(model::QueryRequest())));
     model::Filter by_id;
     by_id.must.emplace_back(model::HasIdCondition{{PointId(3)}});
-    EXPECT_FALSE(asked(by_id));
+    EXPECT_FALSE(is_blocked(by_id));
     EXPECT_EQ(ids_matching(*s_, by_id).size(), 1U);
     EXPECT_FALSE(loading.is_done());
-    // A writer does the rest itself.
-    EXPECT_EQ(ids_matching(*s_, keyword_filter("k", "k7")), wanted);
+    // The writer finishes the load itself.
+    EXPECT_EQ(ids_matching(*s_, keyword_filter("k", "k7")), expected);
     EXPECT_TRUE(loading.is_done());
 }
 

@@ -12,13 +12,12 @@ namespace {
 
 constexpr std::string_view kEmptyPayload = "{}";
 
-/// Steps of an iterator that cost about as much as one seek.
+/// This many iterator steps cost about as much as one seek.
 constexpr unsigned kStepsMax = 16;
 
-/// Payloads read at once by each(): as many as the store looks up together, or as many as these
-/// bytes hold.
-constexpr std::size_t kReadAtOnce = 32;
-constexpr std::size_t kBytesAtOnce = std::size_t{8} << 20;
+/// The limits of one batch in each(). The count matches the store's own lookup batch.
+constexpr std::size_t kPayloadReadBatch = 32;
+constexpr std::size_t kPayloadReadBatchBytes = std::size_t{8} << 20;
 
 }  // namespace
 
@@ -63,18 +62,19 @@ Result<std::vector<std::string>> PayloadStorage::get_many(std::span<const Slot> 
 Status PayloadStorage::each(std::span<const Slot> slots,
                             const std::function<Status(std::size_t, std::string)>& visit) const {
     for (std::size_t at = 0; at < slots.size();) {
-        const auto few = std::max<std::size_t>(kBytesAtOnce / largest_.load(), 1);
-        const auto n = std::min({kReadAtOnce, few, slots.size() - at});
+        const auto count_by_size =
+            std::max<std::size_t>(kPayloadReadBatchBytes / largest_.load(), 1);
+        const auto n = std::min({kPayloadReadBatch, count_by_size, slots.size() - at});
         QD_ASSIGN(auto read, get_many(slots.subspan(at, n)));
         for (auto& payload : read) {
-            note(payload.size());
+            record_size(payload.size());
             QD_TRY(visit(at++, std::move(payload)));
         }
     }
     return {};
 }
 
-void PayloadStorage::note(std::size_t bytes) const {
+void PayloadStorage::record_size(std::size_t bytes) const {
     auto largest = largest_.load(std::memory_order_relaxed);
     while (bytes > largest && !largest_.compare_exchange_weak(largest, bytes)) {
     }
@@ -92,7 +92,7 @@ void PayloadStorage::put(Slot slot, std::string_view json, storage::WriteBatch& 
     if (json.size() <= kEmptyPayload.size()) {
         erase(slot, batch);
     } else {
-        note(json.size());
+        record_size(json.size());
         batch.put(kPayloadFamily, slot_key(number_, slot), json);
     }
 }

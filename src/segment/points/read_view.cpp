@@ -35,17 +35,17 @@ void ViewTracker::publish(PublishedState state) {
     const std::lock_guard lock(mutex_);
     QD_ASSERT(state.seq >= current_.seq);
     QD_ASSERT(state.slots >= current_.slots);
-    // Two states under one number would be told apart by nothing, so slots may only come with a
-    // new number; the first state (after opening) is the exception.
+    // Two states with the same sequence number would be indistinguishable, so new slots require a
+    // new number. The first state after opening is the exception.
     current_ = state;
-    // What only changes or removes points that are shown waits for nothing.
+    // A state that adds no slots beyond the limit is visible at once, unless it must queue.
     if (deferred_.empty() && state.slots <= std::max(limit_, visible_.slots)) {
         visible_ = state;
         return;
     }
-    const bool joins =
-        !deferred_.empty() && (deferred_.size() >= kDeferredStatesMax || deferred_.back().slots == state.slots);
-    if (joins) {
+    const bool merges = !deferred_.empty() && (deferred_.size() >= kDeferredStatesMax ||
+                                               deferred_.back().slots == state.slots);
+    if (merges) {
         deferred_.back() = state;
     } else {
         deferred_.push_back(state);

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which slots a read sees: those published when it began and not ended by then. Where points are to
-// be indexed before they are seen, readers get an earlier state, the last one with few enough
-// slots: so a changed point is seen as it was until it is seen as it is.
-// How to use: take() a ReadView per read and ask sees(slot); the writer calls publish() after all
-// columns and indexes are ready, and asks oldest() for what no reader can see any more. Thread
-// safety: ViewTracker: all methods; a ReadView belongs to one thread. Ownership: a view borrows the
-// tracker. Invariants: published sequence numbers and slot counts never fall.
+// Snapshot isolation for reads. A view sees the slots that were published and not tombstoned when
+// it was taken. With `prevent_unoptimized`, readers get the latest state that is within the
+// visibility limit, so a changed point keeps its old version until the new one becomes visible.
+//
+// Each read calls take() and tests slots with is_visible(). The writer calls publish() once all
+// columns and indexes are ready, and uses oldest() to find what no reader can see any more.
+//
+// Thread safety: ViewTracker is thread-safe; a ReadView belongs to one thread.
+// Ownership: a view borrows the tracker.
+// Invariants: published sequence numbers and slot counts never decrease.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +25,8 @@ namespace qdrantd::segment {
 /// One state of a segment as readers may see it.
 struct PublishedState {
     OpSeq seq;
-    Slot slots = 0;          // taken so far
-    std::uint64_t live = 0;  // points: slots that have not ended
+    Slot slots = 0;          // allocated so far
+    std::uint64_t live = 0;  // slots that are not tombstoned
 };
 
 class ViewTracker;
@@ -40,7 +43,7 @@ class ReadView {
     [[nodiscard]] std::uint64_t live() const { return state_.live; }
     [[nodiscard]] bool is_visible(const SlotColumns& columns, Slot slot) const noexcept {
         if (slot >= state_.slots) return false;
-        // So it is until a point is changed or deleted, and saves a read of memory for each slot.
+        // Fast path that saves a memory access per slot until a point is replaced or deleted.
         if (state_.live == state_.slots) return true;
         const auto tombstoned = columns.tombstoned.load(slot);
         return tombstoned == 0 || tombstoned > state_.seq.value;
@@ -55,22 +58,22 @@ class ReadView {
 
 class ViewTracker {
   public:
-    /// For readers.
+    /// Returns a view of the visible state.
     [[nodiscard]] ReadView take();
-    /// Of what is published, shown or not.
+    /// Returns a view of the latest published state, including deferred points.
     [[nodiscard]] ReadView take_latest();
     void publish(PublishedState state);
     [[nodiscard]] PublishedState current() const;
     [[nodiscard]] PublishedState visible() const;
-    /// From now on readers see states of up to `slots` slots; what was shown stays so.
+    /// Lets readers see states with up to `slots` slots. What is already visible stays visible.
     void set_visible_limit(Slot slots);
-    /// Shows the leading slots of the first deferred state, up to the limit of set_visible_limit(), as long as
-    /// they hold points that did not exist before. Without it, a batch larger than the limit would
+    /// Makes the leading slots of the first deferred state visible, up to the limit, as long as
+    /// they hold points that did not exist before. Otherwise a batch that exceeds the limit would
     /// defer even the points within the limit.
     void make_new_points_visible(const SlotColumns& columns);
-    /// Shows what there is.
+    /// Makes all deferred states visible.
     void make_latest_visible();
-    /// No view in use, and none taken later, is older than this.
+    /// No current or future view is older than the result.
     [[nodiscard]] OpSeq oldest() const;
 
   private:
@@ -79,7 +82,7 @@ class ViewTracker {
     /// REQUIRES: the lock is held.
     [[nodiscard]] ReadView hold(PublishedState state);
 
-    /// More states are not kept apart: then several are shown at once.
+    /// Beyond this many deferred states, new ones are merged and become visible together.
     static constexpr std::size_t kDeferredStatesMax = 4096;
 
     struct Count {
@@ -89,7 +92,7 @@ class ViewTracker {
     mutable std::mutex mutex_;
     PublishedState current_;
     PublishedState visible_;
-    std::deque<PublishedState> deferred_;  // behind visible_, in order; the last is current_
+    std::deque<PublishedState> deferred_;  // ordered; the last one is current_
     Slot limit_ = kNoSlot;
     std::deque<Count> in_use_;  // ascending
 };

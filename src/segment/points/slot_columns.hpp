@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a segment knows of every slot besides vectors and payload.
-// Thread safety: one writer; readers look at slots published to them; `tombstoned` and `version` may
-// change under them and are read with load(). Invariants: a slot's id and predecessor never change
-// once it is published; `tombstoned` goes from 0 to a sequence number once.
+// The per-slot data of a segment other than vectors and payloads.
+//
+// Thread safety: one writer, and readers of published slots. `tombstoned` and `version` change
+// concurrently and must be read with load().
+// Invariants: a slot's id and predecessor never change after publication, and `tombstoned` changes
+// only once, from 0 to a sequence number.
 #pragma once
 
 #include <qdrantd/base/ids.hpp>
@@ -14,11 +16,11 @@ namespace qdrantd::segment {
 
 struct SlotColumns {
     ChunkedColumn<model::PointId> id;
-    /// Sequence number of the operation that wrote the point last.
+    /// The sequence number of the last mutation that wrote the point.
     ChunkedColumn<std::uint64_t> version;
-    /// Sequence number of the operation that replaced or removed the point; 0 = it lives.
+    /// The sequence number of the mutation that replaced or deleted the point, or 0 if it is live.
     ChunkedColumn<std::uint64_t> tombstoned;
-    /// The slot the point had before, or kNoSlot. Leads a reader with an old view back in time.
+    /// The point's previous slot, or kNoSlot. Readers with an older view follow this chain.
     ChunkedColumn<Slot> previous;
 
     void reserve(Slot slot) {

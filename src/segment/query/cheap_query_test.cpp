@@ -6,7 +6,7 @@
 namespace qdrantd::segment {
 namespace {
 
-TEST(SegmentShort, GoesByThePlan) {
+TEST(CheapQuery, FollowsTheSearchPlan) {
     constexpr std::uint64_t kPoints = 20'000;
     SegmentFixture s(config_of(4, model::Distance::kDot));
     PutPoints put;
@@ -39,7 +39,7 @@ TEST(SegmentShort, GoesByThePlan) {
     EXPECT_FALSE(s->is_cheap(model::QueryRequest()));
 }
 
-TEST(SegmentShort, CountsThePayloadsThatAFilterReads) {
+TEST(CheapQuery, CountsThePayloadsThatAFilterReads) {
     SegmentFixture s(config_of(4, model::Distance::kDot));
     PutPoints put;
     for (std::uint64_t n = 0; n < 5000; ++n)
@@ -57,7 +57,7 @@ TEST(SegmentShort, CountsThePayloadsThatAFilterReads) {
     EXPECT_FALSE(s->is_cheap(request));
 }
 
-TEST(SegmentShort, CountsTheEntriesOfInvertedLists) {
+TEST(CheapQuery, CountsTheEntriesOfInvertedLists) {
     model::CollectionConfig config;
     config.params.sparse_vectors["s"] = {};
     SegmentFixture s(config);
@@ -73,7 +73,7 @@ TEST(SegmentShort, CountsTheEntriesOfInvertedLists) {
     model::QueryRequest request;
     request.limit = 10;
     request.using_vector = "s";
-    // As after a start, points are compared one by one.
+    // Right after a restart, there is no inverted index yet and points are scanned.
     request.nearest = model::NearestQuery{model::SparseVector{{7}, {1}}};
     EXPECT_FALSE(s->is_cheap(request));
     s.index_all();

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks the clock now and then inside a long loop, and holds the report of what was done there.
-// Thread safety: none; one per operation. Ownership: borrows the report.
-// Errors: kTimeout `Operation 'x' timed out after Ns`, N counted from when the check was made.
+// Checks a deadline periodically inside long loops, and carries the operation's ReadReport.
+// Thread safety: not thread-safe; create one per operation.
+// Ownership: borrows the report.
+// Errors: kTimeout `Operation 'x' timed out after Ns`, where N counts from construction.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +18,7 @@ namespace qdrantd::segment {
 
 class DeadlineCheck {
   public:
-    /// `report`: of the operation; null: nobody reads it.
+    /// If `report` is null, the statistics are discarded.
     DeadlineCheck(Deadline deadline, const char* operation, model::ReadReport* report = nullptr)
         : deadline_(deadline),
           operation_(operation),
@@ -26,8 +27,8 @@ class DeadlineCheck {
     DeadlineCheck(const DeadlineCheck&) = delete;
     DeadlineCheck& operator=(const DeadlineCheck&) = delete;
 
-    /// Counts `steps` of work, each below a microsecond or so; looks at the clock about every
-    /// thousand.
+    /// Counts `steps` units of work of up to about a microsecond each, and reads the clock about
+    /// every thousand steps.
     Status step(std::size_t steps = 1) {
         left_ -= std::min(left_, steps);
         if (left_ > 0) return {};

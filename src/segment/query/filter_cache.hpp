@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What payload indexes said to the filters of late, as long as nothing was written since: people
-// and programs ask with the same few filters over and over. How to use: of() in place of asking the
-// index; invalidate() whenever that has changed. Thread safety: all methods. Ownership: shares what it
-// gives.
+// Caches the payload index's candidates for recent filters until the next write, because clients
+// tend to repeat a few filters. Call of() instead of querying the index, and invalidate() whenever
+// the index changes.
+// Thread safety: all methods are thread-safe.
+// Ownership: results are shared.
 #pragma once
 
 #include <cstddef>
@@ -22,14 +23,13 @@
 
 namespace qdrantd::segment {
 
-/// What the indexes say, for those who look at all of them, and as bits for those who ask about
-/// thousands of others.
+/// The candidates of a filter, with a plain bitmap for callers that test thousands of slots.
 class FilterCandidates : public index::Candidates {
   public:
-    /// Slots from `end` on are of no interest.
+    /// The bitmap covers only the slots below `end`.
     FilterCandidates(index::Candidates found, Slot end)
         : index::Candidates(std::move(found)), end_(end) {}
-    /// One for each slot below `end`, 64 in a number; made when first asked for.
+    /// One bit per slot below `end`, built on first use.
     [[nodiscard]] const std::vector<std::uint64_t>& bits() const;
 
   private:
@@ -42,12 +42,12 @@ class FilterCache {
   public:
     using Found = std::shared_ptr<const FilterCandidates>;
 
-    /// What `ask` says of the filter, now or earlier for an equal view. Null where indexes cannot
-    /// narrow the filter.
+    /// Returns the cached candidates for this filter and view, or else calls `compute`. The result
+    /// is null if the indexes cannot narrow the filter.
     Found of(const model::Filter& filter, const ReadView& view,
-             const std::function<std::optional<index::Candidates>()>& ask);
-    /// After every change of the indexes: payloads may change, and fields come, go and get other
-    /// meanings, without a new state for readers.
+             const std::function<std::optional<index::Candidates>()>& compute);
+    /// Call after every change of the indexes. Payloads and indexed fields can change without a new
+    /// state becoming visible to readers.
     void invalidate();
 
   private:
@@ -58,14 +58,14 @@ class FilterCache {
         Found found;
         std::size_t bytes;
     };
-    /// `changes`: as of now, for keep().
+    /// Also returns the current invalidation count in `changes`, for insert().
     Found find(const std::string& key, const ReadView& view, std::uint64_t& changes);
-    /// Unless the indexes have changed since they were asked.
-    void keep(CacheEntry one, std::uint64_t changes);
+    /// Does nothing if the cache was invalidated since `changes` was read.
+    void insert(CacheEntry entry, std::uint64_t changes);
 
     std::mutex mutex_;
-    std::vector<CacheEntry> entries_;     // used last in front
-    std::uint64_t changes_ = 0;  // calls of invalidate()
+    std::vector<CacheEntry> entries_;  // most recently used first
+    std::uint64_t changes_ = 0;        // counts calls of invalidate()
 };
 
 }  // namespace qdrantd::segment

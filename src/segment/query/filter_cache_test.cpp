@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A filter that is asked again must tell of what was written meanwhile.
+// A repeated filter must reflect the writes since its previous evaluation.
 #include "segment/query/filter_cache.hpp"
 
 #include <gtest/gtest.h>
@@ -9,67 +9,68 @@
 namespace qdrantd::segment {
 namespace {
 
-constexpr std::uint64_t kAll = 4000;
+constexpr std::uint64_t kCachedFilterPoints = 4000;
 
-TEST(FilterCache, AreThoseOfNowAfterEveryWrite) {
+TEST(FilterCache, ReflectsEveryWrite) {
     SegmentFixture segment(config_of(4, model::Distance::kDot));
     ASSERT_TRUE(segment->create_field_index(path_of("n"), {model::FieldType::kInteger}).ok());
     PutPoints put;
-    for (std::uint64_t n = 0; n < kAll; ++n) {
+    for (std::uint64_t n = 0; n < kCachedFilterPoints; ++n) {
         put.points.push_back({model::PointId(n),
                               {{"", model::DenseVector{1, 0, 0, static_cast<float>(n)}}},
                               payload_of_json(R"({"n":)" + std::to_string(n) + "}")});
     }
     segment.apply(put);
-    auto request = nearest({0, 0, 0, 1}, kAll);
-    request.filter = below_filter("n", kAll / 2.0);
+    auto request = nearest({0, 0, 0, 1}, kCachedFilterPoints);
+    request.filter = below_filter("n", kCachedFilterPoints / 2.0);
     const auto found = [&] { return segment->query(request, Deadline::never()).value().size(); };
-    EXPECT_EQ(found(), kAll / 2);
-    EXPECT_EQ(found(), kAll / 2);
+    EXPECT_EQ(found(), kCachedFilterPoints / 2);
+    EXPECT_EQ(found(), kCachedFilterPoints / 2);
     segment.put(model::PointId(std::uint64_t{0}), {1, 0, 0, 0}, R"({"n":9999})");
-    EXPECT_EQ(found(), kAll / 2 - 1);
-    segment.put(model::PointId(std::uint64_t{kAll}), {1, 0, 0, 0}, R"({"n":7})");
-    EXPECT_EQ(found(), kAll / 2);
+    EXPECT_EQ(found(), kCachedFilterPoints / 2 - 1);
+    segment.put(model::PointId(std::uint64_t{kCachedFilterPoints}), {1, 0, 0, 0}, R"({"n":7})");
+    EXPECT_EQ(found(), kCachedFilterPoints / 2);
     segment.apply(
         RemovePoints{{model::PointId(std::uint64_t{1}), model::PointId(std::uint64_t{2})}});
-    EXPECT_EQ(found(), kAll / 2 - 2);
+    EXPECT_EQ(found(), kCachedFilterPoints / 2 - 2);
 }
 
-TEST(FilterCandidates, AreTheSameAsBits) {
+TEST(FilterCandidates, BitmapMatchesTheSlots) {
     constexpr Slot kEnd = 200'000;
     index::Candidates found;
     found.slots.addRange(70, 130);
     for (Slot slot = 1000; slot < 2 * kEnd; slot += 37)
         found.slots.add(slot);
-    const FilterCandidates both(found, kEnd);
-    ASSERT_GE(both.bits().size() * 64, kEnd);
+    const FilterCandidates candidates(found, kEnd);
+    ASSERT_GE(candidates.bits().size() * 64, kEnd);
     for (Slot slot = 0; slot < kEnd; ++slot)
-        ASSERT_EQ((both.bits()[slot / 64] >> (slot % 64)) & 1, found.slots.contains(slot)) << slot;
+        ASSERT_EQ((candidates.bits()[slot / 64] >> (slot % 64)) & 1, found.slots.contains(slot))
+            << slot;
     EXPECT_EQ(FilterCandidates({}, 0).bits().size(), 1U);
 }
 
-TEST(FilterCache, AskTheIndexOnceForAViewAndNeverMixFilters) {
+TEST(FilterCache, QueriesTheIndexOncePerViewAndFilter) {
     SegmentFixture segment(config_of(4, model::Distance::kDot));
     segment.put(model::PointId(std::uint64_t{1}), {1, 0, 0, 0});
     ViewTracker views;
     views.publish({OpSeq(1), 2000, 2000});
-    FilterCache kept;
-    int asked = 0;
-    const auto ask = [&]() -> std::optional<index::Candidates> {
-        ++asked;
+    FilterCache cache;
+    int calls = 0;
+    const auto compute = [&]() -> std::optional<index::Candidates> {
+        ++calls;
         index::Candidates found;
-        found.slots.addRange(0, 1000 + static_cast<std::uint64_t>(asked));
+        found.slots.addRange(0, 1000 + static_cast<std::uint64_t>(calls));
         return found;
     };
     const auto low = below_filter("n", 1);
     const auto high = below_filter("n", 2);
     const auto first = views.take();
-    EXPECT_EQ(kept.of(low, first, ask), kept.of(low, first, ask));
-    EXPECT_EQ(asked, 1);
-    EXPECT_EQ(kept.of(high, first, ask)->slots.cardinality(), 1002U);
+    EXPECT_EQ(cache.of(low, first, compute), cache.of(low, first, compute));
+    EXPECT_EQ(calls, 1);
+    EXPECT_EQ(cache.of(high, first, compute)->slots.cardinality(), 1002U);
     views.publish({OpSeq(2), 2000, 2000});
-    EXPECT_EQ(kept.of(low, views.take(), ask)->slots.cardinality(), 1003U);
-    EXPECT_EQ(asked, 3);
+    EXPECT_EQ(cache.of(low, views.take(), compute)->slots.cardinality(), 1003U);
+    EXPECT_EQ(calls, 3);
 }
 
 PutPoints points_with(std::uint64_t from, std::uint64_t until, const std::string& json) {
@@ -82,7 +83,7 @@ PutPoints points_with(std::uint64_t from, std::uint64_t until, const std::string
     return put;
 }
 
-TEST(FilterCache, AreThoseOfTheIndexThatThereIs) {
+TEST(FilterCache, ReflectsIndexChanges) {
     SegmentFixture segment(config_of(16, model::Distance::kDot));
     segment.apply(points_with(0, 1000, R"({"t":"Running shoes"})"));
     model::Filter filter;
@@ -102,7 +103,7 @@ TEST(FilterCache, AreThoseOfTheIndexThatThereIs) {
     EXPECT_EQ(unindexed, never_indexed->count({filter, true}, Deadline::never()).value());
 }
 
-TEST(FilterCache, FollowPayloadsThatChangeWhileNewPointsAreHidden) {
+TEST(FilterCache, ReflectsPayloadChangesWhilePointsAreDeferred) {
     auto config = config_of(16, model::Distance::kDot);
     config.optimizers.indexing_threshold = 1;
     config.optimizers.prevent_unoptimized = true;

@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
-#include "segment/query/slot_selection.hpp"
 #include "segment/query/point_filter.hpp"
+#include "segment/query/slot_selection.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -21,20 +21,20 @@ struct AsOrderValue {
     OrderValue operator()(std::string_view /*text*/) const { return std::int64_t{0}; }
 };
 
-/// The order from a value on, with it or without.
-index::ValueOrder begin_at(const OrderValue& value, bool with_it, bool descending) {
+/// The order that starts at `value`.
+index::ValueOrder begin_at(const OrderValue& value, bool inclusive, bool descending) {
     const auto bound = std::visit([](auto number) { return model::Number(number); }, value);
     index::ValueOrder order{descending, {}};
     auto& from = order.from;
     if (descending) {
-        (with_it ? from.lte : from.lt) = bound;
+        (inclusive ? from.lte : from.lt) = bound;
     } else {
-        (with_it ? from.gte : from.gt) = bound;
+        (inclusive ? from.gte : from.gt) = bound;
     }
     return order;
 }
 
-/// Points by the values of a field, some of them at a time: payloads are read between.
+/// Ranks points by the values of a field, in batches so that payloads can be checked in between.
 class ValueRanking {
   public:
     ValueRanking(const Segment::Impl& segment, const ReadView& view, const model::OrderBy& order,
@@ -53,10 +53,10 @@ class ValueRanking {
         std::vector<RankedSlot> found;
         bool more = true;
         while (more && found.size() < limit_) {
-            std::vector<RankedSlot> turn;
-            QD_ASSIGN(more, take_turn(limit_ - found.size(), turn));
-            QD_TRY(keep_matching(turn));
-            found.insert(found.end(), turn.begin(), turn.end());
+            std::vector<RankedSlot> batch;
+            QD_ASSIGN(more, next_batch(limit_ - found.size(), batch));
+            QD_TRY(keep_matching(batch));
+            found.insert(found.end(), batch.begin(), batch.end());
         }
         if (found.size() > limit_) found.resize(limit_);
         return found;
@@ -65,60 +65,62 @@ class ValueRanking {
   private:
     [[nodiscard]] bool is_exact() const { return filter_ == nullptr || filter_->is_exact(); }
 
-    /// All points of the next values, until there are `wanted`. False at the end of the values.
-    Result<bool> take_turn(std::size_t wanted, std::vector<RankedSlot>& turn) {
-        constexpr std::size_t kReadAtOnce = 256;
-        if (!is_exact()) wanted = std::max(wanted, kReadAtOnce);
+    /// Collects all points of the next values until there are `wanted`. Returns false at the end.
+    Result<bool> next_batch(std::size_t wanted, std::vector<RankedSlot>& batch) {
+        constexpr std::size_t kCheckedBatchMin = 256;
+        if (!is_exact()) wanted = std::max(wanted, kCheckedBatchMin);
         bool more = false;
-        Status in_time;
-        const auto take = [&](const index::FieldValue& indexed, std::span<const Slot> slots) {
+        Status deadline_status;
+        const auto add_value = [&](const index::FieldValue& indexed, std::span<const Slot> slots) {
             const auto value = std::visit(AsOrderValue(), indexed);
-            const auto before = turn.size();
+            const auto before = batch.size();
             for (const auto slot : slots) {
-                const bool may = filter_ == nullptr || filter_->may_match(slot);
-                if (may && view_.is_visible(segment_.columns, slot)) turn.push_back({slot, 1.0F, value});
+                const bool is_candidate = filter_ == nullptr || filter_->may_match(slot);
+                if (is_candidate && view_.is_visible(segment_.columns, slot))
+                    batch.push_back({slot, 1.0F, value});
             }
-            sort_by_id(turn, before, wanted);
-            more = turn.size() >= wanted;
+            sort_by_id(batch, before, wanted);
+            more = batch.size() >= wanted;
             if (more) order_ = begin_at(value, false, order_.descending);
-            in_time = deadline_.step(1 + slots.size());
-            return !more && in_time.ok();
+            deadline_status = deadline_.step(1 + slots.size());
+            return !more && deadline_status.ok();
         };
-        if (!segment_.payload_index.values_in_order(key_, order_, take)) {
+        if (!segment_.payload_index.values_in_order(key_, order_, add_value)) {
             return Error{ErrorCode::kBadInput,
                          fmt::format("No range index for `order_by` key: `{}`. Please create one "
                                      "to use `order_by`. It may be of type integer with range, "
                                      "float or datetime",
                                      key_.to_string())};
         }
-        QD_TRY(in_time);
+        QD_TRY(deadline_status);
         return more;
     }
 
-    /// Those of one value, from `begin` on. Only as many as count are put in order where that is
-    /// known.
-    void sort_by_id(std::vector<RankedSlot>& turn, std::size_t begin, std::size_t wanted) const {
+    /// Sorts the points of one value, which start at `begin`. With an exact filter, only the points
+    /// that will be returned are sorted and kept.
+    void sort_by_id(std::vector<RankedSlot>& batch, std::size_t begin, std::size_t wanted) const {
         const auto& ids = segment_.columns.id;
         const auto comes_first = [&](const RankedSlot& a, const RankedSlot& b) {
             return order_.descending ? ids[b.slot] < ids[a.slot] : ids[a.slot] < ids[b.slot];
         };
-        const auto first = turn.begin() + static_cast<std::ptrdiff_t>(begin);
-        if (!is_exact() || turn.size() <= wanted) return std::sort(first, turn.end(), comes_first);
-        const auto last = turn.begin() + static_cast<std::ptrdiff_t>(wanted);
-        std::partial_sort(first, last, turn.end(), comes_first);
-        turn.resize(wanted);
+        const auto first = batch.begin() + static_cast<std::ptrdiff_t>(begin);
+        if (!is_exact() || batch.size() <= wanted)
+            return std::sort(first, batch.end(), comes_first);
+        const auto last = batch.begin() + static_cast<std::ptrdiff_t>(wanted);
+        std::partial_sort(first, last, batch.end(), comes_first);
+        batch.resize(wanted);
     }
 
-    Status keep_matching(std::vector<RankedSlot>& turn) {
+    Status keep_matching(std::vector<RankedSlot>& batch) {
         if (is_exact()) return {};
         std::vector<Slot> slots;
-        slots.reserve(turn.size());
-        for (const auto& one : turn)
-            slots.push_back(one.slot);
+        slots.reserve(batch.size());
+        for (const auto& entry : batch)
+            slots.push_back(entry.slot);
         QD_TRY(filter_->keep_matching(slots));
         auto kept = slots.begin();
-        std::erase_if(turn, [&](const RankedSlot& one) {
-            if (kept == slots.end() || *kept != one.slot) return true;
+        std::erase_if(batch, [&](const RankedSlot& entry) {
+            if (kept == slots.end() || *kept != entry.slot) return true;
             ++kept;
             return false;
         });
@@ -131,7 +133,7 @@ class ValueRanking {
     PointFilter* const filter_;
     const std::size_t limit_;
     DeadlineCheck& deadline_;
-    index::ValueOrder order_;  // of the values that were not taken yet
+    index::ValueOrder order_;  // starts at the first value that has not been read
 };
 
 Status check_parameters(const model::TextScore& text) {
@@ -150,12 +152,12 @@ Status check_parameters(const model::TextScore& text) {
     return {};
 }
 
-std::optional<PointFilter>& make_filter(std::optional<PointFilter>& made,
+std::optional<PointFilter>& make_filter(std::optional<PointFilter>& storage,
                                         const Segment::Impl& segment, const ReadView& view,
                                         const std::optional<model::Filter>& filter,
                                         DeadlineCheck& deadline) {
-    if (filter && !filter->empty()) made.emplace(segment, view, *filter, deadline);
-    return made;
+    if (filter && !filter->empty()) storage.emplace(segment, view, *filter, deadline);
+    return storage;
 }
 
 }  // namespace
@@ -180,44 +182,44 @@ Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const
     }
     QD_ASSIGN(const auto path, model::JsonPath::parse(request.using_vector));
     QD_TRY(check_parameters(text));
-    index::TextSearchRequest question;
-    question.text = text.text;
-    question.k = text.k;
-    question.b = text.b;
-    question.above = request.score_threshold;
-    question.wanted = slots_in_view(segment, view);
+    index::TextSearchRequest text_request;
+    text_request.text = text.text;
+    text_request.k = text.k;
+    text_request.b = text.b;
+    text_request.above = request.score_threshold;
+    text_request.wanted = slots_in_view(segment, view);
     if (request.statistics) {
-        question.statistics = &*request.statistics;
-        question.corpus = question.wanted;
+        text_request.statistics = &*request.statistics;
+        text_request.corpus = text_request.wanted;
     } else {
-        QD_ASSIGN(question.corpus,
+        QD_ASSIGN(text_request.corpus,
                   slots_in_view(segment, view, request.params.idf_corpus, deadline));
     }
     std::optional<PointFilter> points;
     make_filter(points, segment, view, request.filter, deadline);
     if (points && points->candidates()) {
-        question.wanted.among = in_view(points->candidates()->slots, question.wanted);
+        text_request.wanted.among = in_view(points->candidates()->slots, text_request.wanted);
     }
-    Status in_time;
-    question.should_continue = [&] {
-        in_time = deadline.check_now();
-        return in_time.ok();
+    Status deadline_status;
+    text_request.should_continue = [&] {
+        deadline_status = deadline.check_now();
+        return deadline_status.ok();
     };
-    // Points whose payload does not match fall out of the best ones; then more are asked for.
-    constexpr std::size_t kMore = 4;
+    // The payload check may reject some of the best points, in which case the limit is raised.
+    constexpr std::size_t kLimitGrowth = 4;
     deadline.report().strategy = model::ReadStrategy::kInvertedIndex;
     std::vector<RankedSlot> best;
-    for (question.limit = limit;; question.limit *= kMore) {
-        QD_ASSIGN(const auto found, segment.payload_index.rank_texts(path, question));
-        QD_TRY(in_time);
+    for (text_request.limit = limit;; text_request.limit *= kLimitGrowth) {
+        QD_ASSIGN(const auto found, segment.payload_index.rank_texts(path, text_request));
+        QD_TRY(deadline_status);
         deadline.report().points_scored += found.size();
         std::vector<Slot> slots;
         slots.reserve(found.size());
-        for (const auto& one : found)
-            slots.push_back(one.slot);
+        for (const auto& entry : found)
+            slots.push_back(entry.slot);
         if (points) QD_TRY(points->keep_matching(slots));
-        const bool all = found.size() < question.limit;
-        if (slots.size() < limit && !all) continue;
+        const bool exhausted = found.size() < text_request.limit;
+        if (slots.size() < limit && !exhausted) continue;
         auto kept = slots.begin();
         for (const auto& [slot, score] : found) {
             if (best.size() == limit || kept == slots.end()) break;
@@ -240,11 +242,12 @@ Result<model::TermStatistics> text_statistics(const Segment::Impl& segment, cons
                                               DeadlineCheck& deadline) {
     QD_ASSIGN(const auto path, model::JsonPath::parse(request.using_vector));
     QD_TRY(check_parameters(text));
-    index::TextSearchRequest question;
-    question.text = text.text;
-    QD_ASSIGN(question.corpus, slots_in_view(segment, view, request.params.idf_corpus, deadline));
-    question.wanted.among.emplace();  // nothing is ranked
-    return segment.payload_index.text_statistics(path, question);
+    index::TextSearchRequest text_request;
+    text_request.text = text.text;
+    QD_ASSIGN(text_request.corpus,
+              slots_in_view(segment, view, request.params.idf_corpus, deadline));
+    text_request.wanted.among.emplace();  // nothing is ranked
+    return segment.payload_index.text_statistics(path, text_request);
 }
 
 }  // namespace qdrantd::segment

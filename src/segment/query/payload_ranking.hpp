@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points in an order that payload indexes know: by the values of a field, or by the words of a text
-// (spec search.md §2.4, new-in-1.20.md §3). Thread safety: free functions. Errors: kBadInput where
-// the field has no index that can tell, kTimeout, those of the store.
+// Rankings that payload indexes provide: by the values of a field (`order_by`) or by BM25.
+// Thread safety: free functions.
+// Errors: kBadInput if the field has no suitable index; kTimeout; those of the store.
 #pragma once
 
 #include <optional>
@@ -15,14 +15,14 @@
 
 namespace qdrantd::segment {
 
-/// The first `limit` by `order`, each with its order_value; a point once for each of its values.
+/// Returns the first `limit` points by `order`. A point appears once for each of its values.
 Result<std::vector<RankedSlot>> rank_by_value(const Segment::Impl& segment, const ReadView& view,
                                               const model::OrderBy& order,
                                               const std::optional<model::Filter>& filter,
                                               std::size_t limit, DeadlineCheck& deadline);
 
-/// The best `limit` by BM25 on the field that `request.using_vector` names. Filter, threshold and
-/// statistics (`params.idf_corpus`) are those of the request.
+/// Returns the best `limit` points by BM25 on the field `request.using_vector`. The request also
+/// supplies the filter, the threshold and the IDF corpus.
 Result<std::vector<RankedSlot>> rank_by_text(const Segment::Impl& segment, const ReadView& view,
                                              const model::QueryRequest& request,
                                              const model::TextScore& text, std::size_t limit,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Orders that payload indexes know, as a reader of the segment sees them.
+// Tests `order_by` and BM25 ranking through the segment's read API.
 #include "segment/testing/segment_fixture.hpp"
 
 namespace qdrantd::segment {
@@ -33,9 +33,9 @@ class PayloadRanking : public ::testing::Test {
             found.emplace_back(point.id.number(), std::get<std::int64_t>(*point.order_value));
         return found;
     }
-    Result<std::vector<model::ScoredPoint>> ask(const char* text,
-                                                std::optional<model::Filter> filter = {},
-                                                std::uint64_t limit = 10) {
+    Result<std::vector<model::ScoredPoint>> text_query(const char* text,
+                                                       std::optional<model::Filter> filter = {},
+                                                       std::uint64_t limit = 10) {
         model::QueryRequest request;
         request.ranking = model::TextScore{text};
         request.using_vector = "t";
@@ -63,7 +63,7 @@ TEST_F(PayloadRanking, ListsAPointOnceForEachValue) {
     EXPECT_EQ(scroll_by("n", false, 2), (Ordered{{1, 1}, {3, 1}}));
     EXPECT_EQ(scroll_by("n", false, 10, {}, 2), (Ordered{{2, 2}, {1, 3}}));
     EXPECT_EQ(scroll_by("n", true, 10, {}, 2), (Ordered{{2, 2}, {3, 1}, {1, 1}}));
-    // Read from payloads, then from an index.
+    // The filter is evaluated on payloads first, and then with an index.
     EXPECT_EQ(scroll_by("n", false, 10, keyword_filter("k", "a")),
               (Ordered{{1, 1}, {3, 1}, {1, 3}}));
     index_field("k", {});
@@ -73,7 +73,7 @@ TEST_F(PayloadRanking, ListsAPointOnceForEachValue) {
     EXPECT_EQ(scroll_by("n"), (Ordered{{2, 2}, {3, 7}}));
 }
 
-TEST_F(PayloadRanking, GoesOnBehindValuesThatAFilterLeavesOut) {
+TEST_F(PayloadRanking, ContinuesPastValuesThatTheFilterRejects) {
     for (std::uint64_t id = 0; id < 1000; ++id)
         put_point(id,
                   fmt::format(R"({{"n":{},"even":"{}"}})", id / 3, id % 50 == 0 ? "yes" : "no"));
@@ -84,7 +84,7 @@ TEST_F(PayloadRanking, GoesOnBehindValuesThatAFilterLeavesOut) {
         EXPECT_EQ(found[i], (std::pair<std::uint64_t, std::int64_t>(i * 50, i * 50 / 3)));
 }
 
-TEST_F(PayloadRanking, NeedsAnIndexWithAnOrder) {
+TEST_F(PayloadRanking, RequiresARangeIndex) {
     model::FieldSchema lookup{model::FieldType::kInteger, true};
     lookup.range = false;
     index_field("n", lookup);
@@ -105,44 +105,44 @@ TEST_F(PayloadRanking, RanksTextsOfLivePoints) {
     put_point(4, R"({"t":"a fish"})");
     put_point(8, R"({"t":["cat dog","bird"],"k":"a"})");
     index_field("t", scoring());
-    auto hits = ask("cat");
+    auto hits = text_query("cat");
     ASSERT_TRUE(hits.ok()) << describe(hits.error());
     EXPECT_EQ(numeric_ids(*hits), (std::vector<std::uint64_t>{3, 8, 1}));
     EXPECT_NEAR(hits->front().score, 0.86889964F, 1e-4);
-    EXPECT_EQ(numeric_ids(*ask("cat", keyword_filter("k", "a"), 1)),
+    EXPECT_EQ(numeric_ids(*text_query("cat", keyword_filter("k", "a"), 1)),
               (std::vector<std::uint64_t>{8}));
-    EXPECT_TRUE(ask("...")->empty());
+    EXPECT_TRUE(text_query("...")->empty());
 
-    // Replaced and removed texts are gone from the statistics at once.
+    // Replaced and deleted texts leave the statistics immediately.
     put_point(5, R"({"t":"cat and cat again"})");
     put_point(5, R"({"n":1})");
     put_point(6, R"({"t":"cat"})");
     segment.apply(RemovePoints{{model::PointId(6)}});
-    hits = ask("cat");
+    hits = text_query("cat");
     EXPECT_EQ(numeric_ids(*hits), (std::vector<std::uint64_t>{3, 8, 1}));
     EXPECT_NEAR(hits->front().score, 0.86889964F, 1e-4);
 }
 
-TEST_F(PayloadRanking, ScoresTheSameAfterItWasOpenedAgain) {
+TEST_F(PayloadRanking, ScoresTheSameAfterReopening) {
     for (std::uint64_t id = 1; id < 50; ++id)
         put_point(id, fmt::format(R"({{"t":"word{} and {}"}})", id % 5, id % 3 ? "more" : "less"));
     index_field("t", scoring());
     segment.schema()[path_of("t")] = scoring();
-    const auto before = ask("word1 less");
+    const auto before = text_query("word1 less");
     segment.checkpoint();
     put_point(50, R"({"n":1})");
     ASSERT_TRUE(segment.reopen().ok());
-    const auto after = ask("word1 less");
+    const auto after = text_query("word1 less");
     ASSERT_TRUE(before.ok() && after.ok());
     EXPECT_EQ(numeric_ids(*after), numeric_ids(*before));
     EXPECT_FLOAT_EQ(after->front().score, before->front().score);
     EXPECT_EQ(segment->info().indexed_payloads.at(path_of("t")), 49U);
 }
 
-TEST_F(PayloadRanking, SaysWhatATextQueryLacks) {
-    const auto refused = ask("cat");
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().message,
+TEST_F(PayloadRanking, TextQueryRequiresATextIndex) {
+    const auto rejected = text_query("cat");
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().message,
               "Validation failed: BM25 requires a text index on field t, which has none");
 }
 

@@ -6,7 +6,7 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Of a payload, that are looked at in the time of one step.
+/// Payload bytes that can be evaluated in one DeadlineCheck step.
 constexpr std::size_t kStepBytes = 1024;
 
 }  // namespace
@@ -35,7 +35,8 @@ PointFilter::PointFilter(const Segment::Impl& segment, const ReadView& view,
     if (report.detailed) explain(filter, report);
 }
 
-/// The last filter of a read is the one that chooses its points; others choose what is counted.
+/// The last filter of a read selects its points and overwrites the figures of any IDF corpus
+/// filter.
 void PointFilter::explain(const model::Filter& filter, model::ReadReport& report) const {
     const auto fields = segment_.payload_index.fields_of(filter, deadline_.deadline());
     for (const auto& [path, type] : fields.indexed)
@@ -73,7 +74,7 @@ Status PointFilter::keep_matching(std::vector<Slot>& slots) {
     const auto keep = [&](std::size_t i, std::string_view json) -> Status {
         bool matches = false;
         QD_TRY(check(slots[i], json, matches));
-        // Behind what is still to be asked about.
+        // Compacting in place is safe because kept <= i.
         if (matches) slots[kept++] = slots[i];
         return {};
     };
@@ -89,15 +90,15 @@ Status PointFilter::keep_matching(std::vector<Slot>& slots) {
 
 Status PointFilter::each_match(Slot end, const std::function<void(Slot)>& visit) {
     std::optional<PayloadCursor> cursor;
-    const bool reads = !is_exact() && needs_payload();
+    const bool reads_payloads = !is_exact() && needs_payload();
     auto& report = deadline_.report();
-    if (!is_exact()) report.matched = 0;  // of all, whatever was asked before
-    const auto one = [&](Slot slot) -> Status {
+    if (!is_exact()) report.matched = 0;  // this pass counts all matches from scratch
+    const auto check_slot = [&](Slot slot) -> Status {
         QD_TRY(deadline_.step());
         if (!view_.is_visible(segment_.columns, slot)) return {};
         if (!is_exact()) {
             std::string_view json = "{}";
-            if (reads) {
+            if (reads_payloads) {
                 if (!cursor) cursor.emplace(segment_.payloads.cursor(slot));
                 QD_ASSIGN(json, cursor->at(slot));
             }
@@ -110,13 +111,13 @@ Status PointFilter::each_match(Slot end, const std::function<void(Slot)>& visit)
     };
     if (!candidates_) {
         for (Slot slot = 0; slot < end; ++slot)
-            QD_TRY(one(slot));
+            QD_TRY(check_slot(slot));
         report.matched_all = true;
         return {};
     }
     for (const auto slot : candidates_->slots) {
         if (slot >= end) break;
-        QD_TRY(one(slot));
+        QD_TRY(check_slot(slot));
     }
     report.matched_all = true;
     return {};

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A filter at work on the slots of one segment, as one view sees them: which slots the payload
-// indexes leave over, and whether a slot matches by its payload.
-// Thread safety: none; one per read. Ownership: borrows the segment, the view, the filter and the
-// deadline.
-// Errors: kTimeout, those of the store.
+// Evaluates a filter on one view of a segment: it gets candidates from the payload indexes and
+// checks slots against their payloads.
+// Thread safety: not thread-safe; create one per read.
+// Ownership: borrows the segment, the view, the filter and the deadline.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <functional>
@@ -27,17 +27,17 @@ class PointFilter {
     PointFilter(const PointFilter&) = delete;
     PointFilter& operator=(const PointFilter&) = delete;
 
-    /// What the indexes say; null when they cannot narrow the filter.
+    /// The candidates from the indexes, or null if they cannot narrow the filter.
     [[nodiscard]] const FilterCache::Found& candidates() const { return candidates_; }
-    /// True when every candidate the view sees matches, unseen payloads notwithstanding.
+    /// Whether every visible candidate matches, so that no payload needs to be checked.
     [[nodiscard]] bool is_exact() const { return candidates_ && candidates_->exact; }
     [[nodiscard]] bool may_match(Slot slot) const {
         return !candidates_ || candidates_->slots.contains(slot);
     }
     [[nodiscard]] bool needs_payload() const { return evaluator_.needs_payload(); }
-    /// Keeps those of `slots` that match, in their order.
+    /// Removes the slots that do not match, preserving the order.
     Status keep_matching(std::vector<Slot>& slots);
-    /// Calls `visit` for every slot below `end` that the view sees and that matches, ascending.
+    /// Calls `visit` for every visible, matching slot below `end`, in ascending order.
     Status each_match(Slot end, const std::function<void(Slot)>& visit);
 
   private:
@@ -50,7 +50,7 @@ class PointFilter {
     DeadlineCheck& deadline_;
     model::FilterEvaluator evaluator_;
     FilterCache::Found candidates_;
-    Slot current_slot_ = kNoSlot;  // slot that has_vector_ answers for
+    Slot current_slot_ = kNoSlot;  // the slot that has_vector_ refers to
     std::function<bool(std::string_view)> has_vector_;
 };
 

@@ -13,81 +13,84 @@ std::uint64_t kib(std::uint64_t rows, std::uint32_t dimension) {
     return rows * dimension * sizeof(float) / 1024;
 }
 
-/// Of one row here and there, on a walk or not.
+/// The cost of scoring one randomly accessed vector.
 double score_cost(std::uint32_t dimension) { return 20 + 0.08 * dimension; }
 
-/// Most points a walk should be asked for before a scan is simpler.
-constexpr double kShareAskedMax = 0.25;
+/// If the limit exceeds this fraction of all points, a scan is used.
+constexpr double kGraphLimitShareMax = 0.25;
 
-/// A scan of what a filter leaves finds all of it, wherever it lies: a walk has to be so much
-/// cheaper, and more where it follows few points alone, for then it misses more of them.
-constexpr double kWalkAdvantage = 1.25;
-constexpr double kWalkAdvantageAmongFew = 2;
-/// Codes of more bytes are in no cache: each waits for memory.
+/// A filtered scan has perfect recall, so a graph search must be cheaper by this factor. The factor
+/// is larger for selective filters, where the graph search misses more points.
+constexpr double kGraphAdvantage = 1.25;
+constexpr double kSelectiveGraphAdvantage = 2;
+/// Quantized vectors beyond this size exceed the CPU caches, so each access waits for memory.
 constexpr double kCachedBytes = 64 << 20;
 
 }  // namespace
 
 std::size_t effective_ef(std::uint64_t ef, std::uint64_t points) {
-    constexpr std::uint64_t kMostAdded = 225;
-    constexpr double kFewPoints = 64'000;
-    constexpr double kMoreEachDoubling = 0.25;
+    constexpr std::uint64_t kAddedEfMax = 225;
+    constexpr double kReferencePoints = 64'000;
+    constexpr double kGrowthPerDoubling = 0.25;
     ef = std::min<std::uint64_t>(ef, UINT32_MAX);
-    const auto beam = static_cast<double>(ef + std::min(ef / 4 * 9, kMostAdded));
-    const double doublings = std::log2(std::max(static_cast<double>(points) / kFewPoints, 1.0));
-    return static_cast<std::size_t>(beam * (1 + kMoreEachDoubling * doublings));
+    const auto search_ef = static_cast<double>(ef + std::min(ef / 4 * 9, kAddedEfMax));
+    const double doublings =
+        std::log2(std::max(static_cast<double>(points) / kReferencePoints, 1.0));
+    return static_cast<std::size_t>(search_ef * (1 + kGrowthPerDoubling * doublings));
 }
 
 double scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered) {
-    const double each = scattered ? score_cost(dimension) : 8 + 0.06 * dimension;
-    return static_cast<double>(rows) * each;
+    const double per_vector = scattered ? score_cost(dimension) : 8 + 0.06 * dimension;
+    return static_cast<double>(rows) * per_vector;
 }
 
 double pruned_scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered) {
-    const double each = scattered ? 10 + 0.06 * dimension : 4 + 0.045 * dimension;
-    return static_cast<double>(rows) * each;
+    const double per_vector = scattered ? 10 + 0.06 * dimension : 4 + 0.045 * dimension;
+    return static_cast<double>(rows) * per_vector;
 }
 
 double graph_cost(std::uint64_t ef, std::uint32_t dimension, double share) {
-    // Where many points count the beam is wider. Else most links lead to others, to look past; and
-    // where hardly any count, a walk misses some unless it looks at more.
-    const bool wider = share >= index::kPostFilterSelectivityMin;
-    const double beam = static_cast<double>(ef) / (wider ? std::min(share, 1.0) : 1.0);
-    const double distances = 9.5 * beam + 600;
-    const double detour = wider ? 1 : 6.5 * std::max(1.0, 0.05 / std::max(share, 0.0001));
+    // An unselective filter only widens the candidate list. A selective one must also expand
+    // non-matching neighbours (ACORN), and a very selective one needs still more to keep recall.
+    const bool post_filters = share >= index::kPostFilterSelectivityMin;
+    const double search_ef = static_cast<double>(ef) / (post_filters ? std::min(share, 1.0) : 1.0);
+    const double distances = 9.5 * search_ef + 600;
+    const double detour = post_filters ? 1 : 6.5 * std::max(1.0, 0.05 / std::max(share, 0.0001));
     return distances * score_cost(dimension) * detour;
 }
 
 SearchPlan choose_plan(const PlanInputs& in) {
-    const auto beam = std::max(in.ef, in.limit);
+    const auto search_ef = std::max(in.ef, in.limit);
     const bool graph =
-        !in.exact && in.linked > 0 && kib(in.live, in.dimension) >= in.full_scan_kib &&
-        static_cast<double>(in.limit) < kShareAskedMax * static_cast<double>(in.live);
+        !in.exact && in.indexed > 0 && kib(in.live, in.dimension) >= in.full_scan_kib &&
+        static_cast<double>(in.limit) < kGraphLimitShareMax * static_cast<double>(in.live);
     const double share =
         in.live == 0 ? 1.0 : static_cast<double>(in.candidates) / static_cast<double>(in.live);
     switch (in.filter) {
         case FilterKind::kNone: {
-            const bool cheaper =
-                graph_cost(beam, in.dimension, 1) < pruned_scan_cost(in.live, in.dimension, false);
+            const bool cheaper = graph_cost(search_ef, in.dimension, 1) <
+                                 pruned_scan_cost(in.live, in.dimension, false);
             return graph && cheaper ? SearchPlan::kGraph : SearchPlan::kScan;
         }
         case FilterKind::kExactCandidates: {
-            const auto wider = index::filtered_ef(in.limit, beam, share);
-            const double advantage = wider == 0 && share < index::kPostFilterSelectivityMin
-                                         ? kWalkAdvantageAmongFew
-                                         : kWalkAdvantage;
-            const double walk = wider == 0 ? graph_cost(beam, in.dimension, share)
-                                           : graph_cost(wider, in.dimension, 1);
+            const auto widened_ef = index::filtered_ef(in.limit, search_ef, share);
+            const double advantage = widened_ef == 0 && share < index::kPostFilterSelectivityMin
+                                         ? kSelectiveGraphAdvantage
+                                         : kGraphAdvantage;
+            const double graph_search_cost = widened_ef == 0
+                                                 ? graph_cost(search_ef, in.dimension, share)
+                                                 : graph_cost(widened_ef, in.dimension, 1);
             const double bytes = static_cast<double>(in.live) * in.dimension;
-            const double waits = bytes > kCachedBytes ? 2.5 : 1;
+            const double cache_miss_factor = bytes > kCachedBytes ? 2.5 : 1;
             const bool cheaper =
-                advantage * walk < waits * pruned_scan_cost(in.candidates, in.dimension, true);
-            const bool many = kib(in.candidates, in.dimension) >= in.full_scan_kib;
-            return graph && many && cheaper ? SearchPlan::kGraphCandidates
-                                            : SearchPlan::kScanCandidates;
+                advantage * graph_search_cost <
+                cache_miss_factor * pruned_scan_cost(in.candidates, in.dimension, true);
+            const bool above_threshold = kib(in.candidates, in.dimension) >= in.full_scan_kib;
+            return graph && above_threshold && cheaper ? SearchPlan::kGraphCandidates
+                                                       : SearchPlan::kScanCandidates;
         }
         case FilterKind::kMayMatch: {
-            const bool cheaper = graph_cost(beam * 4, in.dimension, share) <
+            const bool cheaper = graph_cost(search_ef * 4, in.dimension, share) <
                                  scan_cost(in.candidates, in.dimension, true);
             return graph && cheaper ? SearchPlan::kGraphThenCheck : SearchPlan::kScanThenCheck;
         }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a search goes about its work, by what it would cost. Pure.
-// Thread safety: free functions. Units: costs are nanoseconds of one core, rough: they need to be
-// right within a factor of two or so (design notes on measured kernels and memory).
+// The cost-based planner for dense vector search.
+// Thread safety: pure functions.
+// Units: costs are nanoseconds on one core, calibrated from measured kernel and memory speeds. They
+// only need to be accurate within a factor of about two.
 #pragma once
 
 #include <cstddef>
@@ -11,25 +12,26 @@ namespace qdrantd::segment {
 
 enum class SearchPlan {
     kScan,             // score every point
-    kGraph,            // walk the graph
-    kScanCandidates,   // score the points an exact candidate set names
-    kGraphCandidates,  // walk the graph, results from an exact candidate set only
-    kScanThenCheck,    // score what may match, then check payloads, best first
-    kGraphThenCheck,   // walk the graph for more than asked, then check payloads, best first
+    kGraph,            // search the graph
+    kScanCandidates,   // score the points of an exact candidate set
+    kGraphCandidates,  // search the graph, restricted to an exact candidate set
+    kScanThenCheck,    // score all possible matches, then check payloads best first
+    kGraphThenCheck,   // oversample from the graph, then check payloads best first
 };
 
 enum class FilterKind {
     kNone,
-    kExactCandidates,  // the candidate set is the answer
-    kMayMatch,         // payloads have to be checked; candidates or none
+    kExactCandidates,  // every candidate matches
+    kMayMatch,         // payloads must be checked, with or without candidates
 };
 
 struct PlanInputs {
-    bool exact = false;  // asked for a full scan
+    bool exact = false;  // the client requested exact search
     FilterKind filter = FilterKind::kNone;
-    std::uint64_t candidates = 0;  // points left over by indexes; live when they say nothing
-    std::uint64_t live = 0;        // points with the vector
-    std::uint64_t linked = 0;      // slots the graph covers
+    /// From the payload indexes; `live` if they cannot narrow the filter.
+    std::uint64_t candidates = 0;
+    std::uint64_t live = 0;     // points with the vector
+    std::uint64_t indexed = 0;  // slots that the graph covers
     std::uint32_t dimension = 0;
     std::uint64_t limit = 0;
     std::uint64_t ef = 0;
@@ -37,16 +39,15 @@ struct PlanInputs {
 };
 
 SearchPlan choose_plan(const PlanInputs& inputs);
-/// Nodes that a walk keeps for an `ef` that was asked for. A step costs little here, so more are
-/// taken: of 64,000 sentences a default search finds 98.5 % of the true ten nearest so, and 95 %
-/// with the beam as it was asked for. Among more `points` more lies in the way, so it grows with
-/// them.
+/// Returns the size of the candidate list for a requested `ef`. Graph steps are cheap here, so the
+/// list is larger than requested: on 64,000 sentence embeddings, a default search reaches a
+/// recall@10 of 98.5 % instead of 95 %. The size also grows with `points`, to keep that recall.
 std::size_t effective_ef(std::uint64_t ef, std::uint64_t points);
-/// Cost of scoring `rows` rows, one after the other or here and there.
+/// The cost of scoring `rows` vectors, which are either sequential or `scattered`.
 double scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered);
-/// Of finding the best of them, the others being left out by their codes.
+/// The same for a scan that prunes most vectors by their quantized form.
 double pruned_scan_cost(std::uint64_t rows, std::uint32_t dimension, bool scattered);
-/// Cost of a walk with a beam of `ef`, when `share` of the points may be results.
+/// The cost of a graph search with the given `ef`, if a `share` of the points passes the filter.
 double graph_cost(std::uint64_t ef, std::uint32_t dimension, double share);
 
 }  // namespace qdrantd::segment

@@ -10,7 +10,7 @@ namespace {
 
 PlanInputs inputs() {
     PlanInputs in;
-    in.live = in.candidates = in.linked = 100'000;
+    in.live = in.candidates = in.indexed = 100'000;
     in.dimension = 128;
     in.limit = 10;
     in.ef = 100;
@@ -18,16 +18,16 @@ PlanInputs inputs() {
     return in;
 }
 
-TEST(QueryPlan, WalksTheGraphOfALargeSegment) {
+TEST(QueryPlan, UsesTheGraphOfALargeSegment) {
     EXPECT_EQ(choose_plan(inputs()), SearchPlan::kGraph);
 }
 
-TEST(QueryPlan, ScansWhenAskedToOrWhenItIsCheaper) {
+TEST(QueryPlan, ScansForExactSearchOrWhenCheaper) {
     auto in = inputs();
     in.exact = true;
     EXPECT_EQ(choose_plan(in), SearchPlan::kScan);
     in = inputs();
-    in.linked = 0;
+    in.indexed = 0;
     EXPECT_EQ(choose_plan(in), SearchPlan::kScan);
     in = inputs();
     in.full_scan_kib = 100'000;
@@ -37,11 +37,11 @@ TEST(QueryPlan, ScansWhenAskedToOrWhenItIsCheaper) {
     EXPECT_EQ(choose_plan(in), SearchPlan::kScan);
     in = inputs();
     in.full_scan_kib = 0;
-    in.live = in.linked = 500;
+    in.live = in.indexed = 500;
     EXPECT_EQ(choose_plan(in), SearchPlan::kScan);
 }
 
-TEST(QueryPlan, ScoresFewCandidatesAndWalksAmongMany) {
+TEST(QueryPlan, ScansFewCandidatesAndUsesTheGraphForMany) {
     auto in = inputs();
     in.filter = FilterKind::kExactCandidates;
     in.candidates = 1000;
@@ -52,10 +52,10 @@ TEST(QueryPlan, ScoresFewCandidatesAndWalksAmongMany) {
     EXPECT_EQ(choose_plan(in), SearchPlan::kScanCandidates);
 }
 
-TEST(QueryPlan, ScansWhatAFilterLeavesUnlessAWalkIsMuchCheaper) {
+TEST(QueryPlan, ScansCandidatesUnlessTheGraphIsMuchCheaper) {
     auto in = inputs();
     in.filter = FilterKind::kExactCandidates;
-    in.live = in.linked = 63'666;
+    in.live = in.indexed = 63'666;
     in.dimension = 384;
     in.ef = 325;
     const auto plan_at = [&](double share) {
@@ -66,11 +66,11 @@ TEST(QueryPlan, ScansWhatAFilterLeavesUnlessAWalkIsMuchCheaper) {
         EXPECT_EQ(plan_at(share), SearchPlan::kScanCandidates) << share;
     for (const double share : {0.3, 0.4, 0.5})
         EXPECT_EQ(plan_at(share), SearchPlan::kGraphCandidates) << share;
-    in.live = in.linked = 636'660;
+    in.live = in.indexed = 636'660;
     in.ef = 592;
     EXPECT_EQ(plan_at(0.03), SearchPlan::kScanCandidates);
     EXPECT_EQ(plan_at(0.1), SearchPlan::kGraphCandidates);
-    in.live = in.linked = 5'000'000;
+    in.live = in.indexed = 5'000'000;
     EXPECT_EQ(plan_at(0.1), SearchPlan::kGraphCandidates);
     EXPECT_EQ(plan_at(0.001), SearchPlan::kScanCandidates);
 }
@@ -109,7 +109,7 @@ TEST(TopK, KeepsTheBestAndBreaksTiesById) {
     EXPECT_EQ(best(model::Distance::kDot, 50).size(), 10U);
 }
 
-TEST(BeamOf, GrowsWithWhatIsAskedForAndWithThePoints) {
+TEST(EffectiveEf, GrowsWithRequestedEfAndPointCount) {
     EXPECT_EQ(effective_ef(100, 0), 325U);
     EXPECT_EQ(effective_ef(100, 64'000), 325U);
     EXPECT_EQ(effective_ef(100, 1'024'000), 650U);

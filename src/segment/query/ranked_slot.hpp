@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A point in the answer to a query, as slot. Thread safety: value.
+// A query result, identified by its slot.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace qdrantd::segment {
 
 struct RankedSlot {
     Slot slot = kNoSlot;
-    float score = 1.0F;  // as the client sees it
+    float score = 1.0F;  // the score that the client sees
     std::optional<std::variant<std::int64_t, double>> order_value = {};
 };
 

@@ -42,7 +42,7 @@ TEST_F(SegmentFacet, CountsLivePointsOnceForEachOfTheirValues) {
     EXPECT_EQ(facet("k"), (Hits{{"a", 1}, {"b", 1}, {"c", 1}}));
 }
 
-TEST_F(SegmentFacet, NeedsAnIndexThatTellsValues) {
+TEST_F(SegmentFacet, RequiresALookupIndex) {
     index("x", {model::FieldType::kFloat});
     model::FieldSchema ranges{model::FieldType::kInteger, true};
     ranges.lookup = false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rankings by several example vectors, and samples, against the formulas worked out one by one.
+// Checks example-based rankings against reference implementations of their formulas, and sampling.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -36,8 +36,8 @@ float raw(Distance distance, DenseVector a, DenseVector b) {
     return 0;
 }
 
-float sg(float x) { return x / (1 + std::fabs(x)); }
-float sc(float x) { return 0.5F * (sg(x) + 1); }
+float reference_sigmoid(float x) { return x / (1 + std::fabs(x)); }
+float reference_scaled_sigmoid(float x) { return 0.5F * (reference_sigmoid(x) + 1); }
 
 class RankingTest : public ::testing::TestWithParam<Distance> {
   protected:
@@ -58,9 +58,9 @@ class RankingTest : public ::testing::TestWithParam<Distance> {
             value = static_cast<float>(random_.below(1000)) / 250.0F - 2.0F;
         return vector;
     }
-    std::vector<model::ScoredPoint> ask(model::Ranking ranking, std::uint64_t limit = 100,
-                                        std::optional<model::Filter> filter = {},
-                                        std::optional<float> threshold = {}) {
+    std::vector<model::ScoredPoint> run_query(model::Ranking ranking, std::uint64_t limit = 100,
+                                              std::optional<model::Filter> filter = {},
+                                              std::optional<float> threshold = {}) {
         model::QueryRequest request;
         request.ranking = std::move(ranking);
         request.limit = limit;
@@ -70,29 +70,29 @@ class RankingTest : public ::testing::TestWithParam<Distance> {
         EXPECT_TRUE(found.ok()) << (found.ok() ? "" : describe(found.error()));
         return found.ok() ? *std::move(found) : std::vector<model::ScoredPoint>();
     }
-    /// All points, each with the score that `score(vector)` gives, best first; and a part of them.
+    /// Checks all scores against `score(vector)`, then the limit, the filter and the threshold.
     template <typename Score>
     void expect_scores(const model::Ranking& ranking, const Score& score) {
-        const auto all = ask(ranking);
+        const auto all = run_query(ranking);
         ASSERT_EQ(all.size(), vectors_.size());
         for (std::size_t i = 0; i < all.size(); ++i) {
             const auto& vector = vectors_.at(all[i].id.number());
-            const float wanted = score(vector);
-            EXPECT_NEAR(all[i].score, wanted, 1e-4F * (1 + std::fabs(wanted)));
+            const float expected = score(vector);
+            EXPECT_NEAR(all[i].score, expected, 1e-4F * (1 + std::fabs(expected)));
             EXPECT_EQ(all[i].version, all[i].id.number() + 1);
             if (i > 0) {
                 EXPECT_LE(all[i].score, all[i - 1].score);
             }
         }
-        const auto few = numeric_ids(ask(ranking, 7));
+        const auto few = numeric_ids(run_query(ranking, 7));
         auto first = numeric_ids(all);
         first.resize(7);
         EXPECT_EQ(few, first);
         auto matching = numeric_ids(all);
         std::erase_if(matching, [](std::uint64_t id) { return id % 3 != 0; });
         matching.resize(5);
-        EXPECT_EQ(numeric_ids(ask(ranking, 5, keyword_filter("k", "a"))), matching);
-        const auto above = ask(ranking, 100, {}, all[10].score);
+        EXPECT_EQ(numeric_ids(run_query(ranking, 5, keyword_filter("k", "a"))), matching);
+        const auto above = run_query(ranking, 100, {}, all[10].score);
         EXPECT_LE(above.size(), 10U);
         for (const auto& point : above)
             EXPECT_GT(point.score, all[10].score);
@@ -105,34 +105,36 @@ class RankingTest : public ::testing::TestWithParam<Distance> {
 };
 
 TEST_P(RankingTest, BestAndSummedExamples) {
-    const std::vector<DenseVector> liked{some_vector(), some_vector()};
-    const std::vector<DenseVector> disliked{some_vector(), some_vector(), some_vector()};
+    const std::vector<DenseVector> positives{some_vector(), some_vector()};
+    const std::vector<DenseVector> negatives{some_vector(), some_vector(), some_vector()};
     const auto best = [&](const auto& examples, const DenseVector& x) {
-        float most = -std::numeric_limits<float>::infinity();
-        for (const auto& one : examples)
-            most = std::max(most, raw_to(one, x));
-        return most;
+        float maximum = -std::numeric_limits<float>::infinity();
+        for (const auto& example : examples)
+            maximum = std::max(maximum, raw_to(example, x));
+        return maximum;
     };
     model::ExampleScore examples;
-    examples.positive.assign(liked.begin(), liked.end());
-    examples.negative.assign(disliked.begin(), disliked.end());
+    examples.positive.assign(positives.begin(), positives.end());
+    examples.negative.assign(negatives.begin(), negatives.end());
     expect_scores(examples, [&](const DenseVector& x) {
-        const float p = best(liked, x);
-        const float n = best(disliked, x);
-        return p > n ? sc(p) : -sc(n);
+        const float p = best(positives, x);
+        const float n = best(negatives, x);
+        return p > n ? reference_scaled_sigmoid(p) : -reference_scaled_sigmoid(n);
     });
     examples.sum = true;
     expect_scores(examples, [&](const DenseVector& x) {
         float sum = 0;
-        for (const auto& one : liked)
-            sum += raw_to(one, x);
-        for (const auto& one : disliked)
-            sum -= raw_to(one, x);
+        for (const auto& example : positives)
+            sum += raw_to(example, x);
+        for (const auto& example : negatives)
+            sum -= raw_to(example, x);
         return sum;
     });
     examples.sum = false;
     examples.positive.clear();
-    expect_scores(examples, [&](const DenseVector& x) { return -sc(best(disliked, x)); });
+    expect_scores(examples, [&](const DenseVector& x) {
+        return -reference_scaled_sigmoid(best(negatives, x));
+    });
 }
 
 TEST_P(RankingTest, DiscoveryAndContext) {
@@ -143,13 +145,14 @@ TEST_P(RankingTest, DiscoveryAndContext) {
         pairs.emplace_back(some_vector(), some_vector());
         context.pairs.push_back({pairs.back().first, pairs.back().second});
     }
-    const auto all = ask(context);
+    const auto all = run_query(context);
     ASSERT_EQ(all.size(), vectors_.size());
     for (const auto& point : all) {
         float sum = 0;
         for (const auto& [positive, negative] : pairs) {
             const auto& x = vectors_.at(point.id.number());
-            sum += sg(std::min(raw_to(positive, x) - raw_to(negative, x) - 1.1920929e-7F, 0.0F));
+            sum += reference_sigmoid(
+                std::min(raw_to(positive, x) - raw_to(negative, x) - 1.1920929e-7F, 0.0F));
         }
         EXPECT_NEAR(point.score, sum, 1e-4F);
     }
@@ -158,10 +161,11 @@ TEST_P(RankingTest, DiscoveryAndContext) {
         float rank = 0;
         for (const auto& [positive, negative] : pairs)
             rank += raw_to(positive, x) > raw_to(negative, x) ? 1.0F : -1.0F;
-        return rank + sc(raw_to(target, x));
+        return rank + reference_scaled_sigmoid(raw_to(target, x));
     });
     context.pairs.clear();
-    expect_scores(context, [&](const DenseVector& x) { return sc(raw_to(target, x)); });
+    expect_scores(
+        context, [&](const DenseVector& x) { return reference_scaled_sigmoid(raw_to(target, x)); });
 }
 
 TEST_P(RankingTest, RelevanceFeedback) {
@@ -193,27 +197,28 @@ INSTANTIATE_TEST_SUITE_P(Distances, RankingTest,
                          ::testing::Values(Distance::kCosine, Distance::kDot, Distance::kEuclid,
                                            Distance::kManhattan));
 
-TEST(SegmentSample, TakesTheSamePointsForASeedWhereverTheyAre) {
-    SegmentFixture one(config_of(2, Distance::kDot), "_one");
-    SegmentFixture other(config_of(2, Distance::kDot), "_other");
+TEST(SegmentSample, DependsOnlyOnSeedAndIds) {
+    SegmentFixture forward(config_of(2, Distance::kDot), "_one");
+    SegmentFixture reversed(config_of(2, Distance::kDot), "_other");
     for (std::uint64_t id = 0; id < 200; ++id) {
         const auto* json = id % 2 == 0 ? R"({"k":"a"})" : "{}";
-        one.put(model::PointId(id), {1, 2}, json);
-        other.put(model::PointId(199 - id), {1, 2}, (199 - id) % 2 == 0 ? R"({"k":"a"})" : "{}");
+        forward.put(model::PointId(id), {1, 2}, json);
+        reversed.put(model::PointId(199 - id), {1, 2}, (199 - id) % 2 == 0 ? R"({"k":"a"})" : "{}");
     }
     model::QueryRequest request;
     request.limit = 20;
     std::set<std::vector<std::uint64_t>> samples;
     for (std::uint64_t seed = 0; seed < 5; ++seed) {
         request.ranking = model::SampleOrder{seed};
-        const auto drawn = one->query(request, Deadline::never()).value();
+        const auto drawn = forward->query(request, Deadline::never()).value();
         ASSERT_EQ(drawn.size(), 20U);
         EXPECT_EQ(drawn.front().score, 1.0F);
         EXPECT_EQ(drawn.front().version, 0U);
-        EXPECT_EQ(numeric_ids(drawn), numeric_ids(other->query(request, Deadline::never()).value()));
+        EXPECT_EQ(numeric_ids(drawn),
+                  numeric_ids(reversed->query(request, Deadline::never()).value()));
         samples.insert(numeric_ids(drawn));
         request.filter = keyword_filter("k", "a");
-        const auto matching = numeric_ids(one->query(request, Deadline::never()).value());
+        const auto matching = numeric_ids(forward->query(request, Deadline::never()).value());
         ASSERT_EQ(matching.size(), 20U);
         EXPECT_TRUE(std::all_of(matching.begin(), matching.end(),
                                 [](std::uint64_t id) { return id % 2 == 0; }));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads that need no vectors: retrieve, scroll, count, and what the writer asks.
+// Reads that do not score vectors: retrieve, scroll, count, and the writer's lookups.
 #include <algorithm>
 #include <unordered_set>
 #include <utility>
@@ -12,41 +12,41 @@
 namespace qdrantd::segment {
 namespace {
 
-constexpr std::size_t kSlotsPerTurn = 256;
+constexpr std::size_t kSlotsPerBatch = 256;
 
-/// Does sorting the candidates cost less than walking over all points in id order until `limit` of
-/// them are found? Walking meets one match in live/candidates points; sorting touches every
-/// candidate, a few times as dearly.
+/// Whether sorting the candidates is cheaper than iterating over all points in id order until
+/// `limit` match. Iteration finds one match per live/candidates points. Sorting touches every
+/// candidate, at a few times the cost per point.
 bool sorts_candidates(std::uint64_t candidates, std::uint64_t live, std::uint64_t limit) {
     constexpr double kSortCost = 6;
     const auto c = static_cast<double>(candidates);
     return static_cast<double>(limit) * static_cast<double>(live) >= kSortCost * c * c;
 }
 
-/// Takes room in steps, for it is shared.
-class RoomTaker {
+/// Reserves response memory in steps, because the budget is shared between threads.
+class BatchedReservation {
   public:
-    explicit RoomTaker(ResponseReservation* room) : room_(room) {}
+    explicit BatchedReservation(ResponseReservation* reservation) : reservation_(reservation) {}
     Status take(std::size_t bytes) {
-        wanted_ += bytes;
-        return wanted_ < kStepBytes ? Status() : finish();
+        pending_bytes_ += bytes;
+        return pending_bytes_ < kStepBytes ? Status() : finish();
     }
     Status finish() {
-        const auto bytes = std::exchange(wanted_, 0);
-        return room_ == nullptr ? Status() : room_->take(bytes);
+        const auto bytes = std::exchange(pending_bytes_, 0);
+        return reservation_ == nullptr ? Status() : reservation_->take(bytes);
     }
 
   private:
     static constexpr std::size_t kStepBytes = std::size_t{64} << 10;
-    ResponseReservation* const room_;
-    std::size_t wanted_ = 0;
+    ResponseReservation* const reservation_;
+    std::size_t pending_bytes_ = 0;
 };
 
-constexpr std::size_t kNumberText = 12;
+constexpr std::size_t kJsonBytesPerComponent = 12;
 
-/// About what vectors take in an answer, where a number has up to so many characters.
+/// Estimates the size of the vectors in a JSON response.
 std::size_t text_bytes(const model::NamedVectors& vectors) {
-    struct Numbers {
+    struct ComponentCount {
         std::size_t operator()(const model::DenseVector& dense) const { return dense.size(); }
         std::size_t operator()(const model::SparseVector& sparse) const {
             return 2 * sparse.values.size();
@@ -56,17 +56,17 @@ std::size_t text_bytes(const model::NamedVectors& vectors) {
         }
         std::size_t operator()(const model::PendingVector& /*pending*/) const { return 0; }
     };
-    std::size_t numbers = 0;
+    std::size_t components = 0;
     for (const auto& vector : vectors)
-        numbers += std::visit(Numbers(), vector.value);
-    return kNumberText * numbers;
+        components += std::visit(ComponentCount(), vector.value);
+    return kJsonBytesPerComponent * components;
 }
 
-/// Takes slots off the front of `slots`, checks them, and appends matches until there are `limit`.
+/// Appends the matching slots to `out`, in order, until it has `limit` entries.
 Status take_matching(PointFilter& filter, std::span<const Slot> slots, std::size_t limit,
                      DeadlineCheck& deadline, std::vector<Slot>& out) {
     for (std::size_t at = 0; at < slots.size() && out.size() < limit;) {
-        const auto n = std::min(kSlotsPerTurn, slots.size() - at);
+        const auto n = std::min(kSlotsPerBatch, slots.size() - at);
         std::vector<Slot> part(slots.begin() + static_cast<std::ptrdiff_t>(at),
                                slots.begin() + static_cast<std::ptrdiff_t>(at + n));
         QD_TRY(filter.keep_matching(part));
@@ -101,30 +101,30 @@ Result<std::vector<Slot>> slots_in_id_order(const Segment::Impl& segment, const 
         QD_TRY(take_matching(*filter, found, limit, deadline, out));
         return out;
     }
-    std::vector<Slot> turn;
+    std::vector<Slot> batch;
     auto at = from;
     bool exclusive = false;
     while (out.size() < limit) {
-        turn.clear();
+        batch.clear();
         const auto n =
-            filter == nullptr ? std::min(kSlotsPerTurn, limit - out.size()) : kSlotsPerTurn;
-        if (!segment.id_tracker.next_slots(view, at, exclusive, n, turn)) break;
+            filter == nullptr ? std::min(kSlotsPerBatch, limit - out.size()) : kSlotsPerBatch;
+        if (!segment.id_tracker.next_slots(view, at, exclusive, n, batch)) break;
         exclusive = true;
-        QD_TRY(deadline.step(kSlotsPerTurn));
+        QD_TRY(deadline.step(kSlotsPerBatch));
         if (filter == nullptr) {
-            out.insert(out.end(), turn.begin(), turn.end());
+            out.insert(out.end(), batch.begin(), batch.end());
             continue;
         }
-        std::erase_if(turn, [&](Slot slot) { return !filter->may_match(slot); });
-        QD_TRY(take_matching(*filter, turn, limit, deadline, out));
+        std::erase_if(batch, [&](Slot slot) { return !filter->may_match(slot); });
+        QD_TRY(take_matching(*filter, batch, limit, deadline, out));
     }
     return out;
 }
 
-model::NamedVectors Segment::Impl::vectors_at(const VectorColumnSet& list, Slot slot,
+model::NamedVectors Segment::Impl::vectors_at(const VectorColumnSet& vector_columns, Slot slot,
                                               const model::VectorSelector& selector) {
     model::NamedVectors out;
-    for (const auto& [name, column] : list.visible) {
+    for (const auto& [name, column] : vector_columns.visible) {
         if (!column->has(slot)) continue;
         if (selector.kind == model::VectorSelector::Kind::kNames &&
             std::find(selector.names.begin(), selector.names.end(), name) == selector.names.end()) {
@@ -135,9 +135,10 @@ model::NamedVectors Segment::Impl::vectors_at(const VectorColumnSet& list, Slot 
     return out;
 }
 
-model::NamedVectors Segment::Impl::stored_vectors_at(const VectorColumnSet& list, Slot slot) {
+model::NamedVectors Segment::Impl::stored_vectors_at(const VectorColumnSet& vector_columns,
+                                                     Slot slot) {
     model::NamedVectors out;
-    for (const auto& column : list.all) {
+    for (const auto& column : vector_columns.all) {
         if (column->has(slot)) out.push_back({column->name(), column->value(slot)});
     }
     return out;
@@ -146,53 +147,54 @@ model::NamedVectors Segment::Impl::stored_vectors_at(const VectorColumnSet& list
 Result<std::vector<model::Record>> Segment::Impl::records(std::vector<Slot> slots,
                                                           const model::PayloadSelector& payload,
                                                           const model::VectorSelector& vectors,
-                                                          ResponseReservation* room,
+                                                          ResponseReservation* reservation,
                                                           DeadlineCheck& deadline) const {
     constexpr std::size_t kBytesPerStep = 256;
     auto& report = deadline.report();
-    RoomTaker taker(room);
-    QD_TRY(taker.take(slots.size() * sizeof(model::Record)));
+    BatchedReservation reserver(reservation);
+    QD_TRY(reserver.take(slots.size() * sizeof(model::Record)));
     std::vector<model::Record> out(slots.size());
     for (std::size_t i = 0; i < slots.size(); ++i)
         out[i].id = columns.id[slots[i]];
     if (payload.kind != model::PayloadSelector::Kind::kNone) {
-        const bool whole = payload.kind == model::PayloadSelector::Kind::kAll;
-        const auto show = [&](std::size_t i, std::string json) -> Status {
+        const bool selects_all = payload.kind == model::PayloadSelector::Kind::kAll;
+        const auto add_payload = [&](std::size_t i, std::string json) -> Status {
             ++report.payloads_read;
             report.payload_bytes += json.size();
             QD_TRY(deadline.step(1 + json.size() / kBytesPerStep));
-            if (!whole) json = model::select_payload(json, payload);
-            QD_TRY(taker.take(json.size()));
+            if (!selects_all) json = model::select_payload(json, payload);
+            QD_TRY(reserver.take(json.size()));
             out[i].payload_json = std::move(json);
             return {};
         };
-        QD_TRY(payloads.each(slots, show));
+        QD_TRY(payloads.each(slots, add_payload));
     }
     if (vectors.kind != model::VectorSelector::Kind::kNone) {
-        const auto list = this->vectors();
+        const auto vector_columns = this->vectors();
         for (std::size_t i = 0; i < slots.size(); ++i) {
-            out[i].vectors = vectors_at(*list, slots[i], vectors);
+            out[i].vectors = vectors_at(*vector_columns, slots[i], vectors);
             const auto text = text_bytes(*out[i].vectors);
             report.vectors_read += out[i].vectors->size();
-            report.vector_bytes += text / kNumberText * sizeof(float);
-            QD_TRY(taker.take(text));
+            report.vector_bytes += text / kJsonBytesPerComponent * sizeof(float);
+            QD_TRY(reserver.take(text));
             QD_TRY(deadline.step(1 + text / kBytesPerStep));
         }
     }
-    QD_TRY(taker.finish());
+    QD_TRY(reserver.finish());
     return out;
 }
 
 Result<std::vector<model::Record>> Segment::retrieve(const model::RetrieveRequest& request,
-                                                     ResponseReservation* room, bool include_deferred,
+                                                     ResponseReservation* reservation,
+                                                     bool include_deferred,
                                                      model::ReadReport* report,
                                                      Deadline deadline) const {
     const auto& impl = *impl_;
     const auto view = impl.view(include_deferred);
     DeadlineCheck check(std::move(deadline), "Retrieve", report);
-    auto& done = check.report();
-    done.strategy = model::ReadStrategy::kById;
-    done.points = view.live();
+    auto& read_report = check.report();
+    read_report.strategy = model::ReadStrategy::kById;
+    read_report.points = view.live();
     std::vector<Slot> slots;
     std::unordered_set<Slot> seen;
     for (const auto& id : request.ids) {
@@ -200,41 +202,42 @@ Result<std::vector<model::Record>> Segment::retrieve(const model::RetrieveReques
         const auto slot = impl.id_tracker.slot_at(id, view);
         if (slot != kNoSlot && seen.insert(slot).second) slots.push_back(slot);
     }
-    return impl.records(std::move(slots), request.with_payload, request.with_vector, room, check);
+    return impl.records(std::move(slots), request.with_payload, request.with_vector, reservation,
+                        check);
 }
 
-/// Without a next page: who goes on begins at the last value.
+/// Returns no next offset: the client continues from the last value instead.
 Result<model::ScrollPage> Segment::Impl::scroll_by_value(const model::ScrollRequest& request,
                                                          const ReadView& view, DeadlineCheck& check,
-                                                         ResponseReservation* room) const {
+                                                         ResponseReservation* reservation) const {
     const auto limit = std::min<std::uint64_t>(request.limit, UINT32_MAX);
     QD_ASSIGN(const auto ranked, rank_by_value(*this, view, *request.order_by, request.filter,
                                                static_cast<std::size_t>(limit), check));
     std::vector<Slot> slots;
     slots.reserve(ranked.size());
-    for (const auto& one : ranked)
-        slots.push_back(one.slot);
+    for (const auto& entry : ranked)
+        slots.push_back(entry.slot);
     model::ScrollPage page;
-    QD_ASSIGN(page.points,
-              records(std::move(slots), request.with_payload, request.with_vector, room, check));
+    QD_ASSIGN(page.points, records(std::move(slots), request.with_payload, request.with_vector,
+                                   reservation, check));
     for (std::size_t i = 0; i < ranked.size(); ++i)
         page.points[i].order_value = ranked[i].order_value;
     return page;
 }
 
 Result<model::ScrollPage> Segment::scroll(const model::ScrollRequest& request, Deadline deadline,
-                                          ResponseReservation* room, bool include_deferred,
+                                          ResponseReservation* reservation, bool include_deferred,
                                           model::ReadReport* report) const {
     const auto& impl = *impl_;
     const auto view = impl.view(include_deferred);
     DeadlineCheck check(deadline, "Scroll", report);
     check.report().points = view.live();
-    if (request.order_by) return impl.scroll_by_value(request, view, check, room);
+    if (request.order_by) return impl.scroll_by_value(request, view, check, reservation);
     std::optional<PointFilter> filter;
     if (request.filter && !request.filter->empty())
         filter.emplace(impl, view, *request.filter, check);
     const auto limit = std::min<std::uint64_t>(request.limit, view.live());
-    // One more tells where the next page begins.
+    // The extra point is the start of the next page.
     QD_ASSIGN(auto slots, slots_in_id_order(impl, view, filter ? &*filter : nullptr, request.offset,
                                             limit + 1, check));
     model::ScrollPage page;
@@ -243,7 +246,7 @@ Result<model::ScrollPage> Segment::scroll(const model::ScrollRequest& request, D
         slots.pop_back();
     }
     QD_ASSIGN(page.points, impl.records(std::move(slots), request.with_payload, request.with_vector,
-                                        room, check));
+                                        reservation, check));
     return page;
 }
 
@@ -252,19 +255,20 @@ Result<std::uint64_t> Segment::count(const model::CountRequest& request, Deadlin
     const auto& impl = *impl_;
     const auto view = impl.view(include_deferred);
     DeadlineCheck check(deadline, "Count", report);
-    auto& done = check.report();
-    done.points = view.live();
+    auto& read_report = check.report();
+    read_report.points = view.live();
     if (!request.filter || request.filter->empty()) return view.live();
     if (!request.exact) {
-        done.strategy = model::ReadStrategy::kEstimate;
-        done.estimated =
+        read_report.strategy = model::ReadStrategy::kEstimate;
+        read_report.estimated =
             impl.payload_index.estimate(*request.filter, view.live(), deadline).expected;
         QD_TRY(check.check_now());
-        return *done.estimated;
+        return *read_report.estimated;
     }
     PointFilter filter(impl, view, *request.filter, check);
-    done.strategy = filter.is_exact() || !filter.needs_payload() ? model::ReadStrategy::kPayloadIndex
-                                                                : model::ReadStrategy::kPayloadScan;
+    read_report.strategy = filter.is_exact() || !filter.needs_payload()
+                               ? model::ReadStrategy::kPayloadIndex
+                               : model::ReadStrategy::kPayloadScan;
     std::uint64_t count = 0;
     QD_TRY(filter.each_match(view.slots(), [&](Slot) { ++count; }));
     return count;
@@ -287,7 +291,7 @@ std::uint64_t MatchingPoints::count() const { return state_->slots.cardinality()
 std::optional<model::PointId> MatchingPoints::next() {
     auto& at = *state_->at;
     if (at == state_->slots.end()) return std::nullopt;
-    // A slot keeps its point's id for good, also once it has ended.
+    // A slot keeps its id even after it has been tombstoned.
     const auto slot = Slot(*at);
     ++at;
     return state_->segment.columns.id[slot];
@@ -322,7 +326,7 @@ Result<bool> Segment::matches(const model::PointId& id, const model::Filter& fil
     }
     QD_TRY(impl_->payload_index_load.finish_for(filter));
     const auto view = impl.views.take_latest();
-    // One payload is read faster than the indexes are joined.
+    // Reading one payload is faster than combining the indexes.
     DeadlineCheck check(Deadline::never(), "Filter");
     PointFilter points(impl, view, filter, check, PointFilter::Indexes::kIgnore);
     std::vector<Slot> slots{slot};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points in id order, for scrolling and for queries without a vector.
-// Thread safety: free function. Errors: kTimeout, those of the store.
+// Lists points in id order, for scrolling and for queries without a vector.
+// Thread safety: free function.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <optional>
@@ -11,8 +12,8 @@
 
 namespace qdrantd::segment {
 
-/// The first `limit` slots of ids from `from` on that `view` sees and `filter` (may be null)
-/// accepts.
+/// Returns the first `limit` visible slots that match `filter`, starting at the id `from`. `filter`
+/// may be null.
 Result<std::vector<Slot>> slots_in_id_order(const Segment::Impl& segment, const ReadView& view,
                                             PointFilter* filter, std::optional<model::PointId> from,
                                             std::size_t limit, DeadlineCheck& deadline);

@@ -4,29 +4,30 @@
 namespace qdrantd::segment {
 
 index::SlotSelection slots_in_view(const Segment::Impl& segment, const ReadView& view) {
-    index::SlotSelection counted;
-    counted.end = view.slots();
-    // Those that are not listed here have left the index, or are about to.
+    index::SlotSelection selection;
+    selection.end = view.slots();
+    // Tombstoned slots that are missing here have been purged from the index, or are about to be.
     const auto tombstoned = *segment.tombstoned_slots.read();
     for (const auto slot : tombstoned) {
-        if (slot < counted.end && !view.is_visible(segment.columns, slot)) counted.deferred.add(slot);
+        if (slot < selection.end && !view.is_visible(segment.columns, slot))
+            selection.deferred.add(slot);
     }
-    return counted;
+    return selection;
 }
 
 Result<index::SlotSelection> slots_in_view(const Segment::Impl& segment, const ReadView& view,
-                                          const std::optional<model::Filter>& filter,
-                                          DeadlineCheck& deadline) {
-    auto counted = slots_in_view(segment, view);
-    if (!filter || filter->empty()) return counted;
+                                           const std::optional<model::Filter>& filter,
+                                           DeadlineCheck& deadline) {
+    auto selection = slots_in_view(segment, view);
+    if (!filter || filter->empty()) return selection;
     PointFilter points(segment, view, *filter, deadline);
     if (points.is_exact()) {
-        counted.among = in_view(points.candidates()->slots, counted);
+        selection.among = in_view(points.candidates()->slots, selection);
     } else {
-        auto& among = counted.among.emplace();
+        auto& among = selection.among.emplace();
         QD_TRY(points.each_match(view.slots(), [&](Slot slot) { among.add(slot); }));
     }
-    return counted;
+    return selection;
 }
 
 Roaring in_view(Roaring slots, const index::SlotSelection& view) {

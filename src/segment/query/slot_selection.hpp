@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The slots that one view sees, for questions to the payload indexes, which also know slots that
-// are newer or have ended. Thread safety: free functions. Errors: kTimeout, those of the store.
+// Describes the slots of one view to the payload indexes, which also contain newer and tombstoned
+// slots.
+// Thread safety: free functions.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <qdrantd/index/payload_index.hpp>
@@ -13,12 +15,12 @@ namespace qdrantd::segment {
 
 index::SlotSelection slots_in_view(const Segment::Impl& segment, const ReadView& view);
 
-/// Of all points, or of those that match. An empty filter is none.
+/// The visible slots that match `filter`; all of them if it is absent or empty.
 Result<index::SlotSelection> slots_in_view(const Segment::Impl& segment, const ReadView& view,
-                                          const std::optional<model::Filter>& filter,
-                                          DeadlineCheck& deadline);
+                                           const std::optional<model::Filter>& filter,
+                                           DeadlineCheck& deadline);
 
-/// Those of `slots` that the view sees.
+/// Removes the slots that the view does not see.
 Roaring in_view(Roaring slots, const index::SlotSelection& view);
 
 }  // namespace qdrantd::segment

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A query vector and the scoring of rows against it. Thread safety: one thread. Ownership: owns a
-// copy of the vector, borrows the rows.
+// Scores stored dense vectors against one query.
+// Thread safety: one thread.
+// Ownership: copies the query and borrows the stored vectors.
 #pragma once
 
 #include <span>
@@ -16,17 +17,17 @@ class DenseQuery {
   public:
     /// REQUIRES: `query` has the dimension of `rows`.
     DenseQuery(std::span<const float> query, const vec::VectorStorage& rows)
-        : vector_(query.begin(), query.end()), rows_(rows), query_(rows.codec()) {
+        : vector_(query.begin(), query.end()), storage_(rows), query_(rows.codec()) {
         QD_ASSERT(query.size() == rows.dimension());
         query_.set_vector(vector_.data());
     }
 
     [[nodiscard]] const float* data() const { return vector_.data(); }
-    [[nodiscard]] float raw(Slot slot) const { return query_.raw(rows_.encoded(slot)); }
+    [[nodiscard]] float raw(Slot slot) const { return query_.raw(storage_.encoded(slot)); }
 
   private:
     const std::vector<float> vector_;
-    const vec::VectorStorage& rows_;
+    const vec::VectorStorage& storage_;
     vec::VectorScorer query_;
 };
 

@@ -10,22 +10,22 @@
 namespace qdrantd::segment {
 namespace {
 
-/// Payloads read at once while checking hits, growing from the first to the last.
+/// The batch size for payload checks doubles from the minimum to the maximum.
 constexpr std::size_t kPayloadBatchMin = 32;
 constexpr std::size_t kPayloadBatchMax = 512;
-/// A walk for candidates to check asks for so many times the limit first, and more each time.
-constexpr std::size_t kWiderFirst = 4;
-constexpr std::size_t kWiderStep = 4;
-constexpr std::size_t kWalkedMax = 4096;
-/// Slots between looks at the clock, of a loop that takes some nanoseconds for each.
-constexpr Slot kScannedAtOnce = 512;
-/// After a scan by codes so many times the limit, and some more, are scored by their rows.
-constexpr std::size_t kRescoredTimes = 4;
-constexpr std::size_t kRescoredLeast = 100;
-/// So few rows in memory are scored before the codes of a query are made.
-constexpr std::uint64_t kFewRows = 100;
+/// A graph search with payload checks starts at a multiple of the limit and widens on each retry.
+constexpr std::size_t kInitialOversampling = 4;
+constexpr std::size_t kOversamplingGrowth = 4;
+constexpr std::size_t kGraphCandidatesMax = 4096;
+/// Slots per deadline step in scans, which take only nanoseconds per slot.
+constexpr Slot kScanBatchSlots = 512;
+/// A quantized scan rescores limit * kRescoreFactor + kRescoreExtra candidates.
+constexpr std::size_t kRescoreFactor = 4;
+constexpr std::size_t kRescoreExtra = 100;
+/// Scoring this few resident vectors is faster than quantizing the query.
+constexpr std::uint64_t kUnprunedScanMax = 100;
 
-struct WalkContext {
+struct GraphFilterContext {
     const DeadlineCheck* deadline;
     const SlotColumns* columns;
     const ReadView* view;
@@ -35,38 +35,38 @@ struct WalkContext {
 };
 
 bool accepts_view(const void* context, Slot slot) noexcept {
-    const auto& graph_search = *static_cast<const WalkContext*>(context);
-    return slot < graph_search.indexed_end && graph_search.view->is_visible(*graph_search.columns, slot);
+    const auto& state = *static_cast<const GraphFilterContext*>(context);
+    return slot < state.indexed_end && state.view->is_visible(*state.columns, slot);
 }
 
 bool accepts_bits(const void* context, Slot slot) noexcept {
-    const auto& graph_search = *static_cast<const WalkContext*>(context);
-    return slot < graph_search.indexed_end && ((graph_search.bits[slot / 64] >> (slot % 64)) & 1) != 0 &&
-           graph_search.view->is_visible(*graph_search.columns, slot);
+    const auto& state = *static_cast<const GraphFilterContext*>(context);
+    return slot < state.indexed_end && ((state.bits[slot / 64] >> (slot % 64)) & 1) != 0 &&
+           state.view->is_visible(*state.columns, slot);
 }
 
 bool accepts_candidates(const void* context, Slot slot) noexcept {
-    const auto& graph_search = *static_cast<const WalkContext*>(context);
-    return accepts_view(context, slot) && graph_search.candidates->slots.contains(slot);
+    const auto& state = *static_cast<const GraphFilterContext*>(context);
+    return accepts_view(context, slot) && state.candidates->slots.contains(slot);
 }
 
 bool past_deadline(const void* context) noexcept {
-    return static_cast<const WalkContext*>(context)->deadline->passed();
+    return static_cast<const GraphFilterContext*>(context)->deadline->passed();
 }
 
 }  // namespace
 
 DenseSearch::DenseSearch(const Segment::Impl& segment, const ReadView& view,
-                             const model::QueryRequest& request, const DenseColumn& field,
-                             const model::DenseVector& query, Deadline deadline,
-                             model::ReadReport* report)
+                         const model::QueryRequest& request, const DenseColumn& column,
+                         const model::DenseVector& query, Deadline deadline,
+                         model::ReadReport* report)
     : segment_(segment),
       view_(view),
-      field_(field),
-      tuning_(field.tuning()),
-      graph_(field.graph()),
-      query_(query, field.rows()),
-      better_(segment.columns, field.distance()),
+      column_(column),
+      tuning_(column.tuning()),
+      graph_(column.graph()),
+      query_(query, column.vectors()),
+      better_(segment.columns, column.distance()),
       exact_(request.params.exact),
       threshold_(request.score_threshold),
       deadline_(deadline, "Search", report),
@@ -75,27 +75,30 @@ DenseSearch::DenseSearch(const Segment::Impl& segment, const ReadView& view,
     if (tuning_.quantization) {
         scoring_ = {request.params.ignore_quantization, request.params.rescore,
                     request.params.oversampling};
-        rescores_ =
-            request.params.rescore.value_or(index::QuantizationOptions::of(*tuning_.quantization).rescored);
-        const bool reads_codes = !exact_ && !scoring_.ignore_quantization && graph_ != nullptr;
-        auto scorer = reads_codes ? graph_->index().scorer(query_.data()) : std::nullopt;
+        rescores_ = request.params.rescore.value_or(
+            index::QuantizationOptions::of(*tuning_.quantization).rescored);
+        const bool reads_quantized = !exact_ && !scoring_.ignore_quantization && graph_ != nullptr;
+        auto scorer = reads_quantized ? graph_->index().scorer(query_.data()) : std::nullopt;
         if (scorer) scorer_.emplace(std::move(*scorer));
     }
     limit_ = static_cast<std::size_t>(std::min<std::uint64_t>(request.limit, view.live()));
-    const auto asked = request.params.hnsw_ef.value_or(tuning_.ef_construct);
-    ef_ = std::min<std::size_t>(effective_ef(std::max<std::uint64_t>(asked, limit_), indexed_end_),
-                                std::max<Slot>(indexed_end_, 1));
+    const auto requested = request.params.hnsw_ef.value_or(tuning_.ef_construct);
+    ef_ = std::min<std::size_t>(
+        effective_ef(std::max<std::uint64_t>(requested, limit_), indexed_end_),
+        std::max<Slot>(indexed_end_, 1));
     if (request.filter && !request.filter->empty()) {
         filter_.emplace(segment, view, *request.filter, deadline_);
     }
     if (request.params.indexed_only) {
-        // The tail is what elsewhere is a segment without a graph (spec search.md §7.3).
-        std::uint64_t tail = view.slots() - indexed_end_;
+        // The unindexed slots correspond to an unindexed segment in Qdrant, which is skipped only
+        // if it is large.
+        std::uint64_t unindexed = view.slots() - indexed_end_;
         if (filter_ && filter_->candidates()) {
-            tail = std::min<std::uint64_t>(tail, filter_->candidates()->slots.cardinality());
+            unindexed =
+                std::min<std::uint64_t>(unindexed, filter_->candidates()->slots.cardinality());
         }
-        const auto most = std::max(tuning_.indexing_kib, tuning_.full_scan_kib) * 1024;
-        if (tail * field.dimension() * sizeof(float) > most) end_ = indexed_end_;
+        const auto bytes_max = std::max(tuning_.indexing_kib, tuning_.full_scan_kib) * 1024;
+        if (unindexed * column.dimension() * sizeof(float) > bytes_max) end_ = indexed_end_;
     }
     plan_ = make_plan();
 }
@@ -103,10 +106,10 @@ DenseSearch::DenseSearch(const Segment::Impl& segment, const ReadView& view,
 SearchPlan DenseSearch::make_plan() const {
     PlanInputs inputs;
     inputs.exact = exact_;
-    inputs.live = std::min<std::uint64_t>(field_.live(), view_.live());
+    inputs.live = std::min<std::uint64_t>(column_.live(), view_.live());
     inputs.candidates = inputs.live;
-    inputs.linked = graph_ == nullptr || !graph_->options().linked ? 0 : indexed_end_;
-    inputs.dimension = field_.dimension();
+    inputs.indexed = graph_ == nullptr || !graph_->options().linked ? 0 : indexed_end_;
+    inputs.dimension = column_.dimension();
     inputs.limit = limit_;
     inputs.ef = ef_;
     inputs.full_scan_kib = tuning_.full_scan_kib;
@@ -119,8 +122,8 @@ SearchPlan DenseSearch::make_plan() const {
 
 bool DenseSearch::passes_threshold(float raw) const noexcept {
     if (!threshold_) return true;
-    const auto score = vec::score_from_raw(field_.distance(), raw);
-    return vec::larger_is_better(field_.distance()) ? score > *threshold_ : score < *threshold_;
+    const auto score = vec::score_from_raw(column_.distance(), raw);
+    return vec::larger_is_better(column_.distance()) ? score > *threshold_ : score < *threshold_;
 }
 
 Result<std::vector<Hit>> DenseSearch::run() {
@@ -146,9 +149,9 @@ Result<std::vector<Hit>> DenseSearch::run() {
     report_cost();
     if (!found.ok()) return found;
     auto& hits = *found;
-    const auto bad = std::find_if(hits.begin(), hits.end(),
-                                  [&](const Hit& hit) { return !passes_threshold(hit.raw); });
-    hits.erase(bad, hits.end());
+    const auto first_rejected = std::find_if(
+        hits.begin(), hits.end(), [&](const Hit& hit) { return !passes_threshold(hit.raw); });
+    hits.erase(first_rejected, hits.end());
     return found;
 }
 
@@ -163,17 +166,17 @@ void DenseSearch::report_cost() {
     }
     report.points_scored += cost_.scored;
     report.vectors_read += cost_.rows;
-    const auto encoded_bytes = field_.rows().codec().encoded_bytes();
+    const auto encoded_bytes = column_.vectors().codec().encoded_bytes();
     report.vector_bytes += cost_.rows * encoded_bytes;
-    // A code has about a byte for each dimension.
-    const auto coded = cost_.scored - std::min(cost_.rows, cost_.scored);
-    report.compared_bytes += cost_.rows * encoded_bytes + coded * field_.dimension();
+    // A quantized vector has about one byte per dimension.
+    const auto quantized_count = cost_.scored - std::min(cost_.rows, cost_.scored);
+    report.compared_bytes += cost_.rows * encoded_bytes + quantized_count * column_.dimension();
 }
 
 Status DenseSearch::scan(Slot from, TopK& best) {
     while (from < end_) {
         const Slot begin = from;
-        for (const Slot end = std::min(end_, begin + kScannedAtOnce); from < end; ++from) {
+        for (const Slot end = std::min(end_, begin + kScanBatchSlots); from < end; ++from) {
             if (usable(from)) consider(from, best);
         }
         QD_TRY(deadline_.step(from - begin));
@@ -184,12 +187,12 @@ Status DenseSearch::scan(Slot from, TopK& best) {
 Status DenseSearch::scan_candidates(Slot from, TopK& best) {
     auto at = filter_->candidates()->slots.begin();
     at.equalorlarger(from);
-    // One by one they would take as long as their codes.
-    std::array<Slot, kScannedAtOnce> some;
-    while (const auto count = roaring_read_uint32_iterator(&at.i, some.data(), kScannedAtOnce)) {
-        if (some[0] >= end_) break;
+    // Iterating over the bitmap slot by slot would cost as much as scoring quantized vectors.
+    std::array<Slot, kScanBatchSlots> batch;
+    while (const auto count = roaring_read_uint32_iterator(&at.i, batch.data(), kScanBatchSlots)) {
+        if (batch[0] >= end_) break;
         for (std::uint32_t i = 0; i < count; ++i) {
-            if (usable(some[i])) consider(some[i], best);
+            if (usable(batch[i])) consider(batch[i], best);
         }
         QD_TRY(deadline_.step(count));
     }
@@ -197,11 +200,12 @@ Status DenseSearch::scan_candidates(Slot from, TopK& best) {
 }
 
 Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCandidates* among,
-                                             const index::CustomScorer* guide) {
-    WalkContext context{&deadline_, &segment_.columns, &view_, nullptr, nullptr, indexed_end_};
-    const auto alive =
+                                                   const index::CustomScorer* guide) {
+    GraphFilterContext context{&deadline_, &segment_.columns, &view_,
+                               nullptr,    nullptr,           indexed_end_};
+    const auto live_share =
         static_cast<double>(view_.live()) / static_cast<double>(std::max<Slot>(view_.slots(), 1));
-    index::SlotFilter filter{accepts_view, &context, std::min(1.0, alive), past_deadline};
+    index::SlotFilter filter{accepts_view, &context, std::min(1.0, live_share), past_deadline};
     if (among != nullptr) {
         const auto count = among->slots.cardinality();
         filter.selectivity *=
@@ -225,14 +229,14 @@ Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCa
 }
 
 Result<std::vector<Hit>> DenseSearch::run_guided(const index::CustomScorer& guide) {
-    // The plan does not count: its scans read codes, which a guide cannot use.
+    // Ignore the plan: its scan costs assume quantized vectors, which a guide cannot use.
     if (indexed_end_ == 0 || (filter_ && !filter_->is_exact())) return std::vector<Hit>();
-    QD_ASSIGN(const auto walked,
+    QD_ASSIGN(const auto graph_hits,
               graph_search(limit_, filter_ ? filter_->candidates().get() : nullptr, &guide));
     report_cost();
-    if (walked.size() < limit_) return std::vector<Hit>();
+    if (graph_hits.size() < limit_) return std::vector<Hit>();
     TopK best(limit_, better_);
-    for (const auto& hit : walked)
+    for (const auto& hit : graph_hits)
         best.push(hit);
     for (Slot slot = indexed_end_; slot < end_; ++slot) {
         if (!usable(slot) || (filter_ && !filter_->may_match(slot))) continue;
@@ -245,19 +249,19 @@ Result<std::vector<Hit>> DenseSearch::run_guided(const index::CustomScorer& guid
 
 Result<std::vector<Hit>> DenseSearch::exact_best_of(const std::function<Status(TopK&)>& score) {
     TopK best(limit_, better_);
-    const bool few = field_.is_resident() && filter_ && filter_->candidates() &&
-                     filter_->candidates()->slots.cardinality() <= kFewRows;
-    const auto codes =
-        graph_ == nullptr || few ? std::nullopt : graph_->index().scorer(query_.data());
-    const bool narrows = codes && codes->has_error_bounds();
-    if (narrows) pruned_scan_.emplace(*codes, limit_);
+    const bool is_small = column_.is_resident() && filter_ && filter_->candidates() &&
+                          filter_->candidates()->slots.cardinality() <= kUnprunedScanMax;
+    const auto quantized =
+        graph_ == nullptr || is_small ? std::nullopt : graph_->index().scorer(query_.data());
+    const bool prunes = quantized && quantized->has_error_bounds();
+    if (prunes) pruned_scan_.emplace(*quantized, limit_);
     const auto scored = score(best);
-    const auto left =
-        narrows && scored.ok() ? pruned_scan_->take() : std::vector<PrunedScan::Candidate>();
+    const auto survivors =
+        prunes && scored.ok() ? pruned_scan_->take() : std::vector<PrunedScan::Candidate>();
     pruned_scan_.reset();
     QD_TRY(scored);
-    for (const auto& candidate : left) {
-        if (!best.would_accept(candidate.most)) break;
+    for (const auto& candidate : survivors) {
+        if (!best.would_accept(candidate.upper_bound)) break;
         best.push({candidate.slot, query_.raw(candidate.slot)});
         ++cost_.rows;
         QD_TRY(deadline_.step());
@@ -272,19 +276,20 @@ Result<std::vector<Hit>> DenseSearch::best_of(const std::function<Status(TopK&)>
         QD_TRY(score(best));
         return best.take();
     }
-    // Who asks for more gets no less than who does not ask.
-    const auto asked = static_cast<double>(limit_) * scoring_.oversampling.value_or(0);
-    TopK rough(std::max(static_cast<std::size_t>(std::min(asked, 1e9)),
-                        limit_ * kRescoredTimes + kRescoredLeast),
-               better_);
+    // Explicit oversampling never rescores fewer candidates than the default.
+    const auto requested = static_cast<double>(limit_) * scoring_.oversampling.value_or(0);
+    TopK quantized_best(std::max(static_cast<std::size_t>(std::min(requested, 1e9)),
+                                 limit_ * kRescoreFactor + kRescoreExtra),
+                        better_);
     is_quantized_pass_ = true;
-    const auto scored = score(rough);
+    const auto scored = score(quantized_best);
     is_quantized_pass_ = false;
     QD_TRY(scored);
-    const auto rescored = rough.take();
-    const vec::DiskPrefetcher reads;
+    const auto rescored = quantized_best.take();
+    const vec::DiskPrefetcher prefetcher;
     for (const auto& hit : rescored)
-        reads.read_ahead({field_.rows().encoded(hit.slot), field_.rows().codec().encoded_bytes()});
+        prefetcher.read_ahead(
+            {column_.vectors().encoded(hit.slot), column_.vectors().codec().encoded_bytes()});
     for (const auto& hit : rescored) {
         best.push({hit.slot, raw(hit.slot)});
         QD_TRY(deadline_.step());
@@ -299,11 +304,11 @@ Result<std::vector<Hit>> DenseSearch::run_scan() {
 
 Result<std::vector<Hit>> DenseSearch::run_graph() {
     TopK best(limit_, better_);
-    QD_ASSIGN(const auto walked, graph_search(limit_, nullptr));
-    for (const auto& hit : walked)
+    QD_ASSIGN(const auto graph_hits, graph_search(limit_, nullptr));
+    for (const auto& hit : graph_hits)
         best.push(hit);
     QD_TRY(scan(indexed_end_, best));
-    if (best.size() < limit_ && best.size() < field_.live()) return run_scan();
+    if (best.size() < limit_ && best.size() < column_.live()) return run_scan();
     return best.take();
 }
 
@@ -315,29 +320,30 @@ Result<std::vector<Hit>> DenseSearch::run_scan_candidates() {
 Result<std::vector<Hit>> DenseSearch::run_graph_candidates() {
     const auto& slots = filter_->candidates()->slots;
     TopK best(limit_, better_);
-    QD_ASSIGN(const auto walked, graph_search(limit_, filter_->candidates().get()));
-    // Before the others are scanned, which could hide that linked ones are missing.
-    const auto linked = indexed_end_ == 0 ? 0 : slots.rank(indexed_end_ - 1);
-    if (walked.size() < std::min<std::uint64_t>(limit_, linked)) return run_scan_candidates();
-    for (const auto& hit : walked)
+    QD_ASSIGN(const auto graph_hits, graph_search(limit_, filter_->candidates().get()));
+    // Check before scanning the unindexed slots, whose hits could mask missing indexed ones.
+    const auto indexed_candidates = indexed_end_ == 0 ? 0 : slots.rank(indexed_end_ - 1);
+    if (graph_hits.size() < std::min<std::uint64_t>(limit_, indexed_candidates))
+        return run_scan_candidates();
+    for (const auto& hit : graph_hits)
         best.push(hit);
     QD_TRY(scan_candidates(indexed_end_, best));
     return best.take();
 }
 
 Status DenseSearch::check_best_first(std::vector<Hit>& hits, std::size_t budget,
-                                       std::vector<Hit>& matching, bool& unfinished) {
+                                     std::vector<Hit>& matching, bool& unfinished) {
     unfinished = false;
     const auto worse = [&](const Hit& a, const Hit& b) { return better_(b, a); };
     std::size_t spent = 0;
-    for (auto turn = kPayloadBatchMin; !hits.empty() && matching.size() < limit_;
-         turn = std::min(turn * 2, kPayloadBatchMax)) {
+    for (auto batch_size = kPayloadBatchMin; !hits.empty() && matching.size() < limit_;
+         batch_size = std::min(batch_size * 2, kPayloadBatchMax)) {
         if (spent >= budget) {
             unfinished = true;
             return {};
         }
         std::vector<Hit> part;
-        while (part.size() < turn && !hits.empty()) {
+        while (part.size() < batch_size && !hits.empty()) {
             std::pop_heap(hits.begin(), hits.end(), worse);
             const auto hit = hits.back();
             hits.pop_back();
@@ -369,8 +375,8 @@ Result<std::vector<Hit>> DenseSearch::run_scan_then_check() {
     scanned_ = true;
     std::vector<Hit> matching;
     if (filter_->needs_payload()) {
-        // Scores cost less than payloads: score all that may match, then read payloads from the
-        // best on. Unless matches are rare; then reading all payloads in their order is cheaper.
+        // Scoring is cheaper than reading payloads, so score all candidates and check payloads best
+        // first. If matches turn out to be rare, reading all payloads in slot order is cheaper.
         std::vector<Hit> hits;
         const auto score = [&](Slot slot) -> Status {
             if (usable(slot)) hits.push_back({slot, raw(slot)});
@@ -399,13 +405,15 @@ Result<std::vector<Hit>> DenseSearch::run_scan_then_check() {
 
 Result<std::vector<Hit>> DenseSearch::run_graph_then_check() {
     const auto worse = [&](const Hit& a, const Hit& b) { return better_(b, a); };
-    const auto most = std::min<std::size_t>(kWalkedMax, indexed_end_);
-    for (auto k = limit_ * kWiderFirst; k <= most; k *= kWiderStep) {
+    const auto k_max = std::min<std::size_t>(kGraphCandidatesMax, indexed_end_);
+    for (auto k = limit_ * kInitialOversampling; k <= k_max; k *= kOversamplingGrowth) {
         TopK best(k, better_);
-        QD_ASSIGN(const auto walked, graph_search(k, nullptr));
-        // What was not walked is worse than what was, so a threshold may settle it.
-        const bool all_seen = !walked.empty() && !passes_threshold(walked.back().raw);
-        for (const auto& hit : walked) {
+        QD_ASSIGN(const auto graph_hits, graph_search(k, nullptr));
+        // Points that the graph did not return rank below those that it did, so the search is
+        // complete once the last hit fails the threshold.
+        const bool reached_threshold =
+            !graph_hits.empty() && !passes_threshold(graph_hits.back().raw);
+        for (const auto& hit : graph_hits) {
             if (filter_->may_match(hit.slot)) best.push(hit);
         }
         if (filter_->candidates()) {
@@ -414,18 +422,18 @@ Result<std::vector<Hit>> DenseSearch::run_graph_then_check() {
             QD_TRY(scan(indexed_end_, best));
         }
         auto hits = best.take();
-        // Unless the unlinked tail pushed out what was walked.
-        const bool cut = hits.size() == k && passes_threshold(hits.back().raw);
-        // The graph may hold closer ones than what lies behind the last that was walked.
-        if (walked.size() == k) {
-            const auto last = walked.back().raw;
+        // That does not hold if unindexed points displaced graph hits from the top k.
+        const bool truncated = hits.size() == k && passes_threshold(hits.back().raw);
+        // Drop hits that rank below the last graph hit, because the graph may have closer points.
+        if (graph_hits.size() == k) {
+            const auto last = graph_hits.back().raw;
             std::erase_if(hits, [last](const Hit& hit) { return hit.raw < last; });
         }
         std::make_heap(hits.begin(), hits.end(), worse);
         std::vector<Hit> matching;
         bool unfinished = false;
         QD_TRY(check_best_first(hits, hits.size() + 1, matching, unfinished));
-        if (matching.size() == limit_ || (all_seen && !cut)) return matching;
+        if (matching.size() == limit_ || (reached_threshold && !truncated)) return matching;
     }
     return run_scan_then_check();
 }

@@ -16,20 +16,20 @@ namespace {
 using model::Distance;
 using model::PointId;
 
-constexpr std::uint32_t kDimension = 32;
-constexpr std::uint64_t kPoints = 4000;
+constexpr std::uint32_t kSearchDimension = 32;
+constexpr std::uint64_t kSearchPoints = 4000;
 
-/// Points around a few centres, as real embeddings are.
+/// Returns a vector from one of a few clusters, as in real embeddings.
 model::DenseVector clustered(Random& random) {
     Random centre(random.below(40));
-    model::DenseVector vector(kDimension);
+    model::DenseVector vector(kSearchDimension);
     for (auto& value : vector) {
         value = static_cast<float>(centre.unit() - 0.5 + 0.4 * (random.unit() - 0.5));
     }
     return vector;
 }
 
-struct Wanted {
+struct FilterCase {
     std::string name;
     model::Filter filter;
     std::uint64_t matching;
@@ -39,13 +39,13 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
   protected:
     void SetUp() override {
         seed_ = run_seed();
-        auto config = config_of(kDimension, GetParam());
+        auto config = config_of(kSearchDimension, GetParam());
         config.optimizers.indexing_threshold = 1;
         config.hnsw.full_scan_threshold = 10;
         fixture_ = std::make_unique<SegmentFixture>(config);
         Random random(seed_);
         PutPoints put;
-        for (std::uint64_t n = 0; n < kPoints; ++n) {
+        for (std::uint64_t n = 0; n < kSearchPoints; ++n) {
             auto vector = clustered(random);
             if (GetParam() == Distance::kCosine) model::normalize(vector);
             vectors_.push_back(vector);
@@ -55,15 +55,15 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
     }
 
     static model::Payload payload_of(std::uint64_t n) {
-        return payload_of_json(R"({"n":)" + std::to_string(n * 7919 % kPoints) + R"(,"parity":")" +
-                               (n % 2 == 0 ? "even" : "odd") + R"("})");
+        return payload_of_json(R"({"n":)" + std::to_string(n * 7919 % kSearchPoints) +
+                               R"(,"parity":")" + (n % 2 == 0 ? "even" : "odd") + R"("})");
     }
 
-    static std::vector<Wanted> filters() {
+    static std::vector<FilterCase> filters() {
         return {{"none", below_filter("n", 0), 0},
-                {"one in a hundred", below_filter("n", kPoints / 100.0), kPoints / 100},
-                {"half", keyword_filter("parity", "odd"), kPoints / 2},
-                {"all", below_filter("n", kPoints), kPoints},
+                {"one in a hundred", below_filter("n", kSearchPoints / 100.0), kSearchPoints / 100},
+                {"half", keyword_filter("parity", "odd"), kSearchPoints / 2},
+                {"all", below_filter("n", kSearchPoints), kSearchPoints},
                 {"no such key", keyword_filter("other", "x"), 0}};
     }
 
@@ -71,23 +71,23 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
         const auto& v = vectors_[n];
         switch (GetParam()) {
             case Distance::kEuclid:
-                return -vec::reference_squared_euclid(v.data(), query.data(), kDimension);
+                return -vec::reference_squared_euclid(v.data(), query.data(), kSearchDimension);
             case Distance::kManhattan:
-                return -vec::reference_manhattan(v.data(), query.data(), kDimension);
+                return -vec::reference_manhattan(v.data(), query.data(), kSearchDimension);
             default:
-                return vec::reference_dot(v.data(), query.data(), kDimension);
+                return vec::reference_dot(v.data(), query.data(), kSearchDimension);
         }
     }
 
-    /// The right answer, by brute force over those that match.
-    [[nodiscard]] std::vector<std::uint64_t> expected(const model::DenseVector& asked,
+    /// Returns the exact result, by brute force over the matching points.
+    [[nodiscard]] std::vector<std::uint64_t> expected(const model::DenseVector& raw_query,
                                                       const model::Filter* filter,
                                                       std::size_t limit) const {
-        auto query = asked;
+        auto query = raw_query;
         if (GetParam() == Distance::kCosine) model::normalize(query);
         std::vector<std::pair<float, std::uint64_t>> scored;
         const std::function<bool(std::string_view)> none = [](std::string_view) { return true; };
-        for (std::uint64_t n = 0; n < kPoints; ++n) {
+        for (std::uint64_t n = 0; n < kSearchPoints; ++n) {
             if (filter != nullptr) {
                 model::FilterEvaluator evaluator(*filter);
                 const auto payload = payload_of(n);
@@ -103,33 +103,35 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
         return ids;
     }
 
-    /// Share of the right answer found, over some queries. Fails when fewer than `limit` come back
-    /// though more match.
-    double recall(const Wanted* wanted, bool exact, std::size_t limit = 10) {
+    /// Returns the recall over several queries. Fails if a query returns fewer than `limit` points
+    /// although more match.
+    double recall(const FilterCase* filter_case, bool exact, std::size_t limit = 10) {
         Random random(seed_ + 1);
-        std::size_t right = 0;
+        std::size_t correct = 0;
         std::size_t total = 0;
         for (int i = 0; i < 12; ++i) {
             const auto query = clustered(random);
             auto request = nearest(query, limit);
             request.params.exact = exact;
-            if (wanted != nullptr) request.filter = wanted->filter;
+            if (filter_case != nullptr) request.filter = filter_case->filter;
             const auto found = numeric_ids((*fixture_)->query(request, Deadline::never()).value());
-            const auto best = expected(query, wanted == nullptr ? nullptr : &wanted->filter, limit);
-            EXPECT_EQ(found.size(), best.size()) << (wanted == nullptr ? "" : wanted->name);
+            const auto best =
+                expected(query, filter_case == nullptr ? nullptr : &filter_case->filter, limit);
+            EXPECT_EQ(found.size(), best.size())
+                << (filter_case == nullptr ? "" : filter_case->name);
             for (const auto id : found)
-                right += std::count(best.begin(), best.end(), id) > 0;
+                correct += std::count(best.begin(), best.end(), id) > 0;
             total += best.size();
         }
-        return total == 0 ? 1.0 : static_cast<double>(right) / static_cast<double>(total);
+        return total == 0 ? 1.0 : static_cast<double>(correct) / static_cast<double>(total);
     }
 
     void check(double floor) {
         EXPECT_GE(recall(nullptr, true), 0.99);
         EXPECT_GE(recall(nullptr, false), floor);
-        for (const auto& wanted : filters()) {
-            EXPECT_GE(recall(&wanted, true), 0.99) << wanted.name;
-            EXPECT_GE(recall(&wanted, false), floor) << wanted.name;
+        for (const auto& filter_case : filters()) {
+            EXPECT_GE(recall(&filter_case, true), 0.99) << filter_case.name;
+            EXPECT_GE(recall(&filter_case, false), floor) << filter_case.name;
         }
     }
 
@@ -138,16 +140,16 @@ class SearchTest : public ::testing::TestWithParam<Distance> {
     std::vector<model::DenseVector> vectors_;
 };
 
-TEST_P(SearchTest, ScansFindTheBest) {
+TEST_P(SearchTest, ScanHasFullRecall) {
     SCOPED_TRACE(replay_command(seed_));
     check(0.99);
 }
 
-TEST_P(SearchTest, GraphsFindTheBestWithAndWithoutIndexes) {
+TEST_P(SearchTest, GraphHasHighRecallWithAndWithoutPayloadIndexes) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
     s.index_all();
-    EXPECT_EQ(s->info().indexed_vectors, kPoints);
+    EXPECT_EQ(s->info().indexed_vectors, kSearchPoints);
     check(0.95);
     ASSERT_TRUE(s->create_field_index(path_of("n"), {model::FieldType::kInteger}).ok());
     check(0.95);
@@ -155,20 +157,20 @@ TEST_P(SearchTest, GraphsFindTheBestWithAndWithoutIndexes) {
     check(0.95);
 }
 
-TEST_P(SearchTest, TheTailCountsBesideTheGraph) {
+TEST_P(SearchTest, IncludesUnindexedPoints) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
-    s->index_some(kPoints / 2);
-    EXPECT_EQ(s->info().pending_vectors, kPoints / 2);
+    s->index_some(kSearchPoints / 2);
+    EXPECT_EQ(s->info().pending_vectors, kSearchPoints / 2);
     check(0.95);
 }
 
-TEST_P(SearchTest, RemovedPointsNeverComeBackAndNeverCost) {
+TEST_P(SearchTest, SkipsDeletedPointsAndStillFillsTheLimit) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
     s.index_all();
     RemovePoints remove;
-    for (std::uint64_t n = 0; n < kPoints; ++n) {
+    for (std::uint64_t n = 0; n < kSearchPoints; ++n) {
         if (n % 10 != 3) remove.ids.emplace_back(n);
     }
     s.apply(remove);
@@ -179,11 +181,11 @@ TEST_P(SearchTest, RemovedPointsNeverComeBackAndNeverCost) {
         for (const auto& point : found)
             EXPECT_EQ(point.id.number() % 10, 3U);
     }
-    auto all = nearest(clustered(random), kPoints);
-    EXPECT_EQ(s->query(all, Deadline::never()).value().size(), kPoints / 10);
+    auto all = nearest(clustered(random), kSearchPoints);
+    EXPECT_EQ(s->query(all, Deadline::never()).value().size(), kSearchPoints / 10);
 }
 
-TEST_P(SearchTest, ThresholdsCutAtTheSamePlaceOnEveryPath) {
+TEST_P(SearchTest, AppliesTheThresholdEquallyInEveryPlan) {
     SCOPED_TRACE(replay_command(seed_));
     auto& s = *fixture_;
     s.index_all();
@@ -200,9 +202,9 @@ TEST_P(SearchTest, ThresholdsCutAtTheSamePlaceOnEveryPath) {
         EXPECT_LE(exact.size(), 15U);
         request.params.exact = false;
         request.params.hnsw_ef = 400;
-        const auto walked = numeric_ids(s->query(request, Deadline::never()).value());
-        EXPECT_LE(walked.size(), exact.size());
-        EXPECT_GE(walked.size() + 1, exact.size());
+        const auto approximate = numeric_ids(s->query(request, Deadline::never()).value());
+        EXPECT_LE(approximate.size(), exact.size());
+        EXPECT_GE(approximate.size() + 1, exact.size());
     }
 }
 
@@ -241,7 +243,7 @@ TEST(SegmentIndexing, FollowsTheThresholds) {
     EXPECT_EQ(s->info().indexed_vectors, 401U);
     EXPECT_EQ(s->query(request, Deadline::never()).value().size(), 5U);
 
-    // Another m builds another graph; the old one serves meanwhile.
+    // Changing m rebuilds the graph, and the old one serves in the meantime.
     config.hnsw.m = 8;
     ASSERT_TRUE(s->set_config(config).ok());
     EXPECT_EQ(s->info().indexed_vectors, 401U);
@@ -262,15 +264,15 @@ TEST(SegmentIndexing, FollowsTheThresholds) {
     EXPECT_EQ(s->index_some(1000), 0U);
 }
 
-/// Some points are linked by the graph, and some came later. Queries score a point by its first
-/// dimension alone, and look for those whose "k" is "wanted".
-class UnlinkedTailTest : public ::testing::Test {
+/// Mixes indexed points with later, unindexed ones. Queries score only the first dimension and
+/// filter for points whose "k" is "wanted".
+class UnindexedPointsTest : public ::testing::Test {
   protected:
     static model::CollectionConfig config() {
         auto config = config_of(16, Distance::kDot);
         config.optimizers.indexing_threshold = 1;
         config.hnsw.full_scan_threshold = 10;
-        config.hnsw.m = 32;  // many paths, so that walks pass all that is close
+        config.hnsw.m = 32;  // a dense graph, so that searches reach all close points
         return config;
     }
     void put(std::uint64_t first, std::uint64_t count, float score, const char* json) {
@@ -288,7 +290,7 @@ class UnlinkedTailTest : public ::testing::Test {
         model::DenseVector query(16);
         query[0] = 1;
         auto request = nearest(query, 10);
-        request.params.hnsw_ef = 10;  // else a scan is cheaper
+        request.params.hnsw_ef = 10;  // otherwise the planner prefers a scan
         request.filter = keyword_filter("k", "wanted");
         return request;
     }
@@ -299,8 +301,8 @@ class UnlinkedTailTest : public ::testing::Test {
     Random random_{5};
 };
 
-TEST_F(UnlinkedTailTest, AThresholdHidesNothingBehindIt) {
-    put(0, 3000, 0.1F, R"({"k":"linked"})");
+TEST_F(UnindexedPointsTest, AreFoundAboveTheThreshold) {
+    put(0, 3000, 0.1F, R"({"k":"indexed"})");
     s_.index_all();
     put(3000, 500, 0.9F, R"({"k":"near"})");
     put(4000, 10, 0.7F, R"({"k":"wanted"})");
@@ -309,7 +311,7 @@ TEST_F(UnlinkedTailTest, AThresholdHidesNothingBehindIt) {
     EXPECT_EQ(s_->query(request, Deadline::never()).value().size(), 10U);
 }
 
-TEST_F(UnlinkedTailTest, TakesNoPlaceOfCloserLinkedPoints) {
+TEST_F(UnindexedPointsTest, DoNotDisplaceCloserIndexedPoints) {
     ASSERT_TRUE(s_->create_field_index(path_of("k"), {model::FieldType::kKeyword}).ok());
     put(0, 3000, 0.9F, R"({"k":"other","all":"x"})");
     put(3000, 3000, 0.5F, R"({"k":"wanted","all":"x"})");
@@ -323,7 +325,7 @@ TEST_F(UnlinkedTailTest, TakesNoPlaceOfCloserLinkedPoints) {
         EXPECT_LT(point.id.number(), 6000U);
 }
 
-TEST_F(UnlinkedTailTest, DoesNotHideThatAWalkGaveUp) {
+TEST_F(UnindexedPointsTest, DoNotMaskAnAbandonedGraphSearch) {
     ASSERT_TRUE(s_->create_field_index(path_of("k"), {model::FieldType::kKeyword}).ok());
     put(0, 7700, 0.9F, R"({"k":"other"})");
     put(7700, 4300, 0.5F, R"({"k":"wanted"})");
@@ -336,7 +338,7 @@ TEST_F(UnlinkedTailTest, DoesNotHideThatAWalkGaveUp) {
         EXPECT_LT(point.id.number(), 12'000U);
 }
 
-TEST(SegmentIndexing, NoOptimizationThreadsSwitchItOff) {
+TEST(SegmentIndexing, ZeroOptimizationThreadsDisableIndexing) {
     auto config = config_of(64, Distance::kDot);
     config.optimizers.indexing_threshold = 1;
     config.optimizers.max_optimization_threads = 0;
@@ -352,7 +354,7 @@ TEST(SegmentIndexing, NoOptimizationThreadsSwitchItOff) {
     ASSERT_TRUE(s->set_config(config).ok());
     s.index_all();
     EXPECT_EQ(s->info().indexed_vectors, 100U);
-    // What is built already serves on.
+    // The existing graph keeps serving.
     config.optimizers.max_optimization_threads = 0;
     ASSERT_TRUE(s->set_config(config).ok());
     EXPECT_EQ(s->info().indexed_vectors, 100U);

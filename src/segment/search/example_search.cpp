@@ -5,14 +5,14 @@
 #include <cfloat>
 #include <unordered_map>
 
+#include "segment/search/dense_search.hpp"
 #include "segment/search/filtered_top_k.hpp"
 #include "segment/search/query_vector.hpp"
-#include "segment/search/dense_search.hpp"
 
 namespace qdrantd::segment {
 namespace {
 
-// Points that are fetched for each anchor, and by the guided search, unless the limit is large.
+// The minimum number of points to fetch per anchor and in the guided search.
 constexpr std::size_t kNeighboursMin = 64;
 constexpr std::size_t kGuidedPointsMin = 256;
 // A scan is cheaper than finding and scoring more than this fraction of all points.
@@ -35,11 +35,11 @@ class ExampleSearch {
     using Found = Result<std::optional<std::vector<RankedSlot>>>;
 
     ExampleSearch(const Segment::Impl& segment, const ReadView& view,
-                  const model::QueryRequest& request, const DenseColumn& field,
+                  const model::QueryRequest& request, const DenseColumn& column,
                   const RankingScore& score, std::size_t limit, DeadlineCheck& deadline)
         : segment_(segment),
           view_(view),
-          field_(field),
+          column_(column),
           score_(score),
           limit_(limit),
           threshold_(request.score_threshold),
@@ -52,15 +52,16 @@ class ExampleSearch {
 
     Found run(const std::vector<model::DenseVector>& anchors) {
         const std::size_t width = std::max(2 * limit_, kNeighboursMin);
-        if (width * anchors.size() * kPointsPerNeighbour > field_.live()) return scan_instead();
+        if (width * anchors.size() * kPointsPerNeighbour > column_.live()) return scan_instead();
         QD_ASSIGN(const auto bound, add_neighbours(anchors, width));
         if (!bound) return scan_instead();
-        QD_ASSIGN(auto settled, best_above(*bound));
-        if (settled) return settled;
+        QD_ASSIGN(auto from_neighbours, best_above(*bound));
+        if (from_neighbours) return from_neighbours;
 
-        index::CustomScorer guide{[this](Slot slot) { return score_.guide(slot); }, {}, score_.cost()};
-        for (const auto& known : scores_)
-            guide.seeds.push_back(known.first);
+        index::CustomScorer guide{
+            [this](Slot slot) { return score_.guide(slot); }, {}, score_.cost()};
+        for (const auto& entry : scores_)
+            guide.seeds.push_back(entry.first);
         nearest_.limit = std::max(4 * limit_, kGuidedPointsMin);
         QD_ASSIGN(const auto hits, search_near(anchors.front()).run_guided(guide));
         if (hits.empty()) return scan_instead();
@@ -72,11 +73,12 @@ class ExampleSearch {
     static Found scan_instead() { return std::optional<std::vector<RankedSlot>>(); }
 
     DenseSearch search_near(const model::DenseVector& anchor) const {
-        return {segment_,           view_, nearest_, field_, anchor, deadline_.deadline(),
+        return {segment_,           view_, nearest_, column_, anchor, deadline_.deadline(),
                 &deadline_.report()};
     }
 
-    /// Returns the highest score that another point can have; nothing if the graph does not serve.
+    /// Returns an upper bound on the score of all other points, or nullopt if the graph is
+    /// unusable.
     Result<std::optional<float>> add_neighbours(const std::vector<model::DenseVector>& anchors,
                                                 std::size_t width) {
         nearest_.limit = width;
@@ -101,9 +103,9 @@ class ExampleSearch {
 
     Status add_points(const std::vector<Hit>& hits) {
         for (const auto& hit : hits) {
-            const auto [known, is_new] = scores_.try_emplace(hit.slot);
+            const auto [entry, is_new] = scores_.try_emplace(hit.slot);
             if (!is_new) continue;
-            known->second = score_.of(hit.slot);
+            entry->second = score_.of(hit.slot);
             ++deadline_.report().points_scored;
             QD_TRY(deadline_.step(score_.cost()));
         }
@@ -113,8 +115,8 @@ class ExampleSearch {
     /// The best points so far, or nothing if a point that scores `bound` would be among them.
     Found best_above(float bound) const {
         FilteredTopK<float> best(segment_, view_, nullptr, limit_, deadline_);
-        for (const auto& [slot, points] : scores_) {
-            if (!threshold_ || points > *threshold_) best.offer(slot, points);
+        for (const auto& [slot, point_score] : scores_) {
+            if (!threshold_ || point_score > *threshold_) best.offer(slot, point_score);
         }
         QD_ASSIGN(const auto entries, best.take());
         std::vector<RankedSlot> ranked;
@@ -128,7 +130,7 @@ class ExampleSearch {
 
     const Segment::Impl& segment_;
     const ReadView& view_;
-    const DenseColumn& field_;
+    const DenseColumn& column_;
     const RankingScore& score_;
     const std::size_t limit_;
     const std::optional<float> threshold_;
@@ -141,17 +143,17 @@ class ExampleSearch {
 
 Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
     const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
-    const DenseColumn& field, const RankingScore& score, std::size_t limit,
+    const DenseColumn& column, const RankingScore& score, std::size_t limit,
     DeadlineCheck& deadline) {
-    const auto given = anchors_of(request.ranking);
-    if (given.empty() || limit == 0 || request.params.exact)
+    const auto anchor_values = anchors_of(request.ranking);
+    if (anchor_values.empty() || limit == 0 || request.params.exact)
         return std::optional<std::vector<RankedSlot>>();
     std::vector<model::DenseVector> anchors;
-    for (const auto* value : given) {
-        QD_ASSIGN(auto anchor, to_dense_query(*value, field.dimension()));
+    for (const auto* value : anchor_values) {
+        QD_ASSIGN(auto anchor, to_dense_query(*value, column.dimension()));
         anchors.push_back(std::move(anchor));
     }
-    return ExampleSearch(segment, view, request, field, score, limit, deadline).run(anchors);
+    return ExampleSearch(segment, view, request, column, score, limit, deadline).run(anchors);
 }
 
 }  // namespace qdrantd::segment

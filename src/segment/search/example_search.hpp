@@ -3,9 +3,11 @@
 //
 // Both rank by the similarity to an anchor (a positive example, or the target) among the points on
 // the positive side of the negative examples. The nearest neighbours of the anchors are therefore
-// scored first, and they settle the query if no farther point could score higher. Otherwise the
+// scored first, and they decide the query if no farther point could score higher. Otherwise the
 // graph is searched by RankingScore::guide(), starting from those neighbours.
-// Thread safety: none; one call per query. Errors: those of DenseSearch.
+//
+// Thread safety: not thread-safe; one call per query.
+// Errors: those of DenseSearch.
 #pragma once
 
 #include <optional>
@@ -18,12 +20,12 @@
 
 namespace qdrantd::segment {
 
-/// Up to `limit` points above the request's threshold, best first. Returns nothing if the caller
-/// must scan: for other rankings, exact search, few points, selective filters, or too few points
-/// on the positive side. `score` is that of request.ranking.
+/// Returns up to `limit` points above the request's threshold, best first. Returns nullopt if the
+/// caller must scan: for other rankings, exact search, few points, selective filters, or too few
+/// points on the positive side. `score` must be the score of request.ranking.
 Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
     const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
-    const DenseColumn& field, const RankingScore& score, std::size_t limit,
+    const DenseColumn& column, const RankingScore& score, std::size_t limit,
     DeadlineCheck& deadline);
 
 }  // namespace qdrantd::segment

@@ -30,10 +30,10 @@ class ExampleQueries {
         return all;
     }
 
-    /// Runs queries whose rankings `make` draws, and returns the mean number of points scored.
+    /// Runs queries with rankings from `make`, and returns the mean number of points scored.
     std::uint64_t expect_recall(const std::function<model::Ranking()>& make,
                                 const std::optional<model::Filter>& filter = std::nullopt) {
-        std::size_t right = 0;
+        std::size_t correct = 0;
         std::uint64_t scored = 0;
         for (int i = 0; i < kExampleQueries; ++i) {
             model::QueryRequest request;
@@ -48,23 +48,23 @@ class ExampleQueries {
             const auto exact = segment_->query(request, Deadline::never()).value();
             EXPECT_EQ(found.size(), exact.size());
             for (const auto& point : found) {
-                right += static_cast<std::size_t>(
+                correct += static_cast<std::size_t>(
                     std::count_if(exact.begin(), exact.end(), [&](const auto& other) {
                         return other.id == point.id && other.score == point.score;
                     }));
             }
         }
-        EXPECT_GE(right, kExampleQueries * 10 * 95 / 100U);
+        EXPECT_GE(correct, kExampleQueries * 10 * 95 / 100U);
         return scored / kExampleQueries;
     }
 
   private:
     static model::CollectionConfig config() {
-        auto made = config_of(kExampleDimensions, model::Distance::kEuclid);
-        made.optimizers.indexing_threshold = 1;
-        made.hnsw.full_scan_threshold = 10;
-        made.hnsw.ef_construct = 48;
-        return made;
+        auto result = config_of(kExampleDimensions, model::Distance::kEuclid);
+        result.optimizers.indexing_threshold = 1;
+        result.hnsw.full_scan_threshold = 10;
+        result.hnsw.ef_construct = 48;
+        return result;
     }
     model::DenseVector noise(double range) {
         model::DenseVector vector(kExampleDimensions);
@@ -94,7 +94,7 @@ class ExampleQueries {
     std::vector<model::DenseVector> centres_;
 };
 
-TEST(ExampleSearch, FindsWhatAScanFindsAndScoresFewPoints) {
+TEST(ExampleSearch, MatchesExactSearchAndScoresFewPoints) {
     SCOPED_TRACE(replay_command(run_seed()));
     ExampleQueries queries;
     const auto best_score = [&]() -> model::Ranking {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The best points by any key, larger first, of those that match a filter. How to use: offer() slots
-// in any order, or scan() all that the filter leaves; then take() once. Keys cost less than
-// payloads: where payloads decide about the filter, they are read from the best on, until there are
-// enough. Thread safety: none; one per read. Ownership: borrows all it is given. Errors: kTimeout,
-// those of the store.
+// Selects the points with the largest keys among those that match a filter. Call offer() for slots
+// in any order, or scan() for all candidates, then take() once. Keys are cheaper than payloads, so
+// if the filter needs payloads, they are read best first until enough points match.
+//
+// Thread safety: not thread-safe; create one per read.
+// Ownership: borrows all constructor arguments.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +31,7 @@ class FilteredTopK {
 
     /// `filter` may be null.
     FilteredTopK(const Segment::Impl& segment, const ReadView& view, PointFilter* filter,
-                std::size_t limit, DeadlineCheck& deadline, TieBreak ties = TieBreak::kLargerId)
+                 std::size_t limit, DeadlineCheck& deadline, TieBreak ties = TieBreak::kLargerId)
         : segment_(segment),
           view_(view),
           filter_(filter),
@@ -38,21 +40,21 @@ class FilteredTopK {
           ties_(ties),
           unchecked_(filter != nullptr && !filter->is_exact()) {}
 
-    /// Whether small keys stop to count before take().
+    /// Whether least() can prune offers, which requires that no payload check is outstanding.
     [[nodiscard]] bool bounded() const { return !unchecked_; }
-    /// Smaller keys do not count; none while all do.
+    /// The key below which offers are ignored, or nullopt if there is no such bound yet.
     [[nodiscard]] std::optional<Key> least() const {
         if (unchecked_ || best_.empty() || best_.size() < limit_) return std::nullopt;
         return best_.front().key;
     }
     [[nodiscard]] std::size_t limit() const { return limit_; }
-    /// False for a slot that does not count, whatever its key.
+    /// Whether the slot is visible and may match the filter.
     [[nodiscard]] bool is_eligible(Slot slot) const {
-        // The filter first: what it asks is in the cache, the columns of slots are not.
+        // Test the filter first, because its bitmap is cached and the slot columns are not.
         return slot < view_.slots() && (filter_ == nullptr || filter_->may_match(slot)) &&
                view_.is_visible(segment_.columns, slot);
     }
-    /// Each slot once.
+    /// Each slot may be offered only once.
     void offer(Slot slot, Key key) {
         if (limit_ == 0) return;
         if (!unchecked_ && best_.size() == limit_ && key < best_.front().key) return;
@@ -63,8 +65,8 @@ class FilteredTopK {
             push({slot, key});
         }
     }
-    /// Offers the slots that the filter leaves with the keys that `key_of(slot)` gives, if any.
-    /// `cost`: steps of the deadline that one key takes.
+    /// Offers every candidate for which `key_of(slot)` returns a key. `cost` is the number of
+    /// DeadlineCheck steps per key.
     template <typename KeyOf>
     Status scan(const KeyOf& key_of, std::size_t cost) {
         return scan(key_of, cost, 0, view_.slots());
@@ -73,7 +75,7 @@ class FilteredTopK {
     template <typename KeyOf>
     Status scan(const KeyOf& key_of, std::size_t cost, Slot begin, Slot end) {
         if (limit_ == 0) return {};
-        const auto one = [&](Slot slot) -> Status {
+        const auto offer_slot = [&](Slot slot) -> Status {
             if (!is_eligible(slot)) return deadline_.step();
             if (const std::optional<Key> key = key_of(slot)) offer(slot, *key);
             return deadline_.step(cost);
@@ -83,14 +85,14 @@ class FilteredTopK {
             auto at = slots.begin();
             at.equalorlarger(begin);
             for (const auto last = slots.end(); at != last && *at < end; ++at)
-                QD_TRY(one(*at));
+                QD_TRY(offer_slot(*at));
             return {};
         }
         for (Slot slot = begin; slot < end; ++slot)
-            QD_TRY(one(slot));
+            QD_TRY(offer_slot(slot));
         return {};
     }
-    /// Best first, at most `limit`.
+    /// Returns at most `limit` entries, best first.
     Result<std::vector<Entry>> take() {
         if (unchecked_) QD_TRY(check_all());
         std::sort_heap(best_.begin(), best_.end(), better());
@@ -98,7 +100,7 @@ class FilteredTopK {
     }
 
   private:
-    /// Payloads read at once, growing from the first to the last.
+    /// The batch size for payload checks doubles from the minimum to the maximum.
     static constexpr std::size_t kPayloadBatchMin = 32;
     static constexpr std::size_t kPayloadBatchMax = 512;
 
@@ -120,51 +122,51 @@ class FilteredTopK {
             std::push_heap(best_.begin(), best_.end(), better());
         }
     }
-    /// Pushes those of `part` that match.
-    Status check(const std::vector<Entry>& part) {
+    /// Pushes the entries of `batch` that match the filter.
+    Status check(const std::vector<Entry>& batch) {
         std::vector<Slot> slots;
-        slots.reserve(part.size());
-        for (const auto& entry : part)
+        slots.reserve(batch.size());
+        for (const auto& entry : batch)
             slots.push_back(entry.slot);
         QD_TRY(filter_->keep_matching(slots));
         auto kept = slots.begin();
-        for (const auto& entry : part) {
+        for (const auto& entry : batch) {
             if (kept == slots.end()) break;
             if (*kept != entry.slot) continue;
             ++kept;
             push(entry);
         }
-        return deadline_.step(part.size() * 4);
+        return deadline_.step(batch.size() * 4);
     }
     Status check_all() {
         const auto worse = [better = better()](const Entry& a, const Entry& b) {
             return better(b, a);
         };
         std::make_heap(all_.begin(), all_.end(), worse);
-        std::vector<Entry> part;
-        // Where matches are so rare, the rest is read in the order of the store, which costs less.
+        std::vector<Entry> batch;
+        // Past this budget, matches are rare, and reading the rest in slot order is cheaper.
         const auto budget = std::max(kPayloadBatchMax, all_.size() / 16);
         std::size_t spent = 0;
-        for (auto turn = kPayloadBatchMin; !all_.empty() && spent < budget;
-             turn = std::min(turn * 2, kPayloadBatchMax)) {
+        for (auto batch_size = kPayloadBatchMin; !all_.empty() && spent < budget;
+             batch_size = std::min(batch_size * 2, kPayloadBatchMax)) {
             if (best_.size() == limit_) return {};
-            part.clear();
-            while (part.size() < turn && !all_.empty()) {
+            batch.clear();
+            while (batch.size() < batch_size && !all_.empty()) {
                 std::pop_heap(all_.begin(), all_.end(), worse);
-                part.push_back(all_.back());
+                batch.push_back(all_.back());
                 all_.pop_back();
             }
-            spent += part.size();
-            QD_TRY(check(part));
+            spent += batch.size();
+            QD_TRY(check(batch));
         }
         if (best_.size() == limit_) return {};
         std::sort(all_.begin(), all_.end(),
                   [](const Entry& a, const Entry& b) { return a.slot < b.slot; });
         for (std::size_t at = 0; at < all_.size(); at += kPayloadBatchMax) {
             const auto end = std::min(at + kPayloadBatchMax, all_.size());
-            part.assign(all_.begin() + static_cast<std::ptrdiff_t>(at),
-                        all_.begin() + static_cast<std::ptrdiff_t>(end));
-            QD_TRY(check(part));
+            batch.assign(all_.begin() + static_cast<std::ptrdiff_t>(at),
+                         all_.begin() + static_cast<std::ptrdiff_t>(end));
+            QD_TRY(check(batch));
         }
         return {};
     }
@@ -175,9 +177,9 @@ class FilteredTopK {
     const std::size_t limit_;
     DeadlineCheck& deadline_;
     const TieBreak ties_;
-    const bool unchecked_;     // payloads, or what else the filter asks for
-    std::vector<Entry> all_;   // that may match
-    std::vector<Entry> best_;  // a heap, the worst in front
+    const bool unchecked_;     // offered slots still need a filter check
+    std::vector<Entry> all_;   // unchecked offers
+    std::vector<Entry> best_;  // a heap with the worst entry first
 };
 
 }  // namespace qdrantd::segment

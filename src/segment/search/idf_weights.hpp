@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// How much the dimensions of a sparse query count: the rarer among the points, the more (spec
-// search.md §3.3). How to use: make one for a request, from all points that have the vector or from
-// those that a filter matches; then weigh() every vector of the request. Thread safety: const
-// methods from any thread. Ownership: borrows the column. Errors: kTimeout, those of the store.
+// Weights the dimensions of a sparse query by inverse document frequency. Create one object per
+// request, over all points that have the vector or over those that match the IDF corpus filter,
+// then call weigh() for every query vector.
+//
+// Thread safety: const methods are thread-safe.
+// Ownership: borrows the column.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <optional>
 #include <vector>
 
-#include "segment/query/point_filter.hpp"
 #include "segment/columns/sparse_vector_column.hpp"
+#include "segment/query/point_filter.hpp"
 
 namespace qdrantd::segment {
 
@@ -17,22 +20,23 @@ class IdfWeights {
   public:
     /// Uses the statistics of `request` if it has any, and then borrows them.
     static Result<IdfWeights> of(const Segment::Impl& segment, const ReadView& view,
-                                 const SparseVectorColumn& field, const model::QueryRequest& request,
-                                 DeadlineCheck& deadline);
-    /// As it is where the name does not ask for weights.
+                                 const SparseVectorColumn& column,
+                                 const model::QueryRequest& request, DeadlineCheck& deadline);
+    /// Returns the query unchanged if the vector has no `idf` modifier.
     [[nodiscard]] model::SparseVector weigh(model::SparseVector query) const;
-    /// What the weights of these dimensions are computed from.
+    /// Returns the statistics from which the weights of these dimensions are computed.
     [[nodiscard]] model::TermStatistics statistics(std::vector<std::uint32_t> dimensions) const;
 
   private:
-    explicit IdfWeights(const SparseVectorColumn& field) : field_(&field), points_(field.live()) {}
+    explicit IdfWeights(const SparseVectorColumn& column)
+        : column_(&column), points_(column.live()) {}
 
     [[nodiscard]] std::uint64_t frequency_of(std::uint32_t dimension) const;
 
-    const SparseVectorColumn* field_;
-    const model::TermStatistics* given_ = nullptr;
-    std::uint64_t points_;                          // that have the vector
-    std::optional<index::DimensionCounts> corpus_;  // none: all points
+    const SparseVectorColumn* column_;
+    const model::TermStatistics* request_statistics_ = nullptr;
+    std::uint64_t points_;                          // the number of points that have the vector
+    std::optional<index::DimensionCounts> corpus_;  // unset if the corpus is all points
 };
 
 }  // namespace qdrantd::segment

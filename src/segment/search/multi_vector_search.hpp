@@ -1,37 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
-// One search for the multivectors nearest to a given one. In large segments the graph of the inner
-// rows says which points to compare: those that have the rows nearest to each given row, most
-// promising first, where a point without a row among them counts as if it had the last (after XTR:
-// Lee and others, 2023). Walks grow wider until no other point can be better, or the answer stays
-// the same. Elsewhere all points that the filter leaves are compared. Codes, where they are asked
-// for, stand for the rows as they do for single vectors.
-// How to use: construct, then run() once. Guarantees `limit` hits whenever that many points match.
-// Thread safety: none; one per search. Ownership: borrows all it is given. Errors: kTimeout, those
-// of the store.
+// Runs one nearest-neighbour search over multivectors. In large segments, the graph of inner
+// vectors nominates the points that are nearest to each query vector. They are scored most
+// promising first, where a missing similarity is imputed from the last hit (as in XTR; Lee et al.,
+// 2023). The graph searches widen until no other point can be better or the result stops changing.
+// Otherwise all points that match the filter are scanned. Quantization works as for single vectors.
+//
+// Call run() once. It returns `limit` hits whenever that many points match.
+// Thread safety: not thread-safe.
+// Ownership: borrows all constructor arguments.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "segment/search/filtered_top_k.hpp"
 #include "segment/columns/multi_vector_column.hpp"
+#include "segment/search/filtered_top_k.hpp"
 
 namespace qdrantd::segment {
 
-/// As MaxSim, by the codes of the stored rows.
+/// MaxSim over quantized inner vectors.
 class QuantizedMaxSim {
   public:
-    /// Nothing where rows have no codes.
-    static std::optional<QuantizedMaxSim> make(const model::MultiVector& given,
-                                           const index::HnswIndex& index, const InnerVectors& inner);
-    /// REQUIRES: the slot lies below a floor that was read before make().
+    /// Returns nullopt if the index has no quantized vectors.
+    static std::optional<QuantizedMaxSim> make(const model::MultiVector& query,
+                                               const index::HnswIndex& index,
+                                               const InnerVectors& inner);
+    /// REQUIRES: the slot was already indexed when make() was called.
     [[nodiscard]] float of(Slot slot) const noexcept;
 
   private:
     explicit QuantizedMaxSim(const InnerVectors& inner) : inner_(&inner) {}
     const InnerVectors* inner_;
-    std::vector<index::QuantizedScorer> given_;
+    std::vector<index::QuantizedScorer> query_;
 };
 
 class MultiVectorSearch {
@@ -41,42 +43,43 @@ class MultiVectorSearch {
 
     /// `filter` may be null.
     MultiVectorSearch(const Segment::Impl& segment, const ReadView& view,
-                const model::QueryRequest& request, const MultiVectorColumn& field,
-                const model::MultiVector& given, PointFilter* filter, std::size_t limit,
-                DeadlineCheck& deadline);
+                      const model::QueryRequest& request, const MultiVectorColumn& column,
+                      const model::MultiVector& query, PointFilter* filter, std::size_t limit,
+                      DeadlineCheck& deadline);
 
-    /// Raw similarities, best first; past the score threshold none.
+    /// Returns the raw similarities that pass the score threshold, best first.
     Found run();
 
   private:
-    /// What walks for all given rows came by.
+    /// The combined result of the graph searches for all query vectors.
     struct GraphCandidates {
-        /// How much closer points are than one of which no row was met; the most first.
+        /// Each point's advantage over a point that no search returned, in descending order.
         std::vector<Best::Entry> points;
-        /// The most that such a one can have.
+        /// An upper bound on the similarity of a point that no search returned.
         float bound = 0;
-        /// The filter rejects what lies near, or leaves little: better compare all that it leaves.
+        /// The filter is too selective for the graph, so scanning its candidates is better.
         bool abandoned_graph = false;
     };
     [[nodiscard]] bool prefers_graph() const;
     [[nodiscard]] bool passes_threshold(float raw) const noexcept;
     [[nodiscard]] Best best(PointFilter* filter, std::size_t limit) const;
-    /// By codes where they are to be read.
+    /// Scores the quantized vectors if the current pass uses quantization, and else the originals.
     [[nodiscard]] float raw(Slot slot) const noexcept;
-    /// Runs `offer` over many points: by codes first, then by the rows of the best.
+    /// Runs `offer` on the quantized vectors, if there are any, and rescores the best hits.
     template <typename Offer>
     Found best_of(const Offer& offer);
     Found scan();
     Found graph_search();
-    /// Walks that keep `width` rows for each given one.
-    Status find_graph_candidates(std::size_t width, const index::SlotFilter& filter, GraphCandidates& near);
-    /// The points of the graph that were worth comparing.
+    /// Searches the graph for the `width` nearest inner vectors of each query vector.
+    Status find_graph_candidates(std::size_t width, const index::SlotFilter& filter,
+                                 GraphCandidates& nominated);
+    /// Returns the scored points that the graph nominated.
     Found candidates();
 
     const Segment::Impl& segment_;
     const ReadView& view_;
-    const MultiVectorColumn& field_;
-    const model::MultiVector& given_;
+    const MultiVectorColumn& column_;
+    const model::MultiVector& query_;
     PointFilter* const filter_;
     const std::size_t limit_;
     DeadlineCheck& deadline_;
@@ -87,15 +90,15 @@ class MultiVectorSearch {
     const bool ignore_quantization_;
     const std::optional<double> oversampling_;
     const MaxSim similarity_;
-    const std::uint64_t point_bytes_;   // of one, on average
-    Slot indexed_end_ = 0;                    // the graph has the points below, the rest is scanned
-    Slot end_ = 0;                      // points from here on are left out
-    std::optional<QuantizedMaxSim> codes_;  // of points below the floor
+    const std::uint64_t point_bytes_;  // the average size of one multivector
+    Slot indexed_end_ = 0;             // lower slots are in the graph, and the rest is scanned
+    Slot end_ = 0;                     // slots from here on are excluded
+    std::optional<QuantizedMaxSim> quantized_;  // valid for slots below indexed_end_
     bool rescores_ = true;
     bool is_quantized_pass_ = false;
     std::size_t ef_ = 0;
     bool uses_graph_ = false;
-    bool abandoned_graph_ = false;  // a walk, whatever it had found
+    bool abandoned_graph_ = false;  // a graph search gave up, so its results are incomplete
 };
 
 }  // namespace qdrantd::segment

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Searches among many multivectors by their graph and by codes, against comparing all of them.
+// Checks graph and quantized search over multivectors against exact search.
 #include <algorithm>
 #include <cmath>
 
@@ -14,16 +14,16 @@ using model::Distance;
 using model::MultiVector;
 using model::PointId;
 
-constexpr std::uint32_t kNumbers = 40;  // enough for codes
+constexpr std::uint32_t kInnerDimension = 40;  // enough for automatic quantization
 constexpr std::uint64_t kDocuments = 4000;
-constexpr std::size_t kRowsEach = 4;
+constexpr std::size_t kMeanInnerVectors = 4;
 
-/// Documents have rows about two of some topics; so have questions.
-class MultiSearchTest : public ::testing::TestWithParam<Distance> {
+/// The inner vectors of each document and query come from two of 40 topics.
+class MultiVectorSearchTest : public ::testing::TestWithParam<Distance> {
   protected:
-    MultiSearchTest() : seed_(run_seed()), random_(seed_) {
+    MultiVectorSearchTest() : seed_(run_seed()), random_(seed_) {
         auto& rows = config_.params.vectors.by_name["rows"];
-        rows.size = kNumbers;
+        rows.size = kInnerDimension;
         rows.distance = GetParam();
         rows.multivector = true;
         config_.optimizers.indexing_threshold = 1;
@@ -31,12 +31,12 @@ class MultiSearchTest : public ::testing::TestWithParam<Distance> {
         config_.hnsw.ef_construct = 64;
     }
 
-    MultiVector some_rows(std::size_t count) {
+    MultiVector random_multivector(std::size_t count) {
         const std::array<std::uint64_t, 2> topics{random_.below(40), random_.below(40)};
-        MultiVector out{kNumbers, {}};
+        MultiVector out{kInnerDimension, {}};
         for (std::size_t row = 0; row < count; ++row) {
             Random centre(topics[random_.below(2)]);
-            for (std::uint32_t i = 0; i < kNumbers; ++i) {
+            for (std::uint32_t i = 0; i < kInnerDimension; ++i) {
                 out.values.push_back(
                     static_cast<float>(centre.unit() - 0.5 + 0.4 * (random_.unit() - 0.5)));
             }
@@ -46,44 +46,45 @@ class MultiSearchTest : public ::testing::TestWithParam<Distance> {
     void fill(SegmentFixture& s) {
         PutPoints put;
         for (std::uint64_t n = 0; n < kDocuments; ++n) {
-            put.points.push_back({PointId(n),
-                                  {{"rows", some_rows(1 + n % (2 * kRowsEach - 1))}},
-                                  payload_of_json(n % 2 == 0 ? R"({"k":"even"})" : "{}")});
+            put.points.push_back(
+                {PointId(n),
+                 {{"rows", random_multivector(1 + n % (2 * kMeanInnerVectors - 1))}},
+                 payload_of_json(n % 2 == 0 ? R"({"k":"even"})" : "{}")});
         }
         s.apply(put);
     }
-    static std::vector<model::ScoredPoint> ask(SegmentFixture& s, const MultiVector& query,
-                                               const model::SearchParams& params,
-                                               std::optional<model::Filter> filter = {}) {
+    static std::vector<model::ScoredPoint> run_query(SegmentFixture& s, const MultiVector& query,
+                                                     const model::SearchParams& params,
+                                                     std::optional<model::Filter> filter = {}) {
         model::QueryRequest request;
         request.using_vector = "rows";
         request.nearest = model::NearestQuery{query};
         request.limit = 10;
         request.params = params;
-        request.params.hnsw_ef = 16;  // so few that walks are worth it here
+        request.params.hnsw_ef = 16;  // small enough that the planner prefers the graph
         request.filter = std::move(filter);
         return s->query(request, Deadline::never()).value();
     }
-    struct Compared {
+    struct Comparison {
         double recall = 0;
-        double score_error = 0;  // the largest, of points that both found
+        double score_error = 0;  // the maximum over the points that both searches found
     };
-    Compared compare(SegmentFixture& s, const model::SearchParams& params = {},
-                     const std::optional<model::Filter>& filter = {}) {
-        Compared out;
-        constexpr int kQuestions = 20;
-        for (int i = 0; i < kQuestions; ++i) {
-            const auto query = some_rows(3);
+    Comparison compare(SegmentFixture& s, const model::SearchParams& params = {},
+                       const std::optional<model::Filter>& filter = {}) {
+        Comparison out;
+        constexpr int kQueries = 20;
+        for (int i = 0; i < kQueries; ++i) {
+            const auto query = random_multivector(3);
             model::SearchParams exact;
             exact.exact = true;
-            const auto wanted = ask(s, query, exact, filter);
-            const auto found = ask(s, query, params, filter);
-            EXPECT_EQ(found.size(), wanted.size());
+            const auto expected = run_query(s, query, exact, filter);
+            const auto found = run_query(s, query, params, filter);
+            EXPECT_EQ(found.size(), expected.size());
             for (const auto& point : found) {
-                const auto same = std::find_if(wanted.begin(), wanted.end(),
+                const auto same = std::find_if(expected.begin(), expected.end(),
                                                [&](const auto& w) { return w.id == point.id; });
-                if (same == wanted.end()) continue;
-                out.recall += 1.0 / (kQuestions * static_cast<double>(wanted.size()));
+                if (same == expected.end()) continue;
+                out.recall += 1.0 / (kQueries * static_cast<double>(expected.size()));
                 const double error = std::fabs(double{same->score} - double{point.score});
                 out.score_error = std::max(out.score_error, error);
             }
@@ -96,7 +97,7 @@ class MultiSearchTest : public ::testing::TestWithParam<Distance> {
     model::CollectionConfig config_;
 };
 
-TEST_P(MultiSearchTest, TheGraphOfTheirRowsFindsTheNearest) {
+TEST_P(MultiVectorSearchTest, GraphOfInnerVectorsHasHighRecall) {
     SCOPED_TRACE(replay_command(seed_));
     SegmentFixture s(config_);
     fill(s);
@@ -114,11 +115,11 @@ TEST_P(MultiSearchTest, TheGraphOfTheirRowsFindsTheNearest) {
     expect_good(keyword_filter("k", "even"));
     ASSERT_TRUE(s->create_field_index(path_of("k"), {model::FieldType::kKeyword}).ok());
     expect_good(keyword_filter("k", "even"));
-    // Points that are replaced or removed, and those that are not in the graph yet.
+    // Add replaced, deleted and unindexed points.
     PutPoints put;
     RemovePoints remove;
     for (std::uint64_t n = 0; n < kDocuments; n += 7) {
-        put.points.push_back({PointId(n), {{"rows", some_rows(3)}}, {}});
+        put.points.push_back({PointId(n), {{"rows", random_multivector(3)}}, {}});
         remove.ids.emplace_back(n + 1);
     }
     s.apply(put);
@@ -128,7 +129,7 @@ TEST_P(MultiSearchTest, TheGraphOfTheirRowsFindsTheNearest) {
     expect_good();
 }
 
-TEST_P(MultiSearchTest, AGraphIsSavedAndGrowsOnAfterOpening) {
+TEST_P(MultiVectorSearchTest, SavedGraphKeepsGrowingAfterReopening) {
     SCOPED_TRACE(replay_command(seed_));
     SegmentFixture s(config_);
     fill(s);
@@ -136,9 +137,9 @@ TEST_P(MultiSearchTest, AGraphIsSavedAndGrowsOnAfterOpening) {
     s.apply(RemovePoints{{PointId(0), PointId(1000)}});
     s.checkpoint(true);
     ASSERT_FALSE(s.manifest().vectors.front().graph_file.empty());
-    s.apply(PutPoints{{{PointId(1), {{"rows", some_rows(5)}}, {}}}});
+    s.apply(PutPoints{{{PointId(1), {{"rows", random_multivector(5)}}, {}}}});
     ASSERT_TRUE(s.reopen().ok());
-    // All but the last, without linking anything.
+    // The loaded graph contains all points except the last.
     EXPECT_EQ(s->info().pending_vectors, 1U);
     EXPECT_GE(compare(s).recall, 0.95);
     fill(s);
@@ -147,7 +148,7 @@ TEST_P(MultiSearchTest, AGraphIsSavedAndGrowsOnAfterOpening) {
     EXPECT_GE(compare(s).recall, 0.95);
 }
 
-TEST_P(MultiSearchTest, CodesStandForTheRowsAsTheSettingsSay) {
+TEST_P(MultiVectorSearchTest, HonoursQuantizationSettings) {
     SCOPED_TRACE(replay_command(seed_));
     SegmentFixture s(config_);
     fill(s);
@@ -162,13 +163,13 @@ TEST_P(MultiSearchTest, CodesStandForTheRowsAsTheSettingsSay) {
         ASSERT_TRUE(s->set_config(config_).ok());
         s.index_all();
         s.checkpoint();
-        // The rows are left to their files, but for the chunk that still grows.
+        // All chunks except the growing one are offloaded to their files.
         const auto encoded_bytes = s->info().vector_bytes;
         EXPECT_LT(s->info().memory_bytes + encoded_bytes / 2, before);
 
-        const auto rough = compare(s);
-        EXPECT_GE(rough.recall, 0.5);
-        EXPECT_GT(rough.score_error, 0);
+        const auto quantized = compare(s);
+        EXPECT_GE(quantized.recall, 0.5);
+        EXPECT_GT(quantized.score_error, 0);
         model::SearchParams params;
         params.rescore = true;
         const auto rescored = compare(s, params);
@@ -178,16 +179,16 @@ TEST_P(MultiSearchTest, CodesStandForTheRowsAsTheSettingsSay) {
         EXPECT_GE(compare(s, params).recall, 0.95);
         model::SearchParams ignoring;
         ignoring.ignore_quantization = true;
-        const auto by_rows = compare(s, ignoring);
-        EXPECT_GE(by_rows.recall, 0.95);
-        EXPECT_EQ(by_rows.score_error, 0);
+        const auto unquantized = compare(s, ignoring);
+        EXPECT_GE(unquantized.recall, 0.95);
+        EXPECT_EQ(unquantized.score_error, 0);
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Distances, MultiSearchTest,
+INSTANTIATE_TEST_SUITE_P(Distances, MultiVectorSearchTest,
                          ::testing::Values(Distance::kCosine, Distance::kEuclid),
-                         [](const auto& given) {
-                             return given.param == Distance::kCosine ? "Cosine" : "Euclid";
+                         [](const auto& tested) {
+                             return tested.param == Distance::kCosine ? "Cosine" : "Euclid";
                          });
 
 }  // namespace

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Exact searches read codes where there are any; their answers must be those of the rows.
+// An exact search that prunes by quantized vectors must return the same results as one that does
+// not.
 #include "segment/search/pruned_scan.hpp"
 
 #include <gtest/gtest.h>
@@ -16,15 +17,15 @@ constexpr std::uint64_t kCount = 3000;
 
 struct ScanCase {
     Distance distance;
-    std::uint32_t size;  // from 256 on there are coarse codes, too
-    bool quantized;      // to codes of 4 bits
+    std::uint32_t size;  // from 256 dimensions on, there are also coarse codes
+    bool quantized;      // to 4 bits
 };
 
-/// Around a few centres; some equal others, some are zero, some much longer or shorter than the
-/// rest, and a few too long for codes.
-model::DenseVector varied(Random& random, std::uint32_t numbers) {
+/// Returns clustered vectors, including duplicates, zero vectors, very long and very short ones,
+/// and a few that are too large to quantize.
+model::DenseVector varied(Random& random, std::uint32_t dimension) {
     Random centre(random.below(30));
-    model::DenseVector vector(numbers);
+    model::DenseVector vector(dimension);
     const bool is_centre = random.chance(0.1);
     const double size = random.chance(0.05) ? 100 : random.chance(0.05) ? 0.01 : 1;
     for (auto& value : vector) {
@@ -36,9 +37,9 @@ model::DenseVector varied(Random& random, std::uint32_t numbers) {
     return vector;
 }
 
-class BoundedScanTest : public ::testing::TestWithParam<ScanCase> {};
+class PrunedScanTest : public ::testing::TestWithParam<ScanCase> {};
 
-TEST_P(BoundedScanTest, AnswersAreThoseOfTheRowsToTheBit) {
+TEST_P(PrunedScanTest, ResultsAreBitIdenticalToAFullScan) {
     const auto seed = run_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
@@ -67,23 +68,23 @@ TEST_P(BoundedScanTest, AnswersAreThoseOfTheRowsToTheBit) {
             requests.push_back(std::move(request));
         }
     }
-    const auto answers = [&] {
+    const auto run_requests = [&] {
         std::vector<std::vector<std::pair<std::uint64_t, float>>> all;
         for (const auto& request : requests) {
-            auto& answer = all.emplace_back();
+            auto& result = all.emplace_back();
             const auto found = segment->query(request, Deadline::never()).value();
             for (const auto& point : found)
-                answer.emplace_back(point.id.number(), point.score);
+                result.emplace_back(point.id.number(), point.score);
         }
         return all;
     };
-    const auto by_rows = answers();
+    const auto unpruned = run_requests();
     segment.index_all();
-    EXPECT_EQ(answers(), by_rows);
+    EXPECT_EQ(run_requests(), unpruned);
 }
 
 INSTANTIATE_TEST_SUITE_P(
-    Cases, BoundedScanTest,
+    Cases, PrunedScanTest,
     ::testing::Values(ScanCase{Distance::kCosine, 100, false}, ScanCase{Distance::kDot, 100, false},
                       ScanCase{Distance::kEuclid, 100, false},
                       ScanCase{Distance::kManhattan, 100, false},

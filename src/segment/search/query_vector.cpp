@@ -12,8 +12,8 @@ namespace {
 
 class DenseSimilarity final : public RawSimilarity {
   public:
-    DenseSimilarity(const model::DenseVector& given, const DenseColumn& field)
-        : row_(given, field.rows()) {}
+    DenseSimilarity(const model::DenseVector& input, const DenseColumn& column)
+        : row_(input, column.vectors()) {}
     [[nodiscard]] float of(Slot slot) const noexcept override { return row_.raw(slot); }
 
   private:
@@ -22,18 +22,18 @@ class DenseSimilarity final : public RawSimilarity {
 
 class SparseSimilarity final : public RawSimilarity {
   public:
-    SparseSimilarity(model::SparseVector given, const SparseVectorColumn& field)
-        : given_(std::move(given)), query_({given_.indices, given_.values}), field_(field) {}
+    SparseSimilarity(model::SparseVector input, const SparseVectorColumn& column)
+        : input_(std::move(input)), query_({input_.indices, input_.values}), column_(column) {}
     [[nodiscard]] float of(Slot slot) const noexcept override {
         float product = 0;
-        query_.dot(field_.row(slot), product);
+        query_.dot(column_.row(slot), product);
         return vec::clamp_similarity(product);
     }
 
   private:
-    const model::SparseVector given_;
+    const model::SparseVector input_;
     const index::SparseQuery query_;
-    const SparseVectorColumn& field_;
+    const SparseVectorColumn& column_;
 };
 
 Error no_conversion(const char* kind) {
@@ -41,15 +41,15 @@ Error no_conversion(const char* kind) {
             std::string("Conversion between ") + kind + " and regular vectors failed"};
 }
 
-Error unmade() {
-    return {ErrorCode::kInternal, "a vector reached the segment that no model has made"};
+Error unresolved_inference() {
+    return {ErrorCode::kInternal, "an inference object reached the segment unresolved"};
 }
 
-Status check_dimension(std::size_t given, std::uint32_t dimension) {
-    if (given == dimension) return {};
+Status check_dimension(std::size_t input, std::uint32_t dimension) {
+    if (input == dimension) return {};
     return Error{ErrorCode::kBadInput,
                  "Vector dimension error: expected dim: " + std::to_string(dimension) + ", got " +
-                     std::to_string(given)};
+                     std::to_string(input)};
 }
 
 }  // namespace
@@ -58,40 +58,42 @@ Error unknown_vector(const std::string& name) {
     return {ErrorCode::kBadInput, "Not existing vector name error: " + name};
 }
 
-Result<model::DenseVector> to_dense_query(const model::VectorValue& given, std::uint32_t dimension) {
-    if (std::holds_alternative<model::SparseVector>(given)) return no_conversion("sparse");
-    if (std::holds_alternative<model::MultiVector>(given)) return no_conversion("multi");
-    const auto* dense = std::get_if<model::DenseVector>(&given);
-    if (dense == nullptr) return unmade();
+Result<model::DenseVector> to_dense_query(const model::VectorValue& input,
+                                          std::uint32_t dimension) {
+    if (std::holds_alternative<model::SparseVector>(input)) return no_conversion("sparse");
+    if (std::holds_alternative<model::MultiVector>(input)) return no_conversion("multi");
+    const auto* dense = std::get_if<model::DenseVector>(&input);
+    if (dense == nullptr) return unresolved_inference();
     QD_TRY(check_dimension(dense->size(), dimension));
     return *dense;
 }
 
-Result<model::MultiVector> to_multi_query(const model::VectorValue& given, std::uint32_t dimension) {
-    if (std::holds_alternative<model::SparseVector>(given)) return no_conversion("sparse");
-    if (const auto* multi = std::get_if<model::MultiVector>(&given)) {
+Result<model::MultiVector> to_multi_query(const model::VectorValue& input,
+                                          std::uint32_t dimension) {
+    if (std::holds_alternative<model::SparseVector>(input)) return no_conversion("sparse");
+    if (const auto* multi = std::get_if<model::MultiVector>(&input)) {
         QD_TRY(check_dimension(multi->dimension, dimension));
         return *multi;
     }
-    QD_ASSIGN(auto row, to_dense_query(given, dimension));
+    QD_ASSIGN(auto row, to_dense_query(input, dimension));
     return model::MultiVector{dimension, std::move(row)};
 }
 
-Result<model::SparseVector> to_sparse_query(const model::VectorValue& given) {
-    const auto* sparse = std::get_if<model::SparseVector>(&given);
+Result<model::SparseVector> to_sparse_query(const model::VectorValue& input) {
+    const auto* sparse = std::get_if<model::SparseVector>(&input);
     if (sparse != nullptr) return *sparse;
-    if (std::holds_alternative<model::PendingVector>(given)) return unmade();
+    if (std::holds_alternative<model::PendingVector>(input)) return unresolved_inference();
     return no_conversion("sparse");
 }
 
-std::unique_ptr<RawSimilarity> dense_similarity(const model::DenseVector& given,
-                                                const DenseColumn& field) {
-    return std::make_unique<DenseSimilarity>(given, field);
+std::unique_ptr<RawSimilarity> dense_similarity(const model::DenseVector& input,
+                                                const DenseColumn& column) {
+    return std::make_unique<DenseSimilarity>(input, column);
 }
 
 std::unique_ptr<RawSimilarity> sparse_similarity(model::SparseVector weighted,
-                                                 const SparseVectorColumn& field) {
-    return std::make_unique<SparseSimilarity>(std::move(weighted), field);
+                                                 const SparseVectorColumn& column) {
+    return std::make_unique<SparseSimilarity>(std::move(weighted), column);
 }
 
 }  // namespace qdrantd::segment

@@ -17,25 +17,25 @@ constexpr float kEpsilon = std::numeric_limits<float>::epsilon();
 /// A larger penalty cuts the paths between the regions on the positive side. With a smaller one,
 /// points on the negative side crowd those regions out of a graph search.
 constexpr float kPenalty = 3;
-/// Every one is set against every other.
+/// Computing the weights is quadratic in the number of feedback items.
 constexpr std::size_t kFeedbackMax = 4096;
 
-/// Squeezes a difference into (-1, 1).
-float squeezed(float x) { return x / (1.0F + std::fabs(x)); }
-/// The same into (0, 1).
-float as_share(float x) { return 0.5F * (squeezed(x) + 1.0F); }
+/// Maps a value to (-1, 1).
+float fast_sigmoid(float x) { return x / (1.0F + std::fabs(x)); }
+/// Maps a value to (0, 1).
+float scaled_sigmoid(float x) { return 0.5F * (fast_sigmoid(x) + 1.0F); }
 
 float best_of(const Similarities& examples, Slot slot) {
     float best = -std::numeric_limits<float>::infinity();
-    for (const auto& one : examples)
-        best = std::max(best, one->of(slot));
+    for (const auto& example : examples)
+        best = std::max(best, example->of(slot));
     return best;
 }
 
 std::size_t cost_of(const Similarities& examples) {
     std::size_t sum = 0;
-    for (const auto& one : examples)
-        sum += one->cost();
+    for (const auto& example : examples)
+        sum += example->cost();
     return sum;
 }
 
@@ -44,25 +44,29 @@ class BestExample final : public RankingScore {
     BestExample(Similarities positive, Similarities negative)
         : positive_(std::move(positive)), negative_(std::move(negative)) {}
     [[nodiscard]] float of(Slot slot) const noexcept override {
-        const float liked = best_of(positive_, slot);
-        const float disliked = best_of(negative_, slot);
-        return liked > disliked ? as_share(liked) : -as_share(disliked);
+        const float best_positive = best_of(positive_, slot);
+        const float best_negative = best_of(negative_, slot);
+        return best_positive > best_negative ? scaled_sigmoid(best_positive)
+                                             : -scaled_sigmoid(best_negative);
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
         return cost_of(positive_) + cost_of(negative_);
     }
-    [[nodiscard]] float upper_bound(float raw) const noexcept override { return as_share(raw); }
+    [[nodiscard]] float upper_bound(float raw) const noexcept override {
+        return scaled_sigmoid(raw);
+    }
     [[nodiscard]] float guide(Slot slot) const noexcept override {
-        const float liked = best_of(positive_, slot);
-        const float disliked = best_of(negative_, slot);
-        return vec::clamp_similarity(liked + kPenalty * std::min(liked - disliked, 0.0F));
+        const float best_positive = best_of(positive_, slot);
+        const float best_negative = best_of(negative_, slot);
+        return vec::clamp_similarity(best_positive +
+                                     kPenalty * std::min(best_positive - best_negative, 0.0F));
     }
 
   private:
     const Similarities positive_, negative_;
 };
 
-/// A sum of similarities, each with a weight of its own.
+/// A weighted sum of similarities.
 class WeightedSum final : public RankingScore {
   public:
     struct Term {
@@ -89,8 +93,8 @@ class WeightedSum final : public RankingScore {
 
 struct Pair {
     std::unique_ptr<RawSimilarity> positive, negative;
-    /// How much closer the positive one is.
-    [[nodiscard]] float lead(Slot slot) const {
+    /// How much closer the positive example is than the negative one.
+    [[nodiscard]] float margin(Slot slot) const {
         return vec::clamp_similarity(positive->of(slot) - negative->of(slot));
     }
 };
@@ -102,21 +106,21 @@ class Discovery final : public RankingScore {
     [[nodiscard]] float of(Slot slot) const noexcept override {
         float rank = 0;
         for (const auto& pair : pairs_) {
-            const float lead = pair.lead(slot);
-            rank += static_cast<float>((lead > 0) - (lead < 0));
+            const float margin = pair.margin(slot);
+            rank += static_cast<float>((margin > 0) - (margin < 0));
         }
-        return rank + as_share(target_->of(slot));
+        return rank + scaled_sigmoid(target_->of(slot));
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
         return target_->cost() * (1 + 2 * pairs_.size());
     }
     [[nodiscard]] float upper_bound(float raw) const noexcept override {
-        return static_cast<float>(pairs_.size()) + as_share(raw);
+        return static_cast<float>(pairs_.size()) + scaled_sigmoid(raw);
     }
     [[nodiscard]] float guide(Slot slot) const noexcept override {
         float loss = 0;
         for (const auto& pair : pairs_)
-            loss += std::min(pair.lead(slot), 0.0F);
+            loss += std::min(pair.margin(slot), 0.0F);
         return vec::clamp_similarity(target_->of(slot) + kPenalty * loss);
     }
 
@@ -131,7 +135,8 @@ class Context final : public RankingScore {
     [[nodiscard]] float of(Slot slot) const noexcept override {
         float sum = 0;
         for (const auto& pair : pairs_)
-            sum += squeezed(std::min(vec::clamp_similarity(pair.lead(slot) - kEpsilon), 0.0F));
+            sum +=
+                fast_sigmoid(std::min(vec::clamp_similarity(pair.margin(slot) - kEpsilon), 0.0F));
         return sum;
     }
     [[nodiscard]] std::size_t cost() const noexcept override {
@@ -142,16 +147,16 @@ class Context final : public RankingScore {
     const std::vector<Pair> pairs_;
 };
 
-/// Of each item, what the differences to all others add up to: `(si - sj)^b * c` for and against
-/// it. So a point takes as many steps as there are items, and not as there are pairs.
+/// Folds the pairwise terms `(si - sj)^b * c` into one weight per item, so that scoring a point is
+/// linear rather than quadratic in the number of items.
 std::vector<float> feedback_weights(const model::FeedbackScore& feedback) {
     const auto& items = feedback.items;
     std::vector<double> sums(items.size());
     for (std::size_t i = 0; i < items.size(); ++i) {
         for (std::size_t j = 0; j < items.size(); ++j) {
             if (!(items[i].score > items[j].score)) continue;
-            const double lead = static_cast<double>(items[i].score) - items[j].score;
-            const double weight = std::pow(lead, static_cast<double>(feedback.b)) * feedback.c;
+            const double margin = static_cast<double>(items[i].score) - items[j].score;
+            const double weight = std::pow(margin, static_cast<double>(feedback.b)) * feedback.c;
             sums[i] += weight;
             sums[j] -= weight;
         }
@@ -163,17 +168,17 @@ std::vector<float> feedback_weights(const model::FeedbackScore& feedback) {
     return weights;
 }
 
-/// Makes the score of each kind of ranking.
-struct Maker {
-    using Made = Result<std::unique_ptr<RankingScore>>;
+/// Creates the RankingScore for each kind of ranking.
+struct ScoreFactory {
+    using ScoreResult = Result<std::unique_ptr<RankingScore>>;
     const RankingScore::Compare& compare;
 
     [[nodiscard]] Result<Similarities> all(const std::vector<model::VectorValue>& examples) const {
         Similarities out;
         out.reserve(examples.size());
         for (const auto& example : examples) {
-            QD_ASSIGN(auto one, compare(example));
-            out.push_back(std::move(one));
+            QD_ASSIGN(auto example_similarity, compare(example));
+            out.push_back(std::move(example_similarity));
         }
         return out;
     }
@@ -181,34 +186,35 @@ struct Maker {
         std::vector<Pair> out;
         out.reserve(pairs.size());
         for (const auto& pair : pairs) {
-            Pair made;
-            QD_ASSIGN(made.positive, compare(pair.positive));
-            QD_ASSIGN(made.negative, compare(pair.negative));
-            out.push_back(std::move(made));
+            Pair similarities;
+            QD_ASSIGN(similarities.positive, compare(pair.positive));
+            QD_ASSIGN(similarities.negative, compare(pair.negative));
+            out.push_back(std::move(similarities));
         }
         return out;
     }
 
-    Made operator()(const model::ExampleScore& examples) const {
+    ScoreResult operator()(const model::ExampleScore& examples) const {
         QD_ASSIGN(auto positive, all(examples.positive));
         QD_ASSIGN(auto negative, all(examples.negative));
         if (!examples.sum) {
-            return Made(std::make_unique<BestExample>(std::move(positive), std::move(negative)));
+            return ScoreResult(
+                std::make_unique<BestExample>(std::move(positive), std::move(negative)));
         }
         std::vector<WeightedSum::Term> terms;
-        for (auto& one : positive)
-            terms.push_back({std::move(one), 1.0F});
-        for (auto& one : negative)
-            terms.push_back({std::move(one), -1.0F});
-        return Made(std::make_unique<WeightedSum>(std::move(terms)));
+        for (auto& example_similarity : positive)
+            terms.push_back({std::move(example_similarity), 1.0F});
+        for (auto& example_similarity : negative)
+            terms.push_back({std::move(example_similarity), -1.0F});
+        return ScoreResult(std::make_unique<WeightedSum>(std::move(terms)));
     }
-    Made operator()(const model::ContextScore& context) const {
+    ScoreResult operator()(const model::ContextScore& context) const {
         QD_ASSIGN(auto pairs, all(context.pairs));
-        if (!context.target) return Made(std::make_unique<Context>(std::move(pairs)));
+        if (!context.target) return ScoreResult(std::make_unique<Context>(std::move(pairs)));
         QD_ASSIGN(auto target, compare(*context.target));
-        return Made(std::make_unique<Discovery>(std::move(target), std::move(pairs)));
+        return ScoreResult(std::make_unique<Discovery>(std::move(target), std::move(pairs)));
     }
-    Made operator()(const model::FeedbackScore& feedback) const {
+    ScoreResult operator()(const model::FeedbackScore& feedback) const {
         if (feedback.items.size() > kFeedbackMax) {
             return Error{ErrorCode::kBadInput, "more than " + std::to_string(kFeedbackMax) +
                                                    " feedback elements cannot be compared"};
@@ -221,16 +227,16 @@ struct Maker {
             QD_ASSIGN(auto example, compare(feedback.items[i].example));
             if (weights[i] != 0) terms.push_back({std::move(example), weights[i]});
         }
-        return Made(std::make_unique<WeightedSum>(std::move(terms)));
+        return ScoreResult(std::make_unique<WeightedSum>(std::move(terms)));
     }
-    Made operator()(const auto& /*other*/) const { return Made(nullptr); }
+    ScoreResult operator()(const auto& /*other*/) const { return ScoreResult(nullptr); }
 };
 
 }  // namespace
 
 Result<std::unique_ptr<RankingScore>> RankingScore::make(const model::Ranking& ranking,
                                                          const Compare& compare) {
-    return std::visit(Maker{compare}, ranking);
+    return std::visit(ScoreFactory{compare}, ranking);
 }
 
 }  // namespace qdrantd::segment

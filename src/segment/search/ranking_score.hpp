@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The scores of points by several example vectors at once: recommendation by the best example or by
-// all, discovery, context and relevance feedback. Larger is better for every distance. Source of
-// the formulas: spec search.md §2.2, §2.3, §2.8, in float32. Thread safety: one thread. Ownership:
-// owns the examples, borrows the stored vectors.
+// Scores points against several example vectors: `best_score` and `sum_scores` recommendations,
+// discovery, context search and relevance feedback. The formulas are Qdrant's, in float32, and
+// larger is better for every metric.
+// Thread safety: one thread.
+// Ownership: owns the examples and borrows the stored vectors.
 #pragma once
 
 #include <cfloat>
@@ -23,20 +24,20 @@ class RankingScore {
         std::function<Result<std::unique_ptr<RawSimilarity>>(const model::VectorValue& example)>;
 
     virtual ~RankingScore() = default;
-    /// Finite. REQUIRES: the point in `slot` has the vector.
+    /// Returns a finite score. REQUIRES: the point in `slot` has the vector.
     [[nodiscard]] virtual float of(Slot slot) const noexcept = 0;
-    /// Steps of a deadline that one takes.
+    /// The number of DeadlineCheck steps that one score takes.
     [[nodiscard]] virtual std::size_t cost() const noexcept = 0;
 
     /// The following two serve graph search (example_search.hpp), and are defined for `best_score`
     /// and discovery only. No point scores higher than this if its similarity to each positive
     /// example, or to the target, is at most `raw`.
     [[nodiscard]] virtual float upper_bound(float /*raw*/) const noexcept { return FLT_MAX; }
-    /// The similarity that upper_bound() takes, less a penalty for lying on the side of a negative
-    /// example. Unlike the score it has no steps, so a graph search can follow it.
+    /// The similarity that upper_bound() takes, minus a penalty for lying on the side of a negative
+    /// example. Unlike the score it is continuous, so a graph search can follow it.
     [[nodiscard]] virtual float guide(Slot slot) const noexcept { return of(slot); }
 
-    /// Null for a ranking that compares no vectors. Errors: those of `compare`.
+    /// Returns null for a ranking that compares no vectors. Errors: those of `compare`.
     static Result<std::unique_ptr<RankingScore>> make(const model::Ranking& ranking,
                                                       const Compare& compare);
 };

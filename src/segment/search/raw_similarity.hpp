@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// One given vector beside the stored ones of a name, whatever their kind: raw similarities, larger
-// is closer (spec search.md §1.4), always finite. Thread safety: one thread. Ownership: owns the
-// given vector, borrows the stored ones.
+// Compares one query vector of any kind with the stored vectors of a column. Results are raw
+// similarities, where larger is closer, and are always finite.
+// Thread safety: one thread.
+// Ownership: owns the query vector and borrows the stored vectors.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +16,7 @@ class RawSimilarity {
     virtual ~RawSimilarity() = default;
     /// REQUIRES: the point in `slot` has the vector.
     [[nodiscard]] virtual float of(Slot slot) const noexcept = 0;
-    /// Steps of a deadline that one takes.
+    /// The number of DeadlineCheck steps that one comparison takes.
     [[nodiscard]] virtual std::size_t cost() const noexcept { return 1; }
 };
 

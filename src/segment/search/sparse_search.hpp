@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// The points whose sparse vectors have the greatest products with a given one, among those that
-// share a dimension with it; always exact. Walks inverted lists, or, where a filter leaves few
-// points, compares these one by one. Thread safety: free function. Errors: kTimeout, those of the
-// store.
+// Exact dot product search over the sparse vectors that share a dimension with the query. It uses
+// the inverted index, or scans the candidates if a filter leaves only a few.
+// Thread safety: free function.
+// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <optional>
 #include <vector>
 
-#include "segment/search/filtered_top_k.hpp"
 #include "segment/columns/sparse_vector_column.hpp"
+#include "segment/search/filtered_top_k.hpp"
 
 namespace qdrantd::segment {
 
-/// Best first. `query` is weighted already; `filter` may be null; scores pass when they are larger
-/// than `threshold`.
+/// Returns the points that score above `threshold`, best first. `query` must already have its IDF
+/// weights. `filter` may be null.
 Result<std::vector<FilteredTopK<float>::Entry>> search_sparse(
-    const Segment::Impl& segment, const ReadView& view, const SparseVectorColumn& field,
+    const Segment::Impl& segment, const ReadView& view, const SparseVectorColumn& column,
     const model::SparseVector& query, PointFilter* filter, std::size_t limit,
     std::optional<float> threshold, DeadlineCheck& deadline);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Searches by sparse vectors over lists, windows and what is behind them find what scoring every
-// point finds, equal scores, zeros and negative ones included.
+// Sparse search over indexed and unindexed slots must match brute force, including equal, zero and
+// negative scores.
 #include <algorithm>
 #include <atomic>
 #include <map>
@@ -21,10 +21,11 @@ using model::SparseVector;
 
 class SparseSearchTest : public ::testing::Test {
   protected:
-    static constexpr std::uint64_t kPoints = 17'000;  // two windows with bounds, and some behind
+    // Two ranges with bounds, plus unindexed slots.
+    static constexpr std::uint64_t kPoints = 17'000;
     static constexpr std::uint32_t kDimensions = 40;
 
-    struct Kept {
+    struct StoredPoint {
         SparseVector vector;
         std::uint64_t group = 0;
     };
@@ -36,35 +37,35 @@ class SparseSearchTest : public ::testing::Test {
         config.params.sparse_vectors["s"] = {};
         return config;
     }
-    /// With few steps many products are equal.
+    /// A small `steps_` makes many products equal.
     SparseVector vector(double share, bool negative) {
-        SparseVector made;
+        SparseVector result;
         for (std::uint32_t dimension = 0; dimension < kDimensions; ++dimension) {
             const auto rarity = 1 + dimension / 4;
             if (!random_.chance(share / rarity)) continue;
-            made.indices.push_back(dimension * 977);
+            result.indices.push_back(dimension * 977);
             const auto steps = random_.between(negative ? -3 * steps_ : 0, 3 * steps_);
-            made.values.push_back(static_cast<float>(steps) / static_cast<float>(2 * steps_));
+            result.values.push_back(static_cast<float>(steps) / static_cast<float>(2 * steps_));
         }
-        return made;
+        return result;
     }
     void fill(bool negative) {
         PutPoints put;
         for (std::uint64_t id = 0; id < kPoints; ++id) {
-            auto& kept = points_[id];
-            kept = {vector(0.9, negative), random_.below(100)};
+            auto& stored = points_[id];
+            stored = {vector(0.9, negative), random_.below(100)};
             put.points.push_back({PointId(id),
-                                  {{"s", kept.vector}},
-                                  payload_of_json("{\"g\":" + std::to_string(kept.group) + "}")});
+                                  {{"s", stored.vector}},
+                                  payload_of_json("{\"g\":" + std::to_string(stored.group) + "}")});
         }
         s_.apply(std::move(put));
         s_.index_all();
-        RemovePoints gone;
+        RemovePoints removal;
         for (std::uint64_t id = 0; id < kPoints; id += 7) {
-            gone.ids.emplace_back(id);
+            removal.ids.emplace_back(id);
             points_.erase(id);
         }
-        s_.apply(gone);
+        s_.apply(removal);
     }
     static std::optional<float> product(const SparseVector& a, const SparseVector& b) {
         std::optional<float> sum;
@@ -78,14 +79,14 @@ class SparseSearchTest : public ::testing::Test {
     }
     void expect_exact(const SparseVector& query, std::uint64_t limit,
                       std::optional<std::uint64_t> below, std::optional<float> threshold) {
-        std::vector<std::pair<float, std::uint64_t>> wanted;
-        for (const auto& [id, kept] : points_) {
-            if (below && kept.group >= *below) continue;
-            const auto score = product(query, kept.vector);
-            if (score && !(threshold && !(*score > *threshold))) wanted.emplace_back(*score, id);
+        std::vector<std::pair<float, std::uint64_t>> expected;
+        for (const auto& [id, stored] : points_) {
+            if (below && stored.group >= *below) continue;
+            const auto score = product(query, stored.vector);
+            if (score && !(threshold && !(*score > *threshold))) expected.emplace_back(*score, id);
         }
-        std::sort(wanted.rbegin(), wanted.rend());
-        if (wanted.size() > limit) wanted.resize(limit);
+        std::sort(expected.rbegin(), expected.rend());
+        if (expected.size() > limit) expected.resize(limit);
         model::QueryRequest request;
         request.using_vector = "s";
         request.nearest = model::NearestQuery{query};
@@ -94,12 +95,12 @@ class SparseSearchTest : public ::testing::Test {
         if (below) request.filter = below_filter("g", static_cast<double>(*below));
         const auto found = s_->query(request, Deadline::never());
         ASSERT_TRUE(found.ok()) << describe(found.error());
-        std::vector<std::pair<float, std::uint64_t>> given;
+        std::vector<std::pair<float, std::uint64_t>> actual;
         for (const auto& point : *found)
-            given.emplace_back(point.score, point.id.number());
-        ASSERT_EQ(given, wanted) << replay_command(seed_);
+            actual.emplace_back(point.score, point.id.number());
+        ASSERT_EQ(actual, expected) << replay_command(seed_);
     }
-    void ask_much(bool negative) {
+    void check_many_queries(bool negative) {
         for (int round = 0; round < 9; ++round) {
             const auto query = vector(round % 3 == 0 ? 0.2 : 0.9, negative);
             for (const std::uint64_t limit : {1U, 10U, 5000U}) {
@@ -116,28 +117,28 @@ class SparseSearchTest : public ::testing::Test {
     const std::uint64_t seed_;
     Random random_;
     SegmentFixture s_;
-    std::map<std::uint64_t, Kept> points_;
-    int steps_ = 1;  // of weights, in a half
+    std::map<std::uint64_t, StoredPoint> points_;
+    int steps_ = 1;  // weights are multiples of 0.5 / steps_
 };
 
-TEST_F(SparseSearchTest, FindsWhatScoringEveryPointFinds) {
+TEST_F(SparseSearchTest, MatchesBruteForce) {
     fill(false);
-    ask_much(false);
+    check_many_queries(false);
     ASSERT_TRUE(s_->create_field_index(path_of("g"), {model::FieldType::kInteger}).ok());
-    ask_much(false);
+    check_many_queries(false);
 }
 
-TEST_F(SparseSearchTest, CountsProductsOfZeroAndBelow) {
+TEST_F(SparseSearchTest, IncludesZeroAndNegativeProducts) {
     fill(true);
-    ask_much(true);
+    check_many_queries(true);
     ASSERT_TRUE(s_->create_field_index(path_of("g"), {model::FieldType::kInteger}).ok());
-    ask_much(true);
+    check_many_queries(true);
 }
 
-TEST_F(SparseSearchTest, ScoresFewPointsWhereBoundsTellThemApart) {
+TEST_F(SparseSearchTest, BoundsPruneMostPoints) {
     steps_ = 1000;
     fill(false);
-    ask_much(true);
+    check_many_queries(true);
     model::QueryRequest request;
     request.using_vector = "s";
     request.nearest = model::NearestQuery{vector(4, false)};
@@ -149,7 +150,7 @@ TEST_F(SparseSearchTest, ScoresFewPointsWhereBoundsTellThemApart) {
     }
 }
 
-TEST_F(SparseSearchTest, GivesBoundsUpWhereNearlyAllAreEqual) {
+TEST_F(SparseSearchTest, AbandonsBoundsWhenMostScoresAreEqual) {
     PutPoints put;
     const SparseVector usual{{1, 2, 3, 4}, {1, 1, 1, 1}};
     for (std::uint64_t id = 0; id < kPoints; ++id) {
@@ -162,16 +163,16 @@ TEST_F(SparseSearchTest, GivesBoundsUpWhereNearlyAllAreEqual) {
     expect_exact(usual, 10, {}, {});
 }
 
-TEST_F(SparseSearchTest, ListsMayBeAskedForWhileOthersTakeTheirPlace) {
+TEST_F(SparseSearchTest, PostingsCanBeReadWhileTheyAreReplaced) {
     std::atomic<bool> done{false};
-    std::atomic<std::size_t> asked{0};
+    std::atomic<std::size_t> polls{0};
     std::thread other([&] {
         while (!done.load()) {
             s_->index_some(0);
-            ++asked;
+            ++polls;
         }
     });
-    for (std::uint64_t id = 0; id < 20'000 || asked.load() == 0;) {
+    for (std::uint64_t id = 0; id < 20'000 || polls.load() == 0;) {
         PutPoints put;
         for (int i = 0; i < 128; ++i)
             put.points.push_back({PointId(id++), {{"s", SparseVector{{1}, {1}}}}, {}});

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The best k of a stream of scored slots. Ties go to the larger id where larger scores are better
-// and to the smaller id elsewhere (spec search.md §1.4), so that equal requests get equal answers.
-// Thread safety: none. Ownership: borrows the columns.
+// Keeps the best k of a stream of scored slots. Ties go to the larger id if larger scores are
+// better, and otherwise to the smaller id, so that results are deterministic.
+// Thread safety: not thread-safe.
+// Ownership: borrows the columns.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +18,7 @@ namespace qdrantd::segment {
 
 using Hit = index::ScoredSlot;
 
-/// Strict order of hits, best first.
+/// A strict ordering of hits, best first.
 class HitComparator {
   public:
     HitComparator(const SlotColumns& columns, model::Distance distance)
@@ -49,11 +50,11 @@ class TopK {
         }
     }
     [[nodiscard]] std::size_t size() const { return hits_.size(); }
-    /// Whether a slot of this raw similarity could still enter.
+    /// Whether a slot with this raw similarity could still be among the best.
     [[nodiscard]] bool would_accept(float raw) const {
         return hits_.size() < k_ || (k_ > 0 && raw >= hits_.front().raw);
     }
-    /// Best first; leaves nothing behind.
+    /// Returns the hits best first and empties the heap.
     std::vector<Hit> take() {
         std::sort_heap(hits_.begin(), hits_.end(), better_);
         return std::exchange(hits_, {});
@@ -62,7 +63,7 @@ class TopK {
   private:
     const std::size_t k_;
     const HitComparator better_;
-    std::vector<Hit> hits_;  // a heap, the worst in front
+    std::vector<Hit> hits_;  // a heap with the worst hit first
 };
 
 }  // namespace qdrantd::segment

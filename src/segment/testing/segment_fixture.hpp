@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A segment on a store in memory, as a shard would drive it, for tests: operations are logged,
-// staged, written and published; reopen() replays the log behind the last checkpoint.
-// Thread safety: none, except that reads of segment() may run in other threads.
+// A test fixture that drives a segment on an in-memory store as a shard would. Mutations are
+// logged, staged, written and published, and reopen() replays the log after the last checkpoint.
+// Thread safety: not thread-safe, except that other threads may read from segment().
 #pragma once
 
 #include <algorithm>
@@ -21,15 +21,15 @@
 namespace qdrantd::segment {
 
 inline std::uint64_t run_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    // The floors of recall hold for most data, not for all.
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : 20261;
+    const char* configured = std::getenv("QDRANTD_SEED");
+    // The default seed is fixed because the recall floors hold for most data, but not for all.
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : 20261;
 }
 
 inline std::string replay_command(std::uint64_t seed) {
     const auto* test = ::testing::UnitTest::GetInstance()->current_test_info();
     return "replay: QDRANTD_SEED=" + std::to_string(seed) +
-           " engine_test --gtest_filter=" + test->test_suite_name() + "." + test->name();
+           " segment_test --gtest_filter=" + test->test_suite_name() + "." + test->name();
 }
 
 inline model::JsonPath path_of(const char* text) { return model::JsonPath::parse(text).value(); }
@@ -46,7 +46,7 @@ inline model::CollectionConfig config_of(std::uint32_t size, model::Distance dis
     return config;
 }
 
-/// What a filter selects for a write, in id order.
+/// Returns the points that a filter selects for a write, in id order.
 inline std::vector<model::PointId> ids_matching(const Segment& segment,
                                                 const model::Filter& filter) {
     auto matching = segment.matching(filter);
@@ -69,9 +69,9 @@ class SegmentFixture {
             c = c == '/' ? '_' : c;
         directory_ = ::testing::TempDir() + "/segment_" + name;
         manifest_.number = 1;
-        auto made = Segment::create(options());
-        EXPECT_TRUE(made.ok()) << (made.ok() ? "" : describe(made.error()));
-        segment_ = std::move(made).value();
+        auto result = Segment::create(options());
+        EXPECT_TRUE(result.ok()) << (result.ok() ? "" : describe(result.error()));
+        segment_ = std::move(result).value();
     }
     ~SegmentFixture() {
         segment_.reset();
@@ -89,11 +89,11 @@ class SegmentFixture {
     std::map<model::JsonPath, model::FieldSchema>& schema() { return schema_; }
     SegmentManifest& manifest() { return manifest_; }
     void cut_log_before(OpSeq first) { log_first_ = first; }
-    /// Whether the next openings leave payloads to payload_index_load().
-    void set_defer_payload_load(bool later) { defer_payload_load_ = later; }
+    /// Sets whether reopen() leaves the payloads to payload_index_load().
+    void set_defer_payload_load(bool defer) { defer_payload_load_ = defer; }
     model::CollectionConfig& config() { return config_; }
 
-    /// Stages without writing; the caller publishes with finish() or discards.
+    /// Stages a mutation without writing it. The caller then calls finish() or discard().
     Status stage(const Mutation& mutation) {
         const OpSeq seq(applied_.value + staged_.size() + 1);
         QD_TRY(segment_->stage(seq, mutation, batch_));
@@ -127,12 +127,12 @@ class SegmentFixture {
         apply(std::move(put));
     }
     void checkpoint(bool stopping = false, std::uint64_t logged = UINT64_MAX) {
-        auto made = segment_->checkpoint(stopping, logged);
-        ASSERT_TRUE(made.ok()) << describe(made.error());
-        manifest_ = SegmentManifest::decode(made->encode()).value();
+        auto result = segment_->checkpoint(stopping, logged);
+        ASSERT_TRUE(result.ok()) << describe(result.error());
+        manifest_ = SegmentManifest::decode(result->encode()).value();
         segment_->release_files(manifest_);
     }
-    /// As after a crash: what was written is there, what was only in memory is not.
+    /// Simulates a crash: written data survives, and in-memory state is lost.
     Status reopen() {
         segment_.reset();
         auto opened = Segment::open(options(), manifest_);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 
-// On disk and wire: do not renumber.
+// These values are on disk and on the wire: do not renumber.
 enum class Kind : std::uint8_t {
     kNone = 0,
     kPutPoints = 1,
@@ -21,8 +21,8 @@ enum class Kind : std::uint8_t {
     kPatchPayload = 4,
 };
 
-Error malformed(std::string_view what) {
-    return {ErrorCode::kFormat, "effect: " + std::string(what)};
+Error malformed(std::string_view problem) {
+    return {ErrorCode::kFormat, "cannot decode mutation: " + std::string(problem)};
 }
 
 void put_id(const model::PointId& id, std::string& out) { id.append_key(out); }
@@ -42,8 +42,7 @@ void put_ids(const std::vector<model::PointId>& ids, std::string& out) {
         put_id(id, out);
 }
 
-/// Reads what the writers above wrote. Counts are checked against the bytes left before anything is
-/// sized by them.
+/// Counts are checked against the remaining input before they are used to allocate memory.
 class Decoder {
   public:
     explicit Decoder(std::string_view bytes) : in_(bytes) {}
@@ -56,7 +55,7 @@ class Decoder {
         if (version != kVersion) return malformed("unknown version " + std::to_string(version));
         in_.remove_prefix(2);
         QD_ASSIGN(auto mutation, body(static_cast<Kind>(kind)));
-        if (!in_.empty()) return malformed("bytes behind the end");
+        if (!in_.empty()) return malformed("trailing bytes");
         return mutation;
     }
 
@@ -134,8 +133,8 @@ class Decoder {
         std::vector<model::PointId> out;
         QD_ASSIGN(const auto count, varint());
         for (std::uint64_t i = 0; i < count; ++i) {
-            QD_ASSIGN(const auto one, id());
-            out.push_back(one);
+            QD_ASSIGN(const auto point_id, id());
+            out.push_back(point_id);
         }
         return out;
     }

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/segment/mutation.hpp>
 
-#include <cstdlib>
-
-#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <qdrantd/segment/segment.hpp>
-#include <qdrantd/storage/file.hpp>
 
 #include "segment/persist/store_keys.hpp"
+#include "segment/testing/golden_file.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -39,7 +36,7 @@ std::vector<std::pair<std::string, Mutation>> examples() {
     remove.kind = PatchPayload::Kind::kRemoveKeys;
     remove.ids = {model::PointId(1)};
     remove.keys = {model::JsonPath::parse("x").value(), model::JsonPath::parse("y.z").value()};
-    return {{"none", NoOp{}},     {"put_points", put},
+    return {{"none", NoOp{}},         {"put_points", put},
             {"put_vectors", vectors}, {"remove_points", RemovePoints{{model::PointId(3), uuid()}}},
             {"merge_at", merge_at},   {"remove_keys", remove}};
 }
@@ -50,38 +47,23 @@ std::string encoded(const Mutation& mutation) {
     return out;
 }
 
-std::string hex_of(const std::string& name, std::string_view bytes) {
-    auto out = name;
-    for (const char c : bytes)
-        out += fmt::format(" {:02x}", static_cast<unsigned char>(c));
-    return out + "\n";
-}
-
-void expect_golden(const std::string& file, const std::string& text) {
-    const auto path = std::string(QD_GOLDEN_FOLDER) + "/" + file;
-    if (std::getenv("QDRANTD_REWRITE") != nullptr) {
-        ASSERT_TRUE(storage::write_file_durably(path, text).ok());
-    }
-    EXPECT_EQ(storage::read_file(path).value(), text);
-}
-
 TEST(Mutation, DecodesWhatItEncoded) {
     for (const auto& [name, mutation] : examples()) {
         const auto bytes = encoded(mutation);
-        const auto back = decode_mutation(bytes);
-        ASSERT_TRUE(back.ok()) << name << ": " << describe(back.error());
-        EXPECT_EQ(back->index(), mutation.index());
-        EXPECT_EQ(encoded(*back), bytes) << name;
+        const auto decoded = decode_mutation(bytes);
+        ASSERT_TRUE(decoded.ok()) << name << ": " << describe(decoded.error());
+        EXPECT_EQ(decoded->index(), mutation.index());
+        EXPECT_EQ(encoded(*decoded), bytes) << name;
     }
-    const auto back = decode_mutation(encoded(examples()[1].second)).value();
-    const auto& put = std::get<PutPoints>(back);
+    const auto decoded = decode_mutation(encoded(examples()[1].second)).value();
+    const auto& put = std::get<PutPoints>(decoded);
     ASSERT_EQ(put.points.size(), 2U);
     EXPECT_EQ(put.points[0].payload.json(), R"({"a":1})");
     EXPECT_EQ(std::get<model::DenseVector>(put.points[0].vectors[0].value),
               (model::DenseVector{1.0F, -2.5F}));
     EXPECT_EQ(put.points[1].id, uuid());
     EXPECT_EQ(std::get<model::SparseVector>(put.points[1].vectors[0].value).indices[1], 70000U);
-    EXPECT_EQ(slots_needed(back), 2U);
+    EXPECT_EQ(slots_needed(decoded), 2U);
     EXPECT_EQ(slots_needed(examples()[2].second), 1U);
     EXPECT_EQ(slots_needed(examples()[3].second), 0U);
 }
@@ -93,28 +75,28 @@ TEST(Mutation, BytesMatchTheGoldenFile) {
     expect_golden("effect.txt", text);
 }
 
-TEST(Mutation, RefusesEveryTruncation) {
+TEST(Mutation, RejectsEveryTruncation) {
     for (const auto& [name, mutation] : examples()) {
         const auto bytes = encoded(mutation);
         for (std::size_t n = 0; n < bytes.size(); ++n) {
-            const auto cut = decode_mutation(bytes.substr(0, n));
-            ASSERT_FALSE(cut.ok()) << name << " cut to " << n;
-            EXPECT_EQ(cut.error().code, ErrorCode::kFormat) << name << " cut to " << n;
+            const auto truncated = decode_mutation(bytes.substr(0, n));
+            ASSERT_FALSE(truncated.ok()) << name << " cut to " << n;
+            EXPECT_EQ(truncated.error().code, ErrorCode::kFormat) << name << " cut to " << n;
         }
         EXPECT_FALSE(decode_mutation(bytes + "x").ok()) << name;
     }
 }
 
-TEST(Mutation, RefusesUnknownVersionsKindsAndHugeCounts) {
+TEST(Mutation, RejectsUnknownVersionsKindsAndHugeCounts) {
     EXPECT_FALSE(decode_mutation(std::string("\x02\x00", 2)).ok());
     EXPECT_FALSE(decode_mutation(std::string("\x01\x05", 2)).ok());
-    // A vector that claims 2^60 floats must be refused before memory is taken for it.
+    // A vector that claims 2^60 floats must be rejected before memory is allocated for it.
     std::string bytes("\x01\x01\x01", 3);
     model::PointId(1).append_key(bytes);
     bytes += std::string("\x01\x00\x00", 3);
     bytes += "\x80\x80\x80\x80\x80\x80\x80\x80\x10";
     EXPECT_EQ(decode_mutation(bytes).error().code, ErrorCode::kFormat);
-    // So does a list that claims 2^60 points.
+    // So must a list that claims 2^60 points.
     std::string list("\x01\x03", 2);
     list += "\x80\x80\x80\x80\x80\x80\x80\x80\x10";
     EXPECT_EQ(decode_mutation(list).error().code, ErrorCode::kFormat);
@@ -130,7 +112,7 @@ SegmentManifest example_manifest() {
     return manifest;
 }
 
-/// With what older builds do not know.
+/// A manifest that needs format version 2.
 SegmentManifest later_manifest() {
     using Kind = SegmentManifest::Kind;
     auto manifest = example_manifest();
@@ -155,7 +137,7 @@ TEST(SegmentFormats, BytesMatchTheGoldenFile) {
     expect_golden("segment.txt", text);
 }
 
-TEST(SegmentFormats, ManifestFindsDamageInEveryByte) {
+TEST(SegmentFormats, ManifestDetectsCorruptionInEveryByte) {
     EXPECT_EQ(SegmentManifest::decode(later_manifest().encode()).value(), later_manifest());
     const auto manifest = example_manifest();
     auto bytes = manifest.encode();
@@ -180,7 +162,7 @@ TEST(SegmentFormats, ManifestKeepsTheDistanceOfANameAddedBeforeAnyPoint) {
     EXPECT_EQ(SegmentManifest::decode(manifest.encode()).value(), manifest);
 }
 
-TEST(SegmentFormats, KeysAndValuesComeBack) {
+TEST(SegmentFormats, KeysAndValuesRoundTrip) {
     EXPECT_EQ(point_of_key(point_key(9, uuid())).value(), uuid());
     EXPECT_EQ(slot_of_key(slot_key(9, 123456)).value(), 123456U);
     EXPECT_FALSE(point_of_key("abc").ok());
@@ -194,7 +176,7 @@ TEST(SegmentFormats, KeysAndValuesComeBack) {
     EXPECT_FALSE(view_point_value("").ok());
     const auto longer = bytes + "x";
     EXPECT_FALSE(decode_vector_names(view_point_value(longer).value().vectors).ok());
-    // Keys sort as segments and ids do.
+    // Keys sort by segment, then by id.
     EXPECT_LT(point_key(1, uuid()), point_key(2, model::PointId(0)));
     EXPECT_LT(point_key(1, model::PointId(255)), point_key(1, model::PointId(256)));
     EXPECT_LT(segment_begin(1), point_key(1, model::PointId(0)));

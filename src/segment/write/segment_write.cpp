@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// Staging and publishing. An effect is staged in two parts: what can fail (checks, reads, memory)
-// comes first and changes nothing that counts; then everything is entered at once.
+// Staging and publishing. A mutation is staged in two phases. Everything that can fail (checks,
+// reads, allocation) comes first and has no visible effect; then all changes are recorded.
 #include <algorithm>
 #include <limits>
 #include <utility>
 
 #include <qdrantd/base/assert.hpp>
 
-#include "segment/segment_impl.hpp"
 #include "segment/persist/store_keys.hpp"
+#include "segment/segment_impl.hpp"
 
 namespace qdrantd::segment {
 namespace {
 
 Error point_not_found(const model::PointId& id) {
     return {ErrorCode::kInternal,
-            "an effect changes point " + id.to_string() + ", which is not there"};
+            "a mutation changes point " + id.to_string() + ", which does not exist"};
 }
 
-/// Ended slots purged with one operation; more when it may end more itself.
+/// Tombstoned slots purged per mutation. A mutation that may create many tombstones purges more.
 constexpr std::size_t kPurgedPerStage = 64;
 constexpr std::size_t kPurgedPerRead = 64;
-/// No more are purged with one operation once their payloads are this large.
+/// A mutation stops purging once the purged payloads reach this size.
 constexpr std::size_t kPurgedBytesPerStage = 16UL << 20;
 
 }  // namespace
@@ -46,8 +46,8 @@ Result<std::string> Segment::Impl::current_payload(Slot slot) const {
 
 std::vector<std::string> Segment::Impl::names_of(Slot slot) const {
     std::vector<std::string> names;
-    const auto list = vectors();
-    for (const auto& column : list->all) {
+    const auto vector_columns = vectors();
+    for (const auto& column : vector_columns->all) {
         if (column->has(slot)) names.push_back(column->name());
     }
     return names;
@@ -60,16 +60,16 @@ Status Segment::Impl::reserve(Slot first, std::size_t count) {
     if (count == 0) return {};
     const auto last = first + static_cast<Slot>(count - 1);
     columns.reserve(last);
-    const auto list = vectors();
-    for (const auto& column : list->all)
+    const auto vector_columns = vectors();
+    for (const auto& column : vector_columns->all)
         QD_TRY(column->reserve(first, last));
     reserved_slots = std::max(reserved_slots, last + 1);
     return {};
 }
 
 Status Segment::Impl::put_vectors(Slot slot, const model::NamedVectors& vectors) {
-    const auto list = this->vectors();
-    for (const auto& column : list->all)
+    const auto vector_columns = this->vectors();
+    for (const auto& column : vector_columns->all)
         QD_TRY(column->put(slot, model::find_vector(vectors, column->name())));
     return {};
 }
@@ -111,13 +111,14 @@ Status Segment::Impl::stage_vectors(OpSeq seq, const PutVectors& put, storage::W
     return stage_new(seq, std::move(points), batch);
 }
 
-/// Its payload stays until no reader can see it; after a crash the row tells of it.
+/// The payload stays until no reader can see it. The row lets open() erase it after a crash.
 void Segment::Impl::tombstone_slot(Slot slot, OpSeq seq, storage::WriteBatch& batch) {
     staging.tombstoned.push_back({slot, seq.value});
     batch.put(kSlotsFamily, slot_key(options.number, slot), {});
 }
 
-Status Segment::Impl::stage_new(OpSeq seq, std::vector<NewPoint> points, storage::WriteBatch& batch) {
+Status Segment::Impl::stage_new(OpSeq seq, std::vector<NewPoint> points,
+                                storage::WriteBatch& batch) {
     for (const auto& point : points)
         QD_TRY(admit(*point.vectors));
     QD_TRY(reserve(staging.next_slot, points.size()));
@@ -161,7 +162,8 @@ Status Segment::Impl::stage_remove(OpSeq seq, const RemovePoints& remove,
     return {};
 }
 
-Status Segment::Impl::stage_patch(OpSeq seq, const PatchPayload& patch, storage::WriteBatch& batch) {
+Status Segment::Impl::stage_patch(OpSeq seq, const PatchPayload& patch,
+                                  storage::WriteBatch& batch) {
     struct Change {
         Slot slot;
         std::string before;
@@ -208,14 +210,14 @@ Status Segment::Impl::stage_patch(OpSeq seq, const PatchPayload& patch, storage:
     return {};
 }
 
-Status Segment::Impl::stage_purge(std::size_t ending, storage::WriteBatch& batch) {
+Status Segment::Impl::stage_purge(std::size_t new_tombstones, storage::WriteBatch& batch) {
     const auto oldest = views.oldest().value;
-    const auto most = std::max(kPurgedPerStage, 2 * ending);
+    const auto purged_max = std::max(kPurgedPerStage, 2 * new_tombstones);
     std::size_t bytes = 0;
-    // A few at a time, for their payloads are read for the indexes.
-    for (std::size_t done = 0; done < most && bytes < kPurgedBytesPerStage;) {
+    // Purge in batches, because the payloads must be read to remove them from the indexes.
+    for (std::size_t done = 0; done < purged_max && bytes < kPurgedBytesPerStage;) {
         std::vector<Slot> slots;
-        while (slots.size() < std::min(kPurgedPerRead, most - done) &&
+        while (slots.size() < std::min(kPurgedPerRead, purged_max - done) &&
                slots.size() < tombstoned.size() && tombstoned[slots.size()].seq <= oldest) {
             slots.push_back(tombstoned[slots.size()].slot);
         }
@@ -240,8 +242,8 @@ void Segment::publish(OpSeq applied) {
     const auto before = impl.views.current().slots;
     std::vector<Slot> added;
     std::vector<Slot> dropped;
-    // Up to the end: who begins to build an index either gets the new slots from here, or sees them
-    // in the view it takes.
+    // Hold the lock until the end, so that an index build that starts concurrently either receives
+    // the new slots from here or sees them in its view.
     const std::lock_guard lock(impl.payload_build);
     for (const auto& [slot, change] : staging.payloads) {
         if (change.new_slot) {
@@ -250,9 +252,9 @@ void Segment::publish(OpSeq applied) {
             impl.payload_index.replace(slot, change.published, change.now);
         }
     }
-    for (const auto& gone : staging.purged) {
-        impl.payload_index.remove(gone.slot, gone.payload);
-        dropped.push_back(gone.slot);
+    for (const auto& entry : staging.purged) {
+        impl.payload_index.remove(entry.slot, entry.payload);
+        dropped.push_back(entry.slot);
     }
     impl.filter_cache.invalidate();
     for (const auto& [id, place] : staging.places) {
@@ -262,44 +264,46 @@ void Segment::publish(OpSeq applied) {
     for (const auto& [slot, version] : staging.versions)
         impl.columns.version.store(slot, version);
 
-    const auto list = impl.vectors();
-    for (const auto& column : list->all) {
+    const auto vector_columns = impl.vectors();
+    for (const auto& column : vector_columns->all) {
         std::int64_t change = 0;
         for (auto slot = before; slot < staging.next_slot; ++slot) {
             if (!column->has(slot)) continue;
             ++change;
             column->on_point_added(slot);
         }
-        for (const auto& gone : staging.tombstoned) {
-            if (!column->has(gone.slot)) continue;
+        for (const auto& entry : staging.tombstoned) {
+            if (!column->has(entry.slot)) continue;
             --change;
-            column->on_point_removed(gone.slot);
+            column->on_point_removed(entry.slot);
         }
         column->count_live(change);
     }
     if (!staging.tombstoned.empty() || !staging.purged.empty()) {
         const auto tombstoned_slots = impl.tombstoned_slots.lock();
-        for (const auto& gone : staging.tombstoned)
-            tombstoned_slots->add(gone.slot);
-        for (const auto& gone : staging.purged)
-            tombstoned_slots->remove(gone.slot);
+        for (const auto& entry : staging.tombstoned)
+            tombstoned_slots->add(entry.slot);
+        for (const auto& entry : staging.purged)
+            tombstoned_slots->remove(entry.slot);
     }
-    for (const auto& gone : staging.tombstoned) {
-        impl.columns.tombstoned.store(gone.slot, gone.seq);
-        impl.tombstoned.push_back(gone);
+    for (const auto& entry : staging.tombstoned) {
+        impl.columns.tombstoned.store(entry.slot, entry.seq);
+        impl.tombstoned.push_back(entry);
     }
-    impl.make_indexed_visible([&] { impl.views.publish({applied, staging.next_slot, staging.live}); });
+    impl.make_indexed_visible([&] {
+        impl.views.publish({applied, staging.next_slot, staging.live});
+    });
     staging.restart(staging.next_slot, staging.live);
 }
 
 void Segment::discard() {
     auto& impl = *impl_;
     const std::lock_guard lock(impl.vector_changes);
-    for (auto gone = impl.staging.purged.rbegin(); gone != impl.staging.purged.rend(); ++gone) {
-        impl.tombstoned.push_front({gone->slot, impl.columns.tombstoned.load(gone->slot)});
+    for (auto entry = impl.staging.purged.rbegin(); entry != impl.staging.purged.rend(); ++entry) {
+        impl.tombstoned.push_front({entry->slot, impl.columns.tombstoned.load(entry->slot)});
     }
-    const auto now = impl.views.current();
-    impl.staging.restart(now.slots, now.live);
+    const auto latest = impl.views.current();
+    impl.staging.restart(latest.slots, latest.live);
 }
 
 bool Segment::exists(const model::PointId& id) const { return impl_->current_slot(id) != kNoSlot; }
@@ -325,7 +329,7 @@ Result<model::NamedVectors> Segment::vectors_of(const model::PointId& id) const 
         return Error{ErrorCode::kNotFound, "No point with id " + id.to_string() + " found"};
     }
     auto vectors = Impl::stored_vectors_at(*impl_->vectors(), slot);
-    // They go into the log, and to other copies.
+    // These vectors go into the log and to other replicas, so they must not come from a bad page.
     QD_TRY(mapping_status());
     return vectors;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What was staged and not published yet: the overlay the writer sees before anybody else does.
-// Thread safety: none; of the writer. Invariants: cleared by publish() and discard().
+// The changes that are staged but not yet published, which only the writer sees.
+// Thread safety: owned by the writer.
+// Invariants: publish() and discard() clear it.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +16,12 @@ namespace qdrantd::segment {
 
 struct Staging {
     struct Place {
-        Slot slot = kNoSlot;   // latest, staged or published
-        bool removed = false;  // by a staged operation
+        Slot slot = kNoSlot;   // the latest slot, staged or published
+        bool removed = false;  // by a staged mutation
     };
     struct PayloadChange {
         bool new_slot = false;
-        std::string published;  // what the indexes know; of an old slot
+        std::string published;  // for an existing slot, the payload that the indexes contain
         std::string now;
     };
     struct Tombstone {
@@ -34,7 +35,7 @@ struct Staging {
 
     std::unordered_map<model::PointId, Place> places;
     std::unordered_map<Slot, PayloadChange> payloads;
-    std::unordered_map<Slot, std::uint64_t> versions;  // of points changed in place
+    std::unordered_map<Slot, std::uint64_t> versions;  // for points changed in place
     std::vector<Tombstone> tombstoned;
     std::vector<Purged> purged;
     Slot next_slot = 0;

@@ -6,7 +6,7 @@
 namespace qdrantd::segment {
 namespace {
 
-// On disk and wire: do not renumber.
+// These values are on disk and on the wire: do not renumber.
 enum class VectorKind : std::uint8_t { kDense = 0, kSparse = 1, kMulti = 2 };
 
 }  // namespace
@@ -35,9 +35,9 @@ Result<model::VectorValue> take_vector(std::string_view& in) {
     std::uint32_t dimension = 0;
     if (kind == VectorKind::kMulti) dimension = r.u32();
     const auto count = r.varint();
-    const std::uint64_t each = kind == VectorKind::kSparse ? 8 : 4;
-    if (!r.ok() || count > r.left() / each)
-        return Error{ErrorCode::kFormat, "effect: truncated vector"};
+    const std::uint64_t bytes_per_component = kind == VectorKind::kSparse ? 8 : 4;
+    if (!r.ok() || count > r.left() / bytes_per_component)
+        return Error{ErrorCode::kFormat, "cannot decode mutation: truncated vector"};
     const auto n = static_cast<std::size_t>(count);
     model::VectorValue out;
     if (kind == VectorKind::kDense) {
@@ -55,7 +55,7 @@ Result<model::VectorValue> take_vector(std::string_view& in) {
         multi.values.resize(n);
         r.floats(multi.values);
     } else {
-        return Error{ErrorCode::kFormat, "effect: unknown kind of vector"};
+        return Error{ErrorCode::kFormat, "cannot decode mutation: unknown kind of vector"};
     }
     in = in.substr(in.size() - r.left());
     return out;

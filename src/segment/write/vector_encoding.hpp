@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A vector of any kind as bytes, as effects have it (docs/formats/effect.md). Thread safety: free
-// functions. Errors: kFormat for bytes that nobody wrote; counts are checked against the bytes left
-// before anything is sized by them.
+// Encodes a vector of any kind as it appears in mutations (docs/formats/effect.md).
+// Thread safety: pure functions.
+// Errors: kFormat for malformed bytes. Counts are checked against the remaining input before they
+// are used to allocate memory.
 #pragma once
 
 #include <string>
@@ -13,7 +14,7 @@
 namespace qdrantd::segment {
 
 void append_vector(const model::VectorValue& value, std::string& out);
-/// Takes it off the front of `in`.
+/// Decodes a vector and removes it from the front of `in`.
 Result<model::VectorValue> take_vector(std::string_view& in);
 
 }  // namespace qdrantd::segment
