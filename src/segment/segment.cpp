@@ -19,6 +19,7 @@ Segment::Impl::Impl(SegmentOptions segment_options)
       config(options.config),
       column_set(std::make_shared<const VectorColumnSet>()),
       defers_points(config.optimizers.prevent_unoptimized.value_or(false)),
+      optimizers_disabled(config.optimizers.is_disabled()),
       payloads(*options.store, options.number) {}
 
 Segment::Segment(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -50,6 +51,12 @@ void Segment::Impl::make_indexed_visible(const std::function<void()>& under_lock
     views.set_visible_limit(limit);
     if (under_lock) under_lock();
     if (limit != kNoSlot) views.make_new_points_visible(columns);
+    if (lowest_deferred_tombstone == kNoSlot) return;
+    // Deletions and replacements queue behind deferred points. Without optimizers that queue never
+    // advances, so expose the deferred points early rather than serve a deleted point forever.
+    if (optimizers_disabled.load() && lowest_deferred_tombstone < views.visible().slots)
+        views.make_latest_visible();
+    if (views.visible().seq == views.current().seq) lowest_deferred_tombstone = kNoSlot;
 }
 
 OpSeq Segment::visible_until() const { return impl_->views.visible().seq; }

@@ -36,6 +36,12 @@ class SegmentDeferral : public ::testing::Test {
         return found.ok() && !found->empty() ? *found->front().payload_json : "none";
     }
 
+    void disable_optimizers() {
+        auto config = deferring_config();
+        config.optimizers.max_optimization_threads = 0;
+        ASSERT_TRUE(segment->set_config(config).ok());
+    }
+
     SegmentFixture segment{deferring_config()};
 };
 
@@ -100,9 +106,7 @@ TEST_F(SegmentDeferral, DefersNothingWithoutIndexingOrTheOption) {
 }
 
 TEST_F(SegmentDeferral, PointsStayDeferredWhileOptimizersAreSwitchedOff) {
-    auto config = deferring_config();
-    config.optimizers.max_optimization_threads = 0;
-    ASSERT_TRUE(segment->set_config(config).ok());
+    disable_optimizers();
     put(0, 100);
     segment.index_all();
     EXPECT_EQ(count(), kUnindexedAllowance);
@@ -138,6 +142,31 @@ TEST_F(SegmentDeferral, ReopeningMakesAllPointsVisible) {
     EXPECT_EQ(count(), 100U);
     segment.index_all();
     EXPECT_EQ(count(), 101U);
+}
+
+TEST_F(SegmentDeferral, DeletionOfAVisiblePointDoesNotWaitForDisabledOptimizers) {
+    disable_optimizers();
+    put(0, 100);
+    segment.apply(RemovePoints{{model::PointId(99)}});
+    EXPECT_EQ(count(), kUnindexedAllowance) << "the deleted point was never visible";
+
+    segment.apply(RemovePoints{{model::PointId(1)}});
+    EXPECT_EQ(payload_of(1), "none");
+    EXPECT_EQ(count(), 98U);
+    EXPECT_EQ(segment->visible_until(), segment.applied());
+
+    put(100, 110);
+    EXPECT_EQ(count(), 98U) << "later points are deferred again";
+    put(2, 3, R"({"now":2})");
+    EXPECT_EQ(payload_of(2), R"({"now":2})");
+}
+
+TEST_F(SegmentDeferral, DisablingOptimizersAppliesQueuedDeletions) {
+    put(0, 100);
+    segment.apply(RemovePoints{{model::PointId(1)}});
+    EXPECT_EQ(payload_of(1), "{}");
+    disable_optimizers();
+    EXPECT_EQ(payload_of(1), "none");
 }
 
 }  // namespace

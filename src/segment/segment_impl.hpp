@@ -171,7 +171,11 @@ struct Segment::Impl {
     IdTracker id_tracker{columns};
     mutable ViewTracker views;
     std::atomic<bool> defers_points{false};  // `prevent_unoptimized`
+    std::atomic<bool> optimizers_disabled{false};
     std::mutex visibility_mutex;
+    /// The lowest slot that a deferred mutation may have tombstoned, or kNoSlot. Guarded by
+    /// visibility_mutex.
+    Slot lowest_deferred_tombstone = kNoSlot;
     PayloadStorage payloads;
     index::PayloadIndex payload_index;
     mutable FilterCache filter_cache;

@@ -225,6 +225,7 @@ Status Segment::set_config(const model::CollectionConfig& config) {
     const std::lock_guard lock(impl_->vector_changes);
     QD_TRY(impl_->apply_config(config));
     impl_->defers_points.store(config.optimizers.prevent_unoptimized.value_or(false));
+    impl_->optimizers_disabled.store(config.optimizers.is_disabled());
     impl_->make_indexed_visible();
     return {};
 }

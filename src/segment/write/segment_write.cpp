@@ -292,6 +292,8 @@ void Segment::publish(OpSeq applied) {
     }
     impl.make_indexed_visible([&] {
         impl.views.publish({applied, staging.next_slot, staging.live});
+        for (const auto& entry : staging.tombstoned)
+            impl.lowest_deferred_tombstone = std::min(impl.lowest_deferred_tombstone, entry.slot);
     });
     staging.restart(staging.next_slot, staging.live);
 }
