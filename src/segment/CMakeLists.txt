@@ -17,7 +17,7 @@ qd_module(segment
   TESTS
     segment_concurrency_test.cpp segment_deferred_test.cpp segment_differential_test.cpp segment_memory_test.cpp
     segment_model_test.cpp segment_test.cpp segment_vector_types_test.cpp
-    columns/vector_graph_test.cpp
+    columns/graph_manager_test.cpp columns/vector_graph_test.cpp
     persist/block_file_test.cpp persist/quantized_files_test.cpp persist/segment_reopen_test.cpp
     persist/vector_chunks_test.cpp
     points/id_tracker_test.cpp points/payload_index_load_test.cpp

@@ -115,17 +115,37 @@ std::size_t GraphManager::bytes() const {
     return sum;
 }
 
+void GraphManager::start_rebuild() {
+    const std::uint64_t available = options_.free_memory();
+    std::uint64_t needed = 0;
+    {
+        const auto graphs = graphs_.lock();
+        if (!graphs->awaits_rebuild()) return;
+        // The old graph serves until the new one is complete. Running out of memory in between
+        // would end the process, and every restart would begin the same rebuild.
+        needed = 2 * graphs->serving->index().bytes();
+        if (needed <= available) {
+            graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), storage_);
+            return;
+        }
+        graphs->rebuild_skipped = true;
+    }
+    log_warn("engine", "hnsw_rebuild_skipped",
+             "directory={:?} column={} needed_bytes={} available_bytes={}; the old graph keeps "
+             "serving with lower recall; restart with more memory to rebuild it",
+             options_.directory, options_.number, needed, available);
+}
+
 std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
                                         const std::function<bool(Slot)>& wanted, bool grows) {
     // Requantizing indexed vectors comes first, because it speeds up every search.
     const auto serving_graph = serving();
     if (serving_graph != nullptr && serving_graph->quantize_some(limit) > 0) return limit;
     if (!grows) return 0;
+    if (graphs_.read()->awaits_rebuild()) start_rebuild();
     std::shared_ptr<VectorGraph> graph;
     {
-        const auto graphs = graphs_.lock();
-        if (graphs->awaits_rebuild())
-            graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), storage_);
+        const auto graphs = graphs_.read();
         graph = graphs->building != nullptr ? graphs->building : graphs->serving;
     }
     if (graph == nullptr) return 0;

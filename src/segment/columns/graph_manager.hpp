@@ -17,6 +17,7 @@
 #include <string>
 
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/memory/process_memory.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/segment/segment_manifest.hpp>
 
@@ -34,6 +35,7 @@ class GraphManager {
         std::uint32_t number = 0;  // the column's file number
         std::string directory;
         bool on_disk = false;  // applies to the vectors and, by default, to the quantized vectors
+        std::uint64_t (*free_memory)() = available_memory;  // replaced by tests
     };
     /// The settings that can change during the life of a collection.
     struct Tuning {
@@ -92,8 +94,9 @@ class GraphManager {
     struct Graphs {
         std::shared_ptr<VectorGraph> serving;
         std::shared_ptr<VectorGraph> building;  // replaces `serving` when it has caught up
+        bool rebuild_skipped = false;           // memory was too low; the next load() checks again
         [[nodiscard]] bool awaits_rebuild() const {
-            return building == nullptr && serving != nullptr &&
+            return !rebuild_skipped && building == nullptr && serving != nullptr &&
                    serving->index().has_outdated_edges();
         }
     };
@@ -105,6 +108,8 @@ class GraphManager {
         std::uint32_t ef_construct = 0;
         std::weak_ptr<VectorGraph> graph;
     };
+    /// Starts to replace a graph whose edges are outdated, unless both would not fit into memory.
+    void start_rebuild();
     Status save_edges(const std::shared_ptr<VectorGraph>& graph, bool always);
     [[nodiscard]] index::HnswOptions hnsw_options(const Tuning& tuning) const;
     [[nodiscard]] index::QuantizationOptions quantization_options(const Tuning& tuning) const;
