@@ -58,12 +58,12 @@ class ExampleSearch {
         QD_ASSIGN(auto from_neighbours, best_above(*bound));
         if (from_neighbours) return from_neighbours;
 
-        index::CustomScorer guide{
-            [this](Slot slot) { return score_.guide(slot); }, {}, score_.cost()};
+        auto guide = make_guide(score_, deadline_);
         for (const auto& entry : scores_)
             guide.seeds.push_back(entry.first);
         nearest_.limit = std::max(4 * limit_, kGuidedPointsMin);
         QD_ASSIGN(const auto hits, search_near(anchors.front()).run_guided(guide));
+        QD_TRY(deadline_.check_now());
         if (hits.empty()) return scan_instead();
         QD_TRY(add_points(hits));
         return best_above(score_.upper_bound(hits.back().raw));
@@ -140,6 +140,15 @@ class ExampleSearch {
 };
 
 }  // namespace
+
+index::CustomScorer make_guide(const RankingScore& score, DeadlineCheck& deadline) {
+    const std::size_t cost = score.cost();
+    const auto score_slot = [&score, &deadline, cost, timed_out = false](Slot slot) mutable {
+        timed_out = timed_out || !deadline.step(cost).ok();
+        return timed_out ? -FLT_MAX : score.guide(slot);
+    };
+    return {score_slot, {}, cost};
+}
 
 Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
     const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,

@@ -13,12 +13,19 @@
 #include <optional>
 #include <vector>
 
+#include <qdrantd/index/hnsw_index.hpp>
+
 #include "segment/query/deadline_check.hpp"
 #include "segment/query/ranked_slot.hpp"
 #include "segment/search/ranking_score.hpp"
 #include "segment/segment_impl.hpp"
 
 namespace qdrantd::segment {
+
+/// Wraps score.guide() for the graph search, which cannot tell how expensive one score is. Once
+/// `deadline` has passed, every slot gets -FLT_MAX without being scored, so the caller must check
+/// the deadline before it uses the hits. The result borrows both arguments.
+index::CustomScorer make_guide(const RankingScore& score, DeadlineCheck& deadline);
 
 /// Returns up to `limit` points above the request's threshold, best first. Returns nullopt if the
 /// caller must scan: for other rankings, exact search, few points, selective filters, or too few

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // `best_score` recommendations and discovery through the graph, against exact search.
+#include "segment/search/example_search.hpp"
+
 #include <algorithm>
+#include <cfloat>
 #include <functional>
+#include <stop_token>
 
 #include "segment/testing/segment_fixture.hpp"
 
@@ -119,6 +123,30 @@ TEST(ExampleSearch, MatchesExactSearchAndScoresFewPoints) {
         return model::ContextScore{queries.example(), {{both, both}}};
     };
     EXPECT_GE(queries.expect_recall(contradiction), kExamplePoints);
+}
+
+/// As expensive as a recommendation with a few thousand examples.
+class ExpensiveScore final : public RankingScore {
+  public:
+    [[nodiscard]] float of(Slot /*slot*/) const noexcept override {
+        ++calls;
+        return 1;
+    }
+    [[nodiscard]] std::size_t cost() const noexcept override { return 2000; }
+
+    mutable std::size_t calls = 0;
+};
+
+TEST(ExampleSearch, GuideStopsScoringOnceTheDeadlineHasPassed) {
+    std::stop_source client;
+    DeadlineCheck deadline(Deadline::never().cancelled_by(client.get_token()), "Query");
+    const ExpensiveScore score;
+    const auto guide = make_guide(score, deadline);
+    EXPECT_EQ(guide.score(0), 1.0F);
+    client.request_stop();
+    for (Slot slot = 0; slot < 100; ++slot)
+        EXPECT_EQ(guide.score(slot), -FLT_MAX);
+    EXPECT_EQ(score.calls, 1U);
 }
 
 }  // namespace
