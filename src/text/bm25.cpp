@@ -66,6 +66,7 @@ Bm25Embedder::Bm25Embedder(const Bm25Options& options, Analyzer analyzer, Analyz
     : k_(options.k),
       b_(options.b),
       avg_len_(options.avg_len),
+      match_legacy_tokens_(options.match_legacy_tokens),
       analyzer_(std::move(analyzer)),
       legacy_analyzer_(std::move(legacy_analyzer)) {}
 
@@ -103,6 +104,7 @@ TokenWeights Bm25Embedder::document(std::string_view text) const {
 TokenWeights Bm25Embedder::query(std::string_view text) const {
     std::map<std::uint32_t, float> weights;
     for (const auto* analyzer : {&analyzer_, &legacy_analyzer_}) {
+        if (analyzer == &legacy_analyzer_ && !match_legacy_tokens_) continue;
         for (const auto& token : analyzer->tokens(text, AnalysisMode::kRanking))
             weights[token_id(token)] = 1.0F;
     }

@@ -60,6 +60,15 @@ TEST(Bm25Embedder, QueriesMatchVectorsWithCurrentAndLegacyTokens) {
     }
 }
 
+TEST(Bm25Embedder, QueriesWithoutLegacyTokensHaveNoWordFragments) {
+    constexpr std::string_view kDecomposed = "Mu\u0308ller";
+    EXPECT_THAT(Bm25Embedder::make({})->query(kDecomposed).indices,
+                testing::Contains(token_id("mu")));
+    const auto embedder = Bm25Embedder::make({.match_legacy_tokens = false});
+    ASSERT_TRUE(embedder.ok());
+    EXPECT_THAT(embedder->query(kDecomposed).indices, ElementsAre(token_id("m\u00fcller")));
+}
+
 TEST(Bm25Embedder, RejectsParametersOutOfRange) {
     const auto message = [](const Bm25Options& options) {
         const auto embedder = Bm25Embedder::make(options);

@@ -24,6 +24,10 @@ struct Bm25Options {
     double b = 0.75;
     double avg_len = 256;
     AnalyzerOptions analyzer;
+    /// Whether queries also get the tokens of AnalyzerOptions::legacy_tokens. Vectors from Qdrant
+    /// and from older builds need them to keep their scores. Those tokens include word fragments,
+    /// which can match unrelated documents, so turn this off if there are no such vectors.
+    bool match_legacy_tokens = true;
 };
 
 class Bm25Embedder {
@@ -32,13 +36,13 @@ class Bm25Embedder {
     static Result<Bm25Embedder> make(Bm25Options options);
     /// Embeds a document, weighting tokens by term frequency and document length.
     [[nodiscard]] TokenWeights document(std::string_view text) const;
-    /// Embeds a query: each token once, with weight 1. Stored vectors cannot be analyzed again, so
-    /// the query also has the tokens of AnalyzerOptions::legacy_tokens where those differ.
+    /// Embeds a query: each token once, with weight 1. See Bm25Options::match_legacy_tokens.
     [[nodiscard]] TokenWeights query(std::string_view text) const;
 
   private:
     Bm25Embedder(const Bm25Options& options, Analyzer analyzer, Analyzer legacy_analyzer);
     double k_, b_, avg_len_;
+    bool match_legacy_tokens_;
     Analyzer analyzer_;
     Analyzer legacy_analyzer_;
 };
