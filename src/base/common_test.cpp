@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/bytes.hpp>
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/metrics.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/base/result.hpp>
@@ -32,7 +32,7 @@ TEST(Result, ContextPreservesEverythingButTheMessage) {
     EXPECT_EQ(with_context("a", {ErrorCode::kIo, "b"}), (Error{ErrorCode::kIo, "a: b"}));
 }
 
-TEST(Result, PassesErrorsOn) {
+TEST(Result, PropagatesErrors) {
     EXPECT_EQ(*quarter(8), 2);
     EXPECT_EQ(quarter(6).error().message, "odd");
     EXPECT_EQ(describe(quarter(7).error()), "bad_input: odd");
@@ -71,7 +71,7 @@ TEST(Bytes, RoundTripsAndStopsAtTheEnd) {
     EXPECT_FALSE(r.ok());
 }
 
-TEST(ThreadPool, RefusesWhenFullAndAfterStop) {
+TEST(ThreadPool, RejectsTasksWhenFullOrStopped) {
     ThreadPool pool({.name = "test", .threads = 1, .queue_capacity = 1});
     std::mutex hold;
     hold.lock();
@@ -83,22 +83,22 @@ TEST(ThreadPool, RefusesWhenFullAndAfterStop) {
     while (!started)
         std::this_thread::yield();
     EXPECT_TRUE(pool.post([] {}).ok());
-    const auto refused = pool.post([] {});
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
+    const auto rejected = pool.post([] {});
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kUnavailable);
     hold.unlock();
     pool.stop();
     EXPECT_FALSE(pool.post([] {}).ok());
 }
 
-TEST(Gate, RefusesAfterClose) {
+TEST(Gate, RejectsEntryAfterClose) {
     Gate gate;
     { EXPECT_TRUE(gate.enter()); }
     gate.close();
     EXPECT_FALSE(gate.enter());
 }
 
-TEST(Deadline, PassesByTheGivenClock) {
+TEST(Deadline, ExpiresByTheGivenClock) {
     ManualClock clock;
     const auto deadline = Deadline::after(std::chrono::seconds(1), clock);
     EXPECT_FALSE(deadline.passed(clock));
@@ -112,13 +112,13 @@ TEST(Metrics, RendersText) {
     EXPECT_NE(render_metrics("x_").find("x_qdrantd_test_things_total 3\n"), std::string::npos);
 }
 
-TEST(Metrics, EscapesOnlyWhatReadersKnow) {
+TEST(Metrics, EscapesOnlyBackslashQuoteAndLineFeed) {
     std::string out;
     append_labels(out, {{"id", "a\"b\\c\nd\te"}, {"none", ""}, {"kind", "x"}});
     EXPECT_EQ(out, "{id=\"a\\\"b\\\\c\\nd\te\",kind=\"x\"}");
 }
 
-TEST(Metrics, GroupsSamplesByNameAndLeavesEmptyFamiliesOut) {
+TEST(Metrics, GroupsSamplesAndOmitsEmptyFamilies) {
     MetricText text("p_");
     text.begin("none", "gauge", "Nothing.");
     text.begin("some", "gauge", "Some.");
@@ -129,11 +129,11 @@ TEST(Metrics, GroupsSamplesByNameAndLeavesEmptyFamiliesOut) {
         "# HELP p_some Some.\n# TYPE p_some gauge\np_some{of=\"a\"} 1\np_some{of=\"b\"} 2.5\n");
 }
 
-TEST(Metrics, AsksWatchedGaugesForTheirSum) {
-    const auto length = [](std::uint64_t of) { return [of] { return of; }; };
+TEST(Metrics, SumsCallbackGaugesWithEqualLabels) {
+    const auto length = [](std::uint64_t value) { return [value] { return value; }; };
     {
-        const CallbackGauge one("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(2));
-        const CallbackGauge more("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(3));
+        const CallbackGauge first("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(2));
+        const CallbackGauge second("qdrantd_test_length", "Length.", {{"queue", "a"}}, length(3));
         const CallbackGauge other("qdrantd_test_length", "Length.", {{"queue", "b"}}, length(7));
         const auto text = render_metrics();
         EXPECT_NE(text.find("qdrantd_test_length{queue=\"a\"} 5\n"), std::string::npos) << text;

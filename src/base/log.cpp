@@ -55,27 +55,27 @@ std::string_view level_name(LogLevel level) {
     return "OFF";
 }
 
-/// One place that records go to. What is shown there is decided here; its logger takes everything.
-struct Outlet {
+/// A log destination. It does the level filtering, and its spdlog logger accepts everything.
+struct Destination {
     std::shared_ptr<spdlog::logger> logger;
     bool json = false;
     LogLevel level = LogLevel::kInfo;
     TargetLevels targets;
 
-    [[nodiscard]] bool shows(LogLevel severity, std::string_view target) const {
-        const auto own = targets.find(target);
-        return severity >= (own == targets.end() ? level : own->second);
+    [[nodiscard]] bool accepts(LogLevel severity, std::string_view target) const {
+        const auto entry = targets.find(target);
+        return severity >= (entry == targets.end() ? level : entry->second);
     }
     [[nodiscard]] LogLevel lowest() const {
-        auto least = level;
-        for (const auto& own : targets)
-            least = std::min(least, own.second);
-        return least;
+        auto result = level;
+        for (const auto& entry : targets)
+            result = std::min(result, entry.second);
+        return result;
     }
 };
 
-/// The library's own writes every line out at once, which is a call of the system for each request.
-class GatheringConsole final : public spdlog::sinks::base_sink<std::mutex> {
+/// spdlog's own console sink flushes every line, which would cost a system call per request.
+class BufferedConsoleSink final : public spdlog::sinks::base_sink<std::mutex> {
   private:
     void sink_it_(const spdlog::details::log_msg& message) override {
         spdlog::memory_buf_t line;
@@ -86,8 +86,8 @@ class GatheringConsole final : public spdlog::sinks::base_sink<std::mutex> {
 };
 
 struct Loggers {
-    Outlet console;
-    std::optional<Outlet> file;
+    Destination console;
+    std::optional<Destination> file;
 };
 
 std::shared_ptr<spdlog::logger> make_logger(const std::string& name, spdlog::sink_ptr sink) {
@@ -106,7 +106,7 @@ Loggers make_default() {
 }
 
 std::mutex loggers_mutex;
-// Leaked on purpose: threads may log while static objects are destroyed.
+// This is leaked deliberately, because threads may log while static objects are destroyed.
 std::shared_ptr<const Loggers>& current() {
     static auto* loggers =
         new std::shared_ptr<const Loggers>(std::make_shared<Loggers>(make_default()));
@@ -128,7 +128,7 @@ void publish(std::shared_ptr<const Loggers> next) {
     lowest_level.store(static_cast<int>(lowest));
 }
 
-/// `Z`, or the difference to UTC.
+/// Returns `Z` or the offset from UTC.
 std::string zone_of(const std::tm& time) {
     const auto minutes = time.tm_gmtoff / 60;
     if (minutes == 0) return "Z";
@@ -136,20 +136,20 @@ std::string zone_of(const std::tm& time) {
                        std::abs(minutes) % 60);
 }
 
-/// The seconds of one thread's last record serve all others of that second.
+/// Each thread caches the formatted date and time for the current second.
 void append_timestamp(std::string& out) {
-    // Where nobody names a zone it is UTC, whatever the machine is set to.
-    static const bool named = std::getenv("TZ") != nullptr;
-    static thread_local std::time_t made = -1;
+    // Timestamps are in UTC unless TZ is set, regardless of the machine's time zone.
+    static const bool has_time_zone = std::getenv("TZ") != nullptr;
+    static thread_local std::time_t cached_seconds = -1;
     static thread_local std::string date;
     static thread_local std::string zone;
     const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(
                             std::chrono::system_clock::now().time_since_epoch())
                             .count();
     const auto seconds = static_cast<std::time_t>(micros / 1'000'000);
-    if (seconds != made) {
+    if (seconds != cached_seconds) {
         std::tm time{};
-        if (named) {
+        if (has_time_zone) {
             localtime_r(&seconds, &time);
         } else {
             gmtime_r(&seconds, &time);
@@ -157,7 +157,7 @@ void append_timestamp(std::string& out) {
         date = fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.", time.tm_year + 1900,
                            time.tm_mon + 1, time.tm_mday, time.tm_hour, time.tm_min, time.tm_sec);
         zone = zone_of(time);
-        made = seconds;
+        cached_seconds = seconds;
     }
     out += date;
     fmt::format_to(std::back_inserter(out), "{:06}", micros % 1'000'000);
@@ -192,7 +192,7 @@ void append_escaped(std::string& out, std::string_view text) {
     }
 }
 
-/// One record, one line: a line break in the text of a record must not look like a second record.
+/// Renders a record as one line, so that a line break in its text cannot forge a second record.
 std::string render(bool json, LogLevel level, std::string_view target, std::string_view message) {
     std::string line;
     line.reserve(message.size() + 128);
@@ -215,10 +215,10 @@ std::string render(bool json, LogLevel level, std::string_view target, std::stri
     return line;
 }
 
-/// Null, after a note on stderr, when the file cannot be opened: a server without its second log
-/// still serves.
+/// Returns null, after a message on stderr, if the file cannot be opened. The server can run with
+/// the console log alone.
 std::shared_ptr<spdlog::logger> open_file(const LogOptions& options) {
-    // The sink keeps the handlers, and so the buffer, until it has closed the file.
+    // The sink owns the handlers, and therefore the buffer, until it has closed the file.
     spdlog::file_event_handlers handlers;
     handlers.after_open = [buffer = std::make_shared<std::vector<char>>(file_buffer_bytes.load())](
                               const spdlog::filename_t&, std::FILE* file) {
@@ -244,23 +244,23 @@ void configure_log(const LogOptions& options) {
     if (color) {
         console = std::make_shared<spdlog::sinks::stdout_color_sink_mt>();
     } else {
-        console = std::make_shared<GatheringConsole>();
+        console = std::make_shared<BufferedConsoleSink>();
     }
     next->console = {make_logger("qdrantd", std::move(console)), options.json, options.level,
                      options.targets};
     if (color) next->console.logger->set_pattern("%^%v%$");
     next->console.logger->flush_on(spdlog::level::warn);
     if (auto file = options.file.empty() ? nullptr : open_file(options)) {
-        next->file =
-            Outlet{std::move(file), options.file_json, options.file_level, options.file_targets};
+        next->file = Destination{std::move(file), options.file_json, options.file_level,
+                                 options.file_targets};
     }
     const std::lock_guard lock(loggers_mutex);
     publish(std::move(next));
 }
 
 void set_log_file_buffer(std::size_t bytes) {
-    constexpr std::size_t kMost = 64U << 20;
-    file_buffer_bytes.store(std::clamp<std::size_t>(bytes, 1, kMost));
+    constexpr std::size_t kBufferBytesMax = 64U << 20;
+    file_buffer_bytes.store(std::clamp<std::size_t>(bytes, 1, kBufferBytesMax));
 }
 
 void set_log_level(LogLevel level) {
@@ -275,32 +275,32 @@ bool log_enabled(LogLevel level) {
 }
 
 void vlog(LogLevel level, std::string_view target, std::string_view event, fmt::string_view format,
-          fmt::format_args args, bool at_once) {
-    const auto all = loggers();
-    const auto& console = all->console;
-    const auto& file = all->file;
-    const bool on_console = console.shows(level, target);
-    const bool in_file = file && file->shows(level, target);
+          fmt::format_args args, bool flush) {
+    const auto active = loggers();
+    const auto& console = active->console;
+    const auto& file = active->file;
+    const bool on_console = console.accepts(level, target);
+    const bool in_file = file && file->accepts(level, target);
     if (!on_console && !in_file) return;
     // A std::string would be resized for each piece.
     fmt::memory_buffer text;
     text.append(event);
     text.push_back(' ');
-    const auto named = text.size();
+    const auto event_size = text.size();
     fmt::vformat_to(fmt::appender(text), format, args);
-    const std::string_view message(text.data(), text.size() - (text.size() == named ? 1 : 0));
+    const std::string_view message(text.data(), text.size() - (text.size() == event_size ? 1 : 0));
     const auto severity = to_spdlog(level);
     if (on_console) {
         console.logger->log(severity, render(console.json, level, target, message));
-        if (at_once) console.logger->flush();
+        if (flush) console.logger->flush();
     }
     if (in_file) file->logger->log(severity, render(file->json, level, target, message));
 }
 
 void flush_log() {
-    const auto all = loggers();
-    all->console.logger->flush();
-    if (all->file) all->file->logger->flush();
+    const auto active = loggers();
+    active->console.logger->flush();
+    if (active->file) active->file->logger->flush();
 }
 
 }  // namespace qdrantd

@@ -28,7 +28,7 @@ class LogTest : public ::testing::Test {
     const std::string path_ = ::testing::TempDir() + "qdrantd_log_test.log";
 };
 
-TEST_F(LogTest, FileHasItsOwnLevelAndForm) {
+TEST_F(LogTest, FileHasItsOwnLevelAndFormat) {
     LogOptions options;
     options.level = LogLevel::kOff;
     options.file = path_;
@@ -48,7 +48,7 @@ TEST_F(LogTest, FileHasItsOwnLevelAndForm) {
     EXPECT_NE(written().find("again"), std::string::npos);
 }
 
-TEST_F(LogTest, TargetsHaveLevelsOfTheirOwn) {
+TEST_F(LogTest, TargetsOverrideTheLevel) {
     LogOptions options;
     options.level = LogLevel::kOff;
     options.targets["console"] = LogLevel::kInfo;
@@ -65,25 +65,25 @@ TEST_F(LogTest, TargetsHaveLevelsOfTheirOwn) {
         log_info(target, "an_info", "");
         log_error(target, "an_error", "");
     }
-    const auto shown = ::testing::internal::GetCapturedStdout();
-    EXPECT_EQ(std::count(shown.begin(), shown.end(), '\n'), 2) << shown;
-    EXPECT_NE(shown.find("qdrantd::console: an_info"), std::string::npos) << shown;
+    const auto console = ::testing::internal::GetCapturedStdout();
+    EXPECT_EQ(std::count(console.begin(), console.end(), '\n'), 2) << console;
+    EXPECT_NE(console.find("qdrantd::console: an_info"), std::string::npos) << console;
     const auto text = written();
     EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 5) << text;
     EXPECT_NE(text.find("qdrantd::loud: a_debug"), std::string::npos) << text;
     EXPECT_NE(text.find("qdrantd::loudest: an_error"), std::string::npos) << text;
     EXPECT_EQ(text.find("qdrantd::quiet"), std::string::npos) << text;
-    // Without them the first comparison is enough again.
+    // Without the overrides, log_enabled() rejects the level again.
     options.targets.clear();
     options.file_targets.clear();
     configure_log(options);
     EXPECT_FALSE(log_enabled(LogLevel::kInfo));
 }
 
-TEST_F(LogTest, FileThatCannotBeOpenedIsLeftOut) {
+TEST_F(LogTest, SkipsFileThatCannotBeOpened) {
     LogOptions options;
     options.level = LogLevel::kOff;
-    std::ofstream(path_) << "a file, not a folder";
+    std::ofstream(path_) << "a file, not a directory";
     options.file = path_ + "/x.log";
     ::testing::internal::CaptureStderr();
     configure_log(options);
@@ -92,7 +92,7 @@ TEST_F(LogTest, FileThatCannotBeOpenedIsLeftOut) {
     EXPECT_FALSE(log_enabled(LogLevel::kError));
 }
 
-TEST_F(LogTest, ARecordIsOneLine) {
+TEST_F(LogTest, WritesEachRecordOnOneLine) {
     LogOptions options;
     options.level = LogLevel::kOff;
     options.file = path_;

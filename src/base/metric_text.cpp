@@ -4,24 +4,24 @@
 namespace qdrantd {
 
 void append_labels(std::string& out, MetricLabels labels) {
-    char before = '{';
+    char separator = '{';
     for (const auto& [name, value] : labels) {
         if (value.empty()) continue;
-        out.push_back(before);
-        before = ',';
+        out.push_back(separator);
+        separator = ',';
         out += name;
         out += "=\"";
-        for (const char letter : value) {
-            if (letter == '\n') {
+        for (const char character : value) {
+            if (character == '\n') {
                 out += "\\n";
                 continue;
             }
-            if (letter == '\\' || letter == '"') out.push_back('\\');
-            out.push_back(letter);
+            if (character == '\\' || character == '"') out.push_back('\\');
+            out.push_back(character);
         }
         out.push_back('"');
     }
-    if (before == ',') out.push_back('}');
+    if (separator == ',') out.push_back('}');
 }
 
 void MetricText::begin_family() {

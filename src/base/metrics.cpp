@@ -12,9 +12,9 @@ namespace qdrantd {
 
 namespace {
 
-/// By the address of the gauge.
-using Watched = std::map<const CallbackGauge*, CallbackGauge::Read>;
-using Value = std::variant<std::unique_ptr<Counter>, std::unique_ptr<Gauge>, Watched>;
+/// The callbacks of one series, keyed by the address of their gauge.
+using Callbacks = std::map<const CallbackGauge*, CallbackGauge::Read>;
+using Value = std::variant<std::unique_ptr<Counter>, std::unique_ptr<Gauge>, Callbacks>;
 
 struct Family {
     std::string help;
@@ -33,7 +33,7 @@ Registry& registry() {
 
 /// REQUIRES: the registry is locked.
 template <typename Kind>
-Kind& find_or_make(std::string_view name, std::string_view help, const std::string& labels) {
+Kind& find_or_create(std::string_view name, std::string_view help, const std::string& labels) {
     auto& families = registry().families;
     auto family = families.find(name);
     if (family == families.end())
@@ -42,33 +42,33 @@ Kind& find_or_make(std::string_view name, std::string_view help, const std::stri
     auto value = values.find(labels);
     if (value == values.end()) value = values.emplace(labels, Kind()).first;
     auto* const found = std::get_if<Kind>(&value->second);
-    QD_ASSERT(found != nullptr);  // one name, one kind
+    QD_ASSERT(found != nullptr);  // a name must not be used for two kinds of metric
     return *found;
 }
 
 template <typename Metric>
 Metric& find_metric(std::string_view name, std::string_view help, MetricLabels labels) {
-    std::string written;
-    append_labels(written, labels);
+    std::string label_text;
+    append_labels(label_text, labels);
     const std::lock_guard lock(registry().mutex);
-    auto& metric = find_or_make<std::unique_ptr<Metric>>(name, help, written);
+    auto& metric = find_or_create<std::unique_ptr<Metric>>(name, help, label_text);
     if (!metric) metric = std::make_unique<Metric>();
     return *metric;
 }
 
-struct AddTo {
+struct SampleWriter {
     MetricText& text;
     std::string_view labels;
 
-    void operator()(const std::unique_ptr<Counter>& one) const {
-        text.add_formatted(labels, one->value());
+    void operator()(const std::unique_ptr<Counter>& metric) const {
+        text.add_formatted(labels, metric->value());
     }
-    void operator()(const std::unique_ptr<Gauge>& one) const {
-        text.add_formatted(labels, one->value());
+    void operator()(const std::unique_ptr<Gauge>& metric) const {
+        text.add_formatted(labels, metric->value());
     }
-    void operator()(const Watched& all) const {
+    void operator()(const Callbacks& callbacks) const {
         std::uint64_t sum = 0;
-        for (const auto& [gauge, read] : all)
+        for (const auto& [gauge, read] : callbacks)
             sum += read();
         text.add_formatted(labels, sum);
     }
@@ -85,11 +85,11 @@ Gauge& gauge(std::string_view name, std::string_view help, MetricLabels labels) 
 }
 
 CallbackGauge::CallbackGauge(std::string_view name, std::string_view help, MetricLabels labels,
-                           Read read)
+                             Read read)
     : name_(name) {
     append_labels(labels_, labels);
     const std::lock_guard lock(registry().mutex);
-    find_or_make<Watched>(name, help, labels_).emplace(this, std::move(read));
+    find_or_create<Callbacks>(name, help, labels_).emplace(this, std::move(read));
 }
 
 CallbackGauge::~CallbackGauge() {
@@ -98,20 +98,20 @@ CallbackGauge::~CallbackGauge() {
     const auto family = families.find(name_);
     auto& values = family->second.by_labels;
     const auto value = values.find(labels_);
-    auto& watched = std::get<Watched>(value->second);
-    watched.erase(this);
-    if (watched.empty()) values.erase(value);
+    auto& callbacks = std::get<Callbacks>(value->second);
+    callbacks.erase(this);
+    if (callbacks.empty()) values.erase(value);
     if (values.empty()) families.erase(family);
 }
 
 void render_metrics(MetricText& text) {
     const std::lock_guard lock(registry().mutex);
     for (const auto& [name, family] : registry().families) {
-        const bool counts =
+        const bool is_counter =
             std::holds_alternative<std::unique_ptr<Counter>>(family.by_labels.begin()->second);
-        text.begin(name, counts ? "counter" : "gauge", family.help);
+        text.begin(name, is_counter ? "counter" : "gauge", family.help);
         for (const auto& [labels, value] : family.by_labels)
-            std::visit(AddTo{text, labels}, value);
+            std::visit(SampleWriter{text, labels}, value);
     }
 }
 

@@ -14,11 +14,11 @@ namespace qdrantd {
 
 namespace {
 
-/// Where groups set no limit, files of v1 say a number near 2^63.
+/// Without a limit, cgroup v1 reports a number near 2^63.
 constexpr std::uint64_t kNoLimit = std::uint64_t{1} << 62U;
-constexpr int kProcessorsMax = 1 << 16;
+constexpr int kCpusMax = 1 << 16;
 
-/// The first number of a file; nothing for the word "max".
+/// Returns the first number in a file, or nullopt if the file says "max".
 std::optional<std::uint64_t> number_of(const std::string& path) {
     std::ifstream file(path);
     std::uint64_t number = 0;
@@ -26,80 +26,82 @@ std::optional<std::uint64_t> number_of(const std::string& path) {
     return std::nullopt;
 }
 
-/// Behind the names of a file of names and numbers, added up.
-std::uint64_t sum_of(const std::string& path, std::string_view one, std::string_view other) {
+/// Returns the sum of two values in a file of name-value lines.
+std::uint64_t sum_of(const std::string& path, std::string_view first, std::string_view second) {
     std::ifstream file(path);
     std::string name;
     std::uint64_t number = 0;
     std::uint64_t sum = 0;
     while (file >> name >> number)
-        if (name == one || name == other) sum += number;
+        if (name == first || name == second) sum += number;
     return sum;
 }
 
 template <typename T>
-void take_least(std::optional<T>& least, T found) {
-    least = std::min(least.value_or(found), found);
+void keep_minimum(std::optional<T>& minimum, T value) {
+    minimum = std::min(minimum.value_or(value), value);
 }
 
-void take_processors(CgroupLimits& limits, std::int64_t quota, std::int64_t period) {
+void apply_cpu_quota(CgroupLimits& limits, std::int64_t quota, std::int64_t period) {
     if (quota <= 0 || period <= 0) return;
-    take_least(limits.cpus, static_cast<std::size_t>((quota + period - 1) / period));
+    keep_minimum(limits.cpus, static_cast<std::size_t>((quota + period - 1) / period));
 }
 
-void take_memory(CgroupLimits& limits, std::optional<std::uint64_t> allowed,
-                 std::optional<std::uint64_t> used, std::uint64_t cached) {
+void apply_memory_limit(CgroupLimits& limits, std::optional<std::uint64_t> allowed,
+                        std::optional<std::uint64_t> used, std::uint64_t cached) {
     if (!allowed || *allowed == 0 || *allowed >= kNoLimit) return;
-    take_least(limits.memory, *allowed);
+    keep_minimum(limits.memory, *allowed);
     if (!used) return;
-    const auto taken = *used - std::min(*used, cached);
-    take_least(limits.memory_available, *allowed - std::min(*allowed, taken));
+    const auto unreclaimable = *used - std::min(*used, cached);
+    keep_minimum(limits.memory_available, *allowed - std::min(*allowed, unreclaimable));
 }
 
 void read_v2(CgroupLimits& limits, const std::string& directory) {
     std::ifstream time(directory + "/cpu.max");
     std::int64_t quota = 0;
     std::int64_t period = 0;
-    if (time >> quota >> period) take_processors(limits, quota, period);
+    if (time >> quota >> period) apply_cpu_quota(limits, quota, period);
     const auto allowed = number_of(directory + "/memory.max");
     if (!allowed) return;
-    take_memory(limits, allowed, number_of(directory + "/memory.current"),
-                sum_of(directory + "/memory.stat", "active_file", "inactive_file"));
+    apply_memory_limit(limits, allowed, number_of(directory + "/memory.current"),
+                       sum_of(directory + "/memory.stat", "active_file", "inactive_file"));
 }
 
-void read_v1_processors(CgroupLimits& limits, const std::string& directory) {
+void read_v1_cpus(CgroupLimits& limits, const std::string& directory) {
     std::ifstream quota_file(directory + "/cpu.cfs_quota_us");
     std::ifstream period_file(directory + "/cpu.cfs_period_us");
     std::int64_t quota = 0;
     std::int64_t period = 0;
-    if (quota_file >> quota && period_file >> period) take_processors(limits, quota, period);
+    if (quota_file >> quota && period_file >> period) apply_cpu_quota(limits, quota, period);
 }
 
 void read_v1_memory(CgroupLimits& limits, const std::string& directory) {
     const auto allowed = number_of(directory + "/memory.limit_in_bytes");
     if (!allowed) return;
-    take_memory(limits, allowed, number_of(directory + "/memory.usage_in_bytes"),
-                sum_of(directory + "/memory.stat", "total_active_file", "total_inactive_file"));
+    apply_memory_limit(
+        limits, allowed, number_of(directory + "/memory.usage_in_bytes"),
+        sum_of(directory + "/memory.stat", "total_active_file", "total_inactive_file"));
 }
 
-/// `read(folder)` for the group and all above it. In a container the path may be that of the host,
-/// of which only the last group is there, as the root: the others are not found, and say nothing.
+/// Calls `read(directory)` for the cgroup and all its ancestors. In a container, `path` may be the
+/// host's path, of which only the last cgroup is visible, as the root. The missing directories then
+/// contribute no limits.
 template <typename Read>
 void read_upwards(const std::string& root, std::string path, Read read) {
     while (!path.empty() && path != "/") {
-        // A group outside of what the process may see.
+        // A path with ".." leads outside the process's cgroup namespace.
         if (path.find("..") == std::string::npos) read(root + path);
         path.resize(path.rfind('/') == std::string::npos ? 0 : path.rfind('/'));
     }
     read(root);
 }
 
-/// Processors that the system may run this process on.
-std::size_t allowed_processors() {
-    for (int most = 1024; most <= kProcessorsMax; most *= 4) {
-        cpu_set_t* const set = CPU_ALLOC(static_cast<std::size_t>(most));
+/// Returns the number of CPUs in the affinity mask of this process.
+std::size_t affinity_cpus() {
+    for (int capacity = 1024; capacity <= kCpusMax; capacity *= 4) {
+        cpu_set_t* const set = CPU_ALLOC(static_cast<std::size_t>(capacity));
         if (set == nullptr) break;
-        const auto size = CPU_ALLOC_SIZE(static_cast<std::size_t>(most));
+        const auto size = CPU_ALLOC_SIZE(static_cast<std::size_t>(capacity));
         const bool known = ::sched_getaffinity(0, size, set) == 0;
         const bool too_small = !known && errno == EINVAL;
         const int count = known ? CPU_COUNT_S(size, set) : 0;
@@ -112,11 +114,11 @@ std::size_t allowed_processors() {
 
 }  // namespace
 
-CgroupLimits read_cgroup_limits(std::string_view groups, const std::string& mounted) {
+CgroupLimits read_cgroup_limits(std::string_view groups, const std::string& mount_point) {
     CgroupLimits limits;
     std::istringstream lines{std::string(groups)};
     std::string line;
-    // "<number>:<controllers, with commas>:<path>"; v2 has no controllers.
+    // Each line is "<id>:<comma-separated controllers>:<path>". In v2 the list is empty.
     while (std::getline(lines, line)) {
         const auto first = line.find(':');
         const auto second = first == std::string::npos ? first : line.find(':', first + 1);
@@ -125,17 +127,19 @@ CgroupLimits read_cgroup_limits(std::string_view groups, const std::string& moun
         const auto path = line.substr(second + 1);
         if (controllers == ",,") {
             const auto read = [&](const std::string& directory) { read_v2(limits, directory); };
-            read_upwards(mounted, path, read);
+            read_upwards(mount_point, path, read);
         }
         if (controllers.find(",cpu,") != std::string::npos) {
             const auto read = [&](const std::string& directory) {
-                read_v1_processors(limits, directory);
+                read_v1_cpus(limits, directory);
             };
-            read_upwards(mounted + "/cpu", path, read);
+            read_upwards(mount_point + "/cpu", path, read);
         }
         if (controllers.find(",memory,") != std::string::npos) {
-            const auto read = [&](const std::string& directory) { read_v1_memory(limits, directory); };
-            read_upwards(mounted + "/memory", path, read);
+            const auto read = [&](const std::string& directory) {
+                read_v1_memory(limits, directory);
+            };
+            read_upwards(mount_point + "/memory", path, read);
         }
     }
     return limits;
@@ -149,11 +153,11 @@ CgroupLimits cgroup_limits() {
 }
 
 std::size_t available_cpus() {
-    if (const char* given = std::getenv("QDRANT_NUM_CPUS")) {
-        const auto count = std::strtoul(given, nullptr, 10);
+    if (const char* configured = std::getenv("QDRANT_NUM_CPUS")) {
+        const auto count = std::strtoul(configured, nullptr, 10);
         if (count > 0) return count;
     }
-    const auto allowed = allowed_processors();
+    const auto allowed = affinity_cpus();
     return std::max<std::size_t>(1, std::min(allowed, cgroup_limits().cpus.value_or(allowed)));
 }
 

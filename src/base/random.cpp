@@ -37,7 +37,7 @@ std::uint64_t Random::next() {
 
 std::uint64_t Random::below(std::uint64_t bound) {
     QD_ASSERT(bound > 0);
-    // Rejection keeps every value equally likely.
+    // Rejection sampling avoids modulo bias.
     const std::uint64_t limit = UINT64_MAX - UINT64_MAX % bound;
     for (;;) {
         const auto value = next();

@@ -9,11 +9,11 @@ namespace qdrantd {
 
 namespace {
 
-/// Around paths in messages; a folder with one of them in its name is cut at it.
-constexpr std::string_view kBetweenWords = " \t\n\"'`()[]{},;=";
+/// The characters that delimit paths in messages. A path that contains one is split there.
+constexpr std::string_view kDelimiters = " \t\n\"'`()[]{},;=";
 
-std::string_view last_part(std::string_view path) {
-    // Behind the path there may be a colon of the sentence.
+std::string_view last_component(std::string_view path) {
+    // Ignore punctuation of the sentence after the path.
     const auto end = path.find_last_not_of("/:.");
     if (end == std::string_view::npos) return path;
     const auto before = path.find_last_of('/', end);
@@ -60,39 +60,39 @@ std::string_view prefix_of(ErrorCode code) {
     return "Service internal error: ";
 }
 
-/// Whether the text may come from the disk's side, with names of files.
-bool may_name_files(ErrorCode code) {
+/// Returns whether errors with this code can come from storage and contain paths.
+bool may_contain_paths(ErrorCode code) {
     return code == ErrorCode::kIo || code == ErrorCode::kChecksum ||
            code == ErrorCode::kInsufficientStorage || code == ErrorCode::kInternal ||
            code == ErrorCode::kUnavailable;
 }
 
-/// The error's own text; the log keeps what clients are not told.
-std::string told_of(const Error& error) {
-    if (!may_name_files(error.code) || error.message.find('/') == std::string::npos) {
+/// Returns the message without paths, and logs the original if it had any.
+std::string redacted_message(const Error& error) {
+    if (!may_contain_paths(error.code) || error.message.find('/') == std::string::npos) {
         return error.message;
     }
-    auto told = redact_paths(error.message);
-    if (told != error.message) log_warn("api", "storage_error", "error={:?}", describe(error));
-    return told;
+    auto redacted = redact_paths(error.message);
+    if (redacted != error.message) log_warn("api", "storage_error", "error={:?}", describe(error));
+    return redacted;
 }
 
 }  // namespace
 
 std::string client_error_message(const Error& error) {
     if (error.code == ErrorCode::kStandalone) return "Qdrant is running in standalone mode";
-    return std::string(prefix_of(error.code)) + told_of(error);
+    return std::string(prefix_of(error.code)) + redacted_message(error);
 }
 
 std::string redact_paths(std::string_view text) {
     std::string out;
     out.reserve(text.size());
     while (!text.empty()) {
-        const auto gap = std::min(text.find_first_not_of(kBetweenWords), text.size());
+        const auto gap = std::min(text.find_first_not_of(kDelimiters), text.size());
         out += text.substr(0, gap);
         text.remove_prefix(gap);
-        const auto word = text.substr(0, text.find_first_of(kBetweenWords));
-        out += word.find("://") == std::string_view::npos ? last_part(word) : word;
+        const auto word = text.substr(0, text.find_first_of(kDelimiters));
+        out += word.find("://") == std::string_view::npos ? last_component(word) : word;
         text.remove_prefix(word.size());
     }
     return out;

@@ -6,7 +6,7 @@
 namespace qdrantd {
 namespace {
 
-TEST(PublicText, UrlsLoseTheirPasswords) {
+TEST(Redaction, RemovesCredentialsFromUrls) {
     EXPECT_EQ(redact_credentials("b of https://ann:a@b@one:6333/x to http://two/y@z?u=@"),
               "b of https://one:6333/x to http://two/y@z?u=@");
     EXPECT_EQ(redact_credentials("ann@host, and no URL"), "ann@host, and no URL");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Assertions about our own bugs, on in every build. Input from outside never reaches one.
+// Assertions that catch our own bugs. QD_ASSERT is enabled in every build, so external input must
+// never be able to trigger one.
 #pragma once
 
 namespace qdrantd {

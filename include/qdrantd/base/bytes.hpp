@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Little codec for records on disk and on the wire: fixed integers, varints (LEB128),
-// length-prefixed strings. Big-endian where the bytes are keys that must sort, little-endian
-// elsewhere. Errors: a Reader that runs past its end turns false for good and returns zeros; check
-// ok() once at the end.
+// A small codec for records on disk and on the wire: fixed-width integers, varints (LEB128) and
+// length-prefixed strings. Keys that must sort are big-endian; all else is little-endian.
+// Errors: a ByteReader that runs past the end of its input fails permanently and returns zeros, so
+// it is enough to check ok() once at the end.
 #pragma once
 
 #include <bit>
@@ -70,7 +70,7 @@ class ByteReader {
         ok_ = false;
         return 0;
     }
-    /// A view into the input; valid as long as the input is.
+    /// Returns a view that is valid as long as the input is.
     std::string_view str() { return take(varint()); }
     std::string_view take(std::uint64_t size) {
         if (size > in_.size()) {
@@ -82,7 +82,7 @@ class ByteReader {
         in_.remove_prefix(static_cast<std::size_t>(size));
         return out;
     }
-    /// Copies `out.size()` floats; zeros when too short.
+    /// Reads `out.size()` floats. Leaves `out` unchanged if the input is too short.
     void floats(std::span<float> out) {
         const auto bytes = take(out.size_bytes());
         if (bytes.size() == out.size_bytes() && !bytes.empty()) {

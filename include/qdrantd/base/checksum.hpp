@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// XXH3-64 of bytes (Collet, xxHash 0.8), the checksum of every file and record of ours.
+// XXH3-64 (Collet, xxHash 0.8), the checksum of all our files and records.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The only sources of time. Components that decide by time take a Clock; pure ones take none.
+// The only sources of time. Time-dependent components take a Clock; pure state machines take none.
 // Thread safety: all methods may be called from any thread.
 #pragma once
 
@@ -10,14 +10,14 @@
 namespace qdrantd {
 
 using Duration = std::chrono::nanoseconds;
-/// Monotonic; meaningless across processes.
+/// A monotonic time, which is meaningless in other processes.
 using TimePoint = std::chrono::time_point<std::chrono::steady_clock, Duration>;
 
 class Clock {
   public:
     virtual ~Clock() = default;
     [[nodiscard]] virtual TimePoint now() const = 0;
-    /// Microseconds since the Unix epoch, by the wall clock. For people and expiry only.
+    /// Wall-clock microseconds since the Unix epoch. Use it only for display and expiry.
     [[nodiscard]] virtual std::int64_t wall_micros() const = 0;
 };
 
@@ -25,13 +25,13 @@ class SystemClock final : public Clock {
   public:
     [[nodiscard]] TimePoint now() const override;
     [[nodiscard]] std::int64_t wall_micros() const override;
-    /// Runs on while the machine is suspended, which now() does not: for promises that others
-    /// count on, such as leases. Not to be compared with now().
+    /// Unlike now(), this clock advances while the machine is suspended. Use it for guarantees that
+    /// other peers rely on, such as leases. Its values are not comparable with now().
     [[nodiscard]] static TimePoint boot_now();
     static const SystemClock& instance();
 };
 
-/// Stands still until told to move; for tests.
+/// A clock for tests, which moves only when advance() is called.
 class ManualClock final : public Clock {
   public:
     [[nodiscard]] TimePoint now() const override { return TimePoint(Duration(nanos_.load())); }

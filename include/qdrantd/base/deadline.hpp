@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The instant by which a request must be answered. The API front end makes it once, and it is
-// passed by value to every hop. A deadline may carry a stop token: once the client has
-// disconnected, it counts as passed, so every loop that honours deadlines also honours
-// cancellation. Thread safety: value.
+// The instant by which a request must complete. The API front end creates it once, and it is passed
+// by value to every hop. A deadline may carry a stop token: once the client has disconnected, it
+// counts as passed, so every loop that honours deadlines also honours cancellation.
+// Thread safety: a value type.
 #pragma once
 
 #include <optional>
@@ -37,7 +37,7 @@ class Deadline {
     [[nodiscard]] bool passed(const Clock& clock = SystemClock::instance()) const {
         return cancelled() || (!is_never() && clock.now() >= when_);
     }
-    /// Time left, never negative. A year when there is no deadline.
+    /// Returns the remaining time, which is never negative, or a year if there is no deadline.
     [[nodiscard]] Duration left(const Clock& clock = SystemClock::instance()) const {
         if (cancelled()) return Duration::zero();
         if (is_never()) return std::chrono::hours(24 * 365);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Named places where a test may fail, stall or kill the process. Off unless a handler is installed:
-// one relaxed load. Thread safety: fault_point from any thread; install before threads start.
+// Named places at which a test can inject a failure, stall or kill the process. Without a handler,
+// a fault point costs one relaxed load.
+// Thread safety: fault_point() is thread-safe. Install the handler before other threads start.
 #pragma once
 
 #include <atomic>
@@ -9,7 +10,7 @@
 
 namespace qdrantd {
 
-/// Returns true when the place shall fail; may also kill the process or wait.
+/// Returns true to make the named operation fail. It may also block or kill the process.
 using FaultHandler = std::function<bool(std::string_view name)>;
 
 void install_fault_handler(FaultHandler handler);
@@ -19,7 +20,7 @@ extern std::atomic<bool> faults_armed;
 bool fault_point_slow(std::string_view name);
 }  // namespace detail
 
-/// True when a test wants the named place to fail.
+/// Returns true if a test wants the named operation to fail.
 inline bool fault_point(std::string_view name) {
     return detail::faults_armed.load(std::memory_order_relaxed) && detail::fault_point_slow(name);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers that must not be mixed up, as distinct types. Values; ordered; hashable; explicit
-// conversion only.
+// Distinct types for identifiers that must not be mixed up. They are ordered, hashable values
+// without implicit conversions.
 #pragma once
 
 #include <compare>
@@ -21,18 +21,19 @@ struct StrongId {
 
 using PeerId = StrongId<struct PeerIdTag, std::uint64_t>;
 using ShardId = StrongId<struct ShardIdTag, std::uint32_t>;
-/// Number of a primary's reign over a shard; grows with every promotion.
+/// The number of a primary's term for a shard. It increases with every promotion.
 using Epoch = StrongId<struct EpochTag, std::uint64_t>;
-/// Sequence number of an operation in a shard; starts at 1, has no gaps.
+/// The sequence number of an operation in a shard. It starts at 1 and has no gaps.
 using OpSeq = StrongId<struct OpSeqTag, std::uint64_t>;
-/// Dense local number of a point's row in a segment. Never sent, never compared between replicas.
+/// The dense index of a point version in a segment. It is local to one replica, so it is never sent
+/// to or compared with another.
 using Slot = std::uint32_t;
 inline constexpr Slot kNoSlot = UINT32_MAX;
 
-/// Identifies one write through all its retries. Unique per coordinator process start.
+/// Identifies one write across all its retries.
 struct OperationId {
-    std::uint64_t origin = 0;   // random number of the coordinator's process start
-    std::uint64_t counter = 0;  // grows by one for each operation of that start
+    std::uint64_t origin = 0;   // chosen at random when the coordinator process starts
+    std::uint64_t counter = 0;  // incremented for each operation of that process
     constexpr auto operator<=>(const OperationId&) const = default;
 };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The daemon's log: an event name, then key=value pairs. `log_info("shard", "opened",
-// "collection={} points={}", c, n)`. Text goes through one type-erased call, so that formatting is
-// compiled once. Thread safety: all functions.
+// The server log. A record is an event name followed by key=value pairs: `log_info("shard",
+// "opened", "collection={} points={}", c, n)`. All records go through one type-erased call, so the
+// formatting code is compiled once.
+// Thread safety: all functions are thread-safe.
 #pragma once
 
 #include <functional>
@@ -15,7 +16,7 @@ namespace qdrantd {
 
 enum class LogLevel { kTrace, kDebug, kInfo, kWarn, kError, kOff };
 
-/// Targets, as log_info() takes them, that do not follow the level of all others.
+/// Overrides the log level for individual targets (the first argument of log_info()).
 using TargetLevels = std::map<std::string, LogLevel, std::less<>>;
 
 struct LogOptions {
@@ -23,24 +24,23 @@ struct LogOptions {
     TargetLevels targets;
     bool json = false;  // one JSON object per line: timestamp, level, target, fields.message
     bool color = false;
-    std::string file;  // also to this file, appended; empty = none
+    std::string file;  // if not empty, records are also appended to this file
     bool file_json = false;
     LogLevel file_level = LogLevel::kInfo;
     TargetLevels file_targets;
 };
 
-/// Replaces the sinks. Until called, warnings and worse go to stderr as text. A file that cannot be
-/// opened is left out with a note on stderr.
+/// Replaces the sinks. Before the first call, warnings and errors go to stderr as text. A file that
+/// cannot be opened is skipped with a message on stderr.
 void configure_log(const LogOptions& options);
-/// Of the console, for targets without a level of their own.
+/// Sets the console level for targets that have no override.
 void set_log_level(LogLevel level);
-/// Whether records of this level are shown of any target: one comparison. vlog() looks at the
-/// target before it formats anything.
+/// Returns whether any target logs at this level, at the cost of one comparison. vlog() checks the
+/// target's own level before it formats anything.
 bool log_enabled(LogLevel level);
-/// `at_once`: written out before the call returns, or with the next line that is, or flush_log().
+/// If `flush` is false, the record stays buffered until the next flushed record or flush_log().
 void vlog(LogLevel level, std::string_view target, std::string_view event, fmt::string_view format,
-          fmt::format_args args, bool at_once = true);
-/// Writes out what is buffered.
+          fmt::format_args args, bool flush = true);
 void flush_log();
 
 template <typename... Args>
@@ -63,14 +63,14 @@ void log_warn(std::string_view target, std::string_view event, fmt::format_strin
               Args&&... args) {
     log_at(LogLevel::kWarn, target, event, format, std::forward<Args>(args)...);
 }
-/// For many lines a second; the caller sees to it that flush_log() is called a few times a second.
+/// For high-volume events. The caller must ensure that flush_log() runs a few times per second.
 template <typename... Args>
 void log_info_buffered(std::string_view target, std::string_view event,
-                    fmt::format_string<Args...> format, Args&&... args) {
+                       fmt::format_string<Args...> format, Args&&... args) {
     if (!log_enabled(LogLevel::kInfo)) return;
     vlog(LogLevel::kInfo, target, event, format, fmt::make_format_args(args...), false);
 }
-/// A human must act.
+/// For conditions that need an operator's attention.
 template <typename... Args>
 void log_error(std::string_view target, std::string_view event, fmt::format_string<Args...> format,
                Args&&... args) {

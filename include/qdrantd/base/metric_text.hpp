@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Metrics as Prometheus reads them. How to use: begin() a family, add() its samples, and the next
-// family; a family without samples leaves no trace. Thread safety: none; a value. Errors: none.
-// Source: Prometheus' text format 0.0.4.
+// Writes metrics in the Prometheus text format 0.0.4.
+// Usage: begin() a family, add() its samples, then begin() the next one. A family without samples
+// is omitted.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <initializer_list>
@@ -16,17 +17,17 @@ namespace qdrantd {
 
 using MetricLabels = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 
-/// `{name="value",…}`; nothing without labels. One with an empty value is left out, which means the
-/// same. Of a value, only the backslash, the quote and the end of a line are written as escapes:
-/// readers refuse a whole page for any other.
+/// Appends `{name="value",…}`, or nothing if there are no labels. A label with an empty value is
+/// omitted, which Prometheus treats as equivalent. Only backslashes, quotes and line feeds are
+/// escaped, because parsers reject the whole page for any other escape sequence.
 void append_labels(std::string& out, MetricLabels labels);
 
 class MetricText {
   public:
-    /// `prefix` is put before every name.
+    /// `prefix` is prepended to every metric name.
     explicit MetricText(std::string prefix = {}) : prefix_(std::move(prefix)) {}
 
-    /// `type`: `counter`, `gauge`, `histogram`.
+    /// `type` is `counter`, `gauge` or `histogram`.
     void begin(std::string_view name, std::string_view type, std::string_view help) {
         name_ = prefix_;
         name_ += name;
@@ -34,24 +35,24 @@ class MetricText {
         help_ = help;
         begun_ = false;
     }
-    /// `part`: of a histogram, `_bucket`, `_sum` or `_count`.
+    /// For histograms, `suffix` is `_bucket`, `_sum` or `_count`.
     template <typename Number>
-    void add(MetricLabels labels, Number value, std::string_view part = {}) {
+    void add(MetricLabels labels, Number value, std::string_view suffix = {}) {
         std::string text;
         append_labels(text, labels);
-        add_formatted(text, value, part);
+        add_formatted(text, value, suffix);
     }
     template <typename Number>
     void add(Number value) {
         add_formatted({}, value, {});
     }
-    /// `labels` as append_labels() wrote them.
+    /// REQUIRES: `labels` was produced by append_labels().
     template <typename Number>
-    void add_formatted(std::string_view labels, Number value, std::string_view part = {}) {
+    void add_formatted(std::string_view labels, Number value, std::string_view suffix = {}) {
         begin_family();
-        fmt::format_to(std::back_inserter(text_), "{}{}{} {}\n", name_, part, labels, value);
+        fmt::format_to(std::back_inserter(text_), "{}{}{} {}\n", name_, suffix, labels, value);
     }
-    /// A family with one sample.
+    /// Writes a family with a single sample.
     template <typename Number>
     void gauge(std::string_view name, std::string_view help, Number value) {
         begin(name, "gauge", help);
@@ -71,7 +72,7 @@ class MetricText {
 
     const std::string prefix_;
     std::string text_;
-    std::string name_, type_, help_;  // of the family
+    std::string name_, type_, help_;  // of the current family
     bool begun_ = false;
 };
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Process-wide counters and gauges by name, written out in the Prometheus text format. Names:
-// qdrantd_<module>_<noun>_<unit>. Thread safety: all methods. Ownership: the registry keeps every
-// counter and gauge until the process ends; references stay valid. A CallbackGauge is its owner's.
+// A process-wide registry of counters and gauges, rendered in the Prometheus text format. Names
+// follow the pattern qdrantd_<module>_<noun>_<unit>.
+// Thread safety: all methods are thread-safe.
+// Ownership: the registry keeps every counter and gauge until the process exits, so references stay
+// valid. A CallbackGauge belongs to its creator.
 #pragma once
 
 #include <atomic>
@@ -33,14 +35,14 @@ class Gauge {
     std::atomic<std::int64_t> value_{0};
 };
 
-/// Finds or makes the metric of that name and those labels. `help` is taken from the first call.
-/// Labels are for values that are few and stay the same: there is no way to take a metric back.
+/// Finds or creates the metric with this name and these labels. `help` is taken from the first
+/// call. Labels must have a low cardinality, because a metric is never removed.
 Counter& counter(std::string_view name, std::string_view help, MetricLabels labels = {});
 Gauge& gauge(std::string_view name, std::string_view help, MetricLabels labels = {});
 
-/// Something that is measured only when metrics are written: the length of a queue, the size of a
-/// cache. Several of the same name and labels are shown as their sum. `read` is called from any
-/// thread until the destructor returns, under a lock: it must be quick, and use no other metric.
+/// A gauge that is sampled only when metrics are rendered, such as a queue length or a cache size.
+/// Gauges with the same name and labels are summed. `read` is called under a lock, from any thread,
+/// until the destructor returns, so it must be fast and must not use other metrics.
 class CallbackGauge {
   public:
     using Read = std::function<std::uint64_t()>;
@@ -53,7 +55,7 @@ class CallbackGauge {
     std::string name_, labels_;
 };
 
-/// All metrics, sorted by name.
+/// Renders all metrics, sorted by name.
 void render_metrics(MetricText& text);
 std::string render_metrics(std::string_view prefix = "");
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks for memory that is read soon, so that the processor need not wait for it then. Any address
-// will do. Thread safety: free functions.
+// Software prefetching. A prefetch never faults, so any address is allowed.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +10,8 @@ inline constexpr std::size_t kCacheLine = 64;
 
 [[gnu::always_inline]] inline void prefetch(const void* memory) noexcept {
     __builtin_prefetch(memory);
-    // To g++ a function that only prefetches has no effect, and it leaves out calls of it.
+    // Without this, a compiler may treat a function that only prefetches as pure and drop its
+    // calls.
     asm volatile("");
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one generator of chance: xoshiro256** (Blackman and Vigna, 2018), seeded through splitmix64.
-// Same seed, same numbers, on every machine. Thread safety: none; one per user.
+// The only pseudorandom generator: xoshiro256** (Blackman and Vigna, 2018), seeded through
+// splitmix64. A seed yields the same sequence on every machine.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <array>
@@ -13,7 +14,7 @@ class Random {
     using result_type = std::uint64_t;
 
     explicit Random(std::uint64_t seed);
-    /// From the operating system; not reproducible, so log the seed where it matters.
+    /// Returns a seed from the operating system. Log it if the run must be reproducible.
     static std::uint64_t entropy();
 
     std::uint64_t next();

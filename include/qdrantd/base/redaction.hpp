@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What others may read of a text: of an error that was written for the log, where the server keeps
-// its files is not the clients' to know. Thread safety: free functions.
+// Removes details that clients must not see, such as server paths and credentials, from messages.
+// Thread safety: thread-safe.
 #pragma once
 
 #include <string>
@@ -10,14 +10,15 @@
 
 namespace qdrantd {
 
-/// The text with each path cut down to its last part; URLs stay.
+/// Reduces each path in `text` to its last component. URLs are unchanged.
 std::string redact_paths(std::string_view text);
 
-/// The text without the names and passwords that stand before hosts in its URLs.
+/// Removes user names and passwords from the URLs in `text`.
 std::string redact_credentials(std::string_view text);
 
-/// `Wrong input: …` and the like (spec data.md §1.2); the log keeps what is left out. kFormat and
-/// kValidation have the texts of the door where the request came in: they stay as they are.
+/// Returns the message with Qdrant's class prefix, such as `Wrong input: `, and without server
+/// paths; the unredacted message is logged. kFormat and kValidation messages are returned
+/// unchanged, because the API front end words them.
 std::string client_error_message(const Error& error);
 
 }  // namespace qdrantd

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Expected failures as values. Every function that can fail for a reason outside the program
-// returns Result<T>. Use QD_TRY(status) and QD_ASSIGN(auto x, result) to pass an error on. Thread
-// safety: values; no shared state.
+// Expected failures as values. Every function that can fail for an external reason returns
+// Result<T>. Use QD_TRY(status) and QD_ASSIGN(auto x, result) to propagate an error.
+// Thread safety: value types without shared state.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace qdrantd {
 
-/// The one list of failure classes of the daemon. Doors map it to a status in one table each.
+/// The classes of failure. Each API front end maps them to its status codes in one table.
 enum class ErrorCode : std::uint8_t {
     kFormat,               // undecodable input: malformed JSON, wrong type, bad id
     kValidation,           // decodable input outside its range
@@ -27,17 +27,17 @@ enum class ErrorCode : std::uint8_t {
     kInternal,             // "Service internal error: "
     kTimeout,              // "Timeout: "
     kForbidden,            // "Forbidden: "
-    kUnauthenticated,      // no or unknown credential
+    kUnauthenticated,      // missing or unknown credential
     kStandalone,           // a cluster call in standalone mode
     kRateLimited,          // "Rate limiting exceeded: "
     kUnavailable,          // "Shard temporarily unavailable: "; also full queues and shutdown
     kInsufficientStorage,  // "Insufficient storage: "
     kUnsupported,          // a known part of the API that this build does not serve
     kChecksum,             // bytes on disk or wire do not match their checksum
-    kIo,                   // the disk or the operating system refused
-    kCancelled,            // the caller gave up
+    kIo,                   // a disk or system call failed
+    kCancelled,            // the caller cancelled the operation
     kPreconditionFailed,   // "Pre-condition failure: "
-    kTokenRejected,         // an access token that is too old, or that no known key signed
+    kTokenRejected,        // an access token that has expired or is signed by no known key
 };
 
 std::string_view error_code_name(ErrorCode code);
@@ -45,7 +45,7 @@ std::string_view error_code_name(ErrorCode code);
 /// Code decides on `code` and `reason`. The message is for people, and may be reworded at any time.
 struct [[nodiscard]] Error {
     ErrorCode code = ErrorCode::kInternal;
-    std::string message;  // without the class prefix; doors add it
+    std::string message;  // without the class prefix, which the API front end adds
     /// Seconds after which a rate limited or overloaded caller may try again.
     std::optional<std::uint32_t> retry_after_sec = std::nullopt;
     ErrorReason reason = ErrorReason::kNone;
@@ -67,7 +67,7 @@ Error with_context(std::string_view context, Error error);
 /// The message without its label (see Error::cause_offset). The view points into `error`.
 std::string_view cause_of(const Error& error);
 
-/// "code: message", for logs.
+/// Returns "code: message", for logs.
 std::string describe(const Error& error);
 
 /// A value or an Error. REQUIRES: ok() before value(), !ok() before error().
@@ -115,9 +115,9 @@ class [[nodiscard]] Result<void> {
 
 using Status = Result<void>;
 
-/// Drops a result on purpose; `why` is for the reader.
+/// Discards a result deliberately. `reason` documents the call site.
 template <typename T>
-void ignore_result(const Result<T>&, std::string_view /*why*/) {}
+void ignore_result(const Result<T>&, std::string_view /*reason*/) {}
 
 }  // namespace qdrantd
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A callable that is called at most as its owner wishes and may hold move-only state
-// (std::move_only_function is C++23). Thread safety: none. Ownership: owns the callable.
+// A move-only std::function, standing in for C++23's std::move_only_function.
+// Thread safety: not thread-safe.
+// Ownership: owns the callable.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The scheme of a URL, whose case means nothing (RFC 3986, 3.1). Thread safety: pure function.
+// Extracts the scheme of a URL, which is case-insensitive (RFC 3986, section 3.1).
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace qdrantd {
 
-/// In lower case; empty where the text has none.
+/// Returns the scheme in lower case, or an empty string if `url` has none.
 inline std::string url_scheme(std::string_view url) {
     const auto end = url.find("://");
     std::string scheme(url.substr(0, end == std::string_view::npos ? 0 : end));

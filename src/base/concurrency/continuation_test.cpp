@@ -42,10 +42,10 @@ TEST(Trampoline, RepliesFromOtherThreadsRunEveryStepOnce) {
 
 /// Returns whether a result of `bytes` was delivered on the calling thread.
 bool is_delivered_inline(std::size_t bytes, Executor& workers, int& delivered) {
-    const auto room = ResponseBudget().make();
+    const auto reservation = ResponseBudget().make();
     auto reply = offload_if_large<int>(
-        room, workers, [&delivered](const Result<int>& result) { delivered = *result; });
-    EXPECT_TRUE(room->take(bytes).ok());
+        reservation, workers, [&delivered](const Result<int>& result) { delivered = *result; });
+    EXPECT_TRUE(reservation->take(bytes).ok());
     delivered = 0;
     reply(7);
     return delivered == 7;

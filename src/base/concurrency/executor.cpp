@@ -57,7 +57,7 @@ void ThreadPool::run() {
     if (options_.nice != 0) {
         const auto thread_id = static_cast<id_t>(syscall(SYS_gettid));
         if (setpriority(PRIO_PROCESS, thread_id, options_.nice) != 0) {
-            log_warn("executor", "priority_refused", "pool={} nice={}", options_.name,
+            log_warn("executor", "thread_priority_not_set", "pool={} nice={}", options_.name,
                      options_.nice);
         }
     }

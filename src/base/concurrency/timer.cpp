@@ -25,8 +25,8 @@ Timer::Ticket Timer::at(TimePoint when, Task task) {
     {
         const std::lock_guard lock(mutex_);
         ticket = {when, next_++};
-        const auto place = tasks_.emplace(ticket, std::move(task)).first;
-        is_first = place == tasks_.begin();
+        const auto position = tasks_.emplace(ticket, std::move(task)).first;
+        is_first = position == tasks_.begin();
     }
     if (is_first) changed_.notify_all();
     return ticket;
@@ -54,7 +54,7 @@ void Timer::run() {
             continue;
         }
         const auto first = tasks_.begin();
-        // A copy: the entry may be cancelled, and with it its key, while this thread waits.
+        // Copy the time, because the entry may be cancelled and erased while this thread waits.
         const auto due = first->first.first;
         if (SystemClock::instance().now() < due) {
             changed_.wait_until(lock, due);

@@ -13,7 +13,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-TEST(ByteBudget, GivesWhatIsLeftAndOneThatIsTooLargeAlone) {
+TEST(ByteBudget, GrantsOversizedReservationOnlyWhenUnused) {
     const auto budget = ByteBudget::make(100);
     auto first = budget->take(60);
     ASSERT_TRUE(first);
@@ -30,7 +30,7 @@ TEST(ByteBudget, GivesWhatIsLeftAndOneThatIsTooLargeAlone) {
     EXPECT_EQ(budget->used(), 0U);
 }
 
-TEST(ByteBudget, WaitsForRoomUntilTheDeadline) {
+TEST(ByteBudget, WaitsForCapacityUntilTheDeadline) {
     const auto budget = ByteBudget::make(100);
     auto held = budget->take(100);
     EXPECT_FALSE(budget->take_until(1, Deadline::after(milliseconds(10))));
@@ -41,7 +41,7 @@ TEST(ByteBudget, WaitsForRoomUntilTheDeadline) {
     EXPECT_EQ(budget->used(), 0U);
 }
 
-TEST(ByteBudget, WakesEverybodyInTurn) {
+TEST(ByteBudget, WakesAllWaiters) {
     const auto budget = ByteBudget::make(100);
     std::vector<std::thread> threads;
     for (std::size_t i = 0; i < 8; ++i) {
@@ -57,33 +57,35 @@ TEST(ByteBudget, WakesEverybodyInTurn) {
     EXPECT_EQ(budget->used(), 0U);
 }
 
-TEST(ResponseReservation, LargeAnswersShareABoundOfTheirOwn) {
-    const ResponseBudget rooms(
-        {.response_bytes_max = 80, .large_total_bytes_max = 100, .small_response_bytes_max = 10, .small_total_bytes_max = 20});
-    const auto large = rooms.make();
+TEST(ResponseReservation, LargeResponsesHaveASeparateBudget) {
+    const ResponseBudget budget({.response_bytes_max = 80,
+                                 .large_total_bytes_max = 100,
+                                 .small_response_bytes_max = 10,
+                                 .small_total_bytes_max = 20});
+    const auto large = budget.make();
     for (int i = 0; i < 8; ++i)
         EXPECT_TRUE(large->take(10).ok());
     EXPECT_EQ(large->bytes(), 80U);
-    const auto over = large->take(1);
-    EXPECT_EQ(over.error().code, ErrorCode::kBadRequest);
+    const auto oversized = large->take(1);
+    EXPECT_EQ(oversized.error().code, ErrorCode::kBadRequest);
     EXPECT_TRUE(large->rejected());
 
-    const auto other = rooms.make();
+    const auto other = budget.make();
     EXPECT_TRUE(other->take(10).ok());
-    const auto crowded = other->take(11);
-    EXPECT_EQ(crowded.error().code, ErrorCode::kUnavailable);
-    EXPECT_EQ(crowded.error().retry_after_sec, 1U);
-    // Small ones go on, as many as fit into theirs.
-    const auto small = rooms.make();
+    const auto exhausted = other->take(11);
+    EXPECT_EQ(exhausted.error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(exhausted.error().retry_after_sec, 1U);
+    // Small responses are still accepted, up to their own budget.
+    const auto small = budget.make();
     EXPECT_TRUE(small->take(10).ok());
-    EXPECT_FALSE(rooms.make()->take(1).ok());
+    EXPECT_FALSE(budget.make()->take(1).ok());
 
     large->shrink_to(50);
     EXPECT_EQ(large->bytes(), 50U);
     EXPECT_TRUE(other->take(40).ok());
     EXPECT_EQ(other->bytes(), 50U);
-    // What grew out of the small ones has left its room there.
-    EXPECT_TRUE(rooms.make()->take(10).ok());
+    // The response that became large has released its share of the small budget.
+    EXPECT_TRUE(budget.make()->take(10).ok());
 }
 
 }  // namespace

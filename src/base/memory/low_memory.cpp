@@ -11,6 +11,8 @@ std::atomic<LowMemoryMode> low_memory_mode{LowMemoryMode::kDisabled};
 
 void set_low_memory_mode(LowMemoryMode mode) { low_memory_mode.store(mode); }
 
-bool is_low_memory_mode(LowMemoryMode mode) { return low_memory_mode.load(std::memory_order_relaxed) >= mode; }
+bool is_low_memory_mode(LowMemoryMode mode) {
+    return low_memory_mode.load(std::memory_order_relaxed) >= mode;
+}
 
 }  // namespace qdrantd

@@ -18,12 +18,13 @@
 
 namespace qdrantd {
 
-/// Read by the handler at any time: `begin` is written last, and is 0 while the place is free.
+/// The signal handler may read a range at any time. `begin` is written last, and is 0 while the
+/// entry is free.
 struct MappingGuard::Range {
     std::atomic<std::uintptr_t> begin{0};
     std::atomic<std::uintptr_t> end{0};
     std::atomic<std::size_t> directory{0};  // hashed
-    std::atomic<int> file{-1};           // of a heap
+    std::atomic<int> file{-1};              // set only for a heap
     std::atomic<bool> lost{false};
     std::atomic<bool> detached{false};
 };
@@ -32,29 +33,30 @@ namespace {
 
 using Range = MappingGuard::Range;
 
-// A process may have 65,530 mappings (proc(5), max_map_count), or as many as its system allows.
+// The table exceeds the default limit of 65,530 mappings (max_map_count in proc(5)), because that
+// limit can be raised.
 constexpr std::size_t kBlockRanges = 4096;
 constexpr std::size_t kBlocksMax = 1024;
 constexpr std::size_t kReplacedMax = 65536;
-/// Of a heap, so much is replaced at once: each piece costs a mapping.
+/// A heap is replaced in pieces of this size, because each piece costs a mapping.
 constexpr std::uintptr_t kHeapPiece = std::uintptr_t{1} << 20U;
 
 std::array<std::atomic<Range*>, kBlocksMax> blocks{};  // filled from the front, never freed
 std::atomic<std::size_t> lost_ranges{0};
 std::atomic<std::size_t> detached_ranges{0};
-int copying_file = -1;  // in memory; set before the handler is
+int scratch_fd = -1;  // a memfd, created before the handler is installed
 std::uintptr_t page_bytes = 4096;
 
-/// What was replaced already: of two threads that met the same page, the second finds it done.
-/// Taken by the handler, and by others only while they touch no mapped memory.
-class Replaced {
+/// The pages that have been replaced, so that the second of two threads that fault on one page does
+/// not replace it again. Outside the handler, hold the lock only while not touching mapped memory.
+class ReplacedPages {
   public:
     void lock() {
         while (busy_.test_and_set(std::memory_order_acquire))
             ::sched_yield();
     }
     void unlock() { busy_.clear(std::memory_order_release); }
-    // REQUIRES of the rest: the lock is held.
+    // REQUIRES: the lock is held for all methods below.
     [[nodiscard]] bool has(std::uintptr_t piece) const {
         return std::find(pieces_.begin(), pieces_.begin() + count_, piece) !=
                pieces_.begin() + count_;
@@ -75,9 +77,9 @@ class Replaced {
     std::ptrdiff_t count_ = 0;
     std::array<std::uintptr_t, kReplacedMax> pieces_{};
 };
-Replaced replaced;
+ReplacedPages replaced;
 
-/// `visit(range, begin, end)` for each that is in use, until it says true.
+/// Calls `visit(range, begin, end)` for each range in use until it returns true.
 template <typename Visit>
 bool any_range(Visit visit) {
     for (auto& block : blocks) {
@@ -88,7 +90,7 @@ bool any_range(Visit visit) {
             const auto begin = range.begin.load(std::memory_order_acquire);
             if (begin == 0) continue;
             const auto end = range.end.load(std::memory_order_acquire);
-            // It may have been given to another mapping meanwhile.
+            // The entry may have been reused for another mapping meanwhile.
             if (range.begin.load(std::memory_order_acquire) != begin) continue;
             if (visit(range, begin, end)) return true;
         }
@@ -100,23 +102,23 @@ void mark(std::atomic<bool>& flag, std::atomic<std::size_t>& ranges) {
     if (!flag.exchange(true)) ranges.fetch_add(1);
 }
 
-// --- the handler: system calls and atomic variables only (signal-safety(7)) ---
+// The signal handler. It may use only system calls and atomics (see signal-safety(7)).
 
 void* address(std::uintptr_t at) { return reinterpret_cast<void*>(at); }
 
-/// By the system, which answers EFAULT where a thread of ours would get the signal.
+/// Lets the kernel read the page, so that a bad page yields EFAULT instead of a signal.
 bool copy_page(std::uintptr_t page) {
-    return ::pwrite(copying_file, address(page), page_bytes, 0) == static_cast<ssize_t>(page_bytes);
+    return ::pwrite(scratch_fd, address(page), page_bytes, 0) == static_cast<ssize_t>(page_bytes);
 }
 
-/// A private mapping shows what the file's pages hold, whoever wrote them, and keeps for itself
-/// what is written from now on. So nothing that other threads write meanwhile gets lost.
+/// A private mapping sees the current content of the file's pages and keeps later writes in memory,
+/// so no concurrent write by another thread is lost.
 bool replace_in_heap(const Range& range, std::uintptr_t begin, std::uintptr_t end,
                      std::uintptr_t page) {
     if (!copy_page(page)) {
         constexpr std::string_view kText =
-            "Error: the disk did not give back memory that was written out to the storage folder\n";
-        [[maybe_unused]] const auto told = ::write(STDERR_FILENO, kText.data(), kText.size());
+            "Error: failed to read a page of file-backed memory from the storage directory\n";
+        [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
         return false;
     }
     const auto piece = begin + (page - begin) / kHeapPiece * kHeapPiece;
@@ -128,14 +130,14 @@ bool replace_in_heap(const Range& range, std::uintptr_t begin, std::uintptr_t en
 }
 
 bool replace_page(Range& range, std::uintptr_t page) {
-    // A file may have been mapped over it since.
+    // Check readability too, because a file may have been mapped over the page since.
     if (replaced.has(page) && copy_page(page)) return true;
     void* const memory =
         ::mmap(nullptr, page_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) return false;
-    const bool copied = copy_page(page) && ::pread(copying_file, memory, page_bytes, 0) ==
+    const bool copied = copy_page(page) && ::pread(scratch_fd, memory, page_bytes, 0) ==
                                                static_cast<ssize_t>(page_bytes);
-    // Before anybody can read zeros there.
+    // Set the flag before any thread can read the zeros.
     if (!copied) mark(range.lost, lost_ranges);
     mark(range.detached, detached_ranges);
     return ::mremap(memory, page_bytes, page_bytes, MREMAP_MAYMOVE | MREMAP_FIXED, address(page)) !=
@@ -152,25 +154,25 @@ bool replace(std::uintptr_t page) {
     });
 }
 
-void on_bus_error(int number, siginfo_t* info, void* /*context*/) {
+void on_bus_error(int signal_number, siginfo_t* info, void* /*context*/) {
     const int error = errno;
-    // A signal that somebody sent has no address.
+    // A signal that another process sent has no fault address.
     const bool is_fault = info->si_code > 0;
     const auto at = reinterpret_cast<std::uintptr_t>(info->si_addr);
     if (!is_fault || !replace(at / page_bytes * page_bytes)) {
-        // The usual end: at once, or when the thread tries the same again.
-        std::signal(number, SIG_DFL);
-        if (!is_fault) std::raise(number);
+        // Take the default action, either now or when the thread repeats the access.
+        std::signal(signal_number, SIG_DFL);
+        if (!is_fault) std::raise(signal_number);
     }
     errno = error;
 }
 
-// --- the table of ranges ---
+// The table of ranges.
 
 void install_handler() {
     page_bytes = static_cast<std::uintptr_t>(std::max(::sysconf(_SC_PAGE_SIZE), 4096L));
-    // Where there is none, every page that is met counts as lost.
-    copying_file = ::memfd_create("pages", MFD_CLOEXEC);
+    // If this fails, every faulting page counts as lost.
+    scratch_fd = ::memfd_create("pages", MFD_CLOEXEC);
     struct sigaction action {};
     action.sa_sigaction = on_bus_error;
     action.sa_flags = SA_SIGINFO | SA_RESTART;
@@ -185,33 +187,33 @@ struct FreeRanges {
 };
 
 FreeRanges& free_ranges() {
-    // Never destroyed: mappings may outlive whatever ends last.
-    static auto& made = *new FreeRanges;
-    return made;
+    // This is never destroyed, because mappings may outlive static destructors.
+    static auto& instance = *new FreeRanges;
+    return instance;
 }
 
-/// Null where there are more than anybody can have.
+/// Returns null if the table is full.
 Range* take_range() {
     auto& free = free_ranges();
     const std::lock_guard lock(free.mutex);
     if (free.ranges.empty()) {
         if (free.blocks == kBlocksMax) return nullptr;
         if (free.blocks == 0) install_handler();
-        auto* const made = new Range[kBlockRanges];
+        auto* const block = new Range[kBlockRanges];
         for (std::size_t i = kBlockRanges; i > 0; --i)
-            free.ranges.push_back(&made[i - 1]);
-        blocks.at(free.blocks++).store(made, std::memory_order_release);
+            free.ranges.push_back(&block[i - 1]);
+        blocks.at(free.blocks++).store(block, std::memory_order_release);
     }
     auto* const range = free.ranges.back();
     free.ranges.pop_back();
     return range;
 }
 
-Range* cover(std::span<const std::byte> mapped, std::string_view directory, int file) {
+Range* register_range(std::span<const std::byte> mapped, std::string_view directory, int file) {
     auto* const range = mapped.empty() ? nullptr : take_range();
     if (range == nullptr) return nullptr;
     const auto begin = reinterpret_cast<std::uintptr_t>(mapped.data());
-    // The system maps whole pages.
+    // The kernel maps whole pages.
     const auto end = (begin + mapped.size() + page_bytes - 1) / page_bytes * page_bytes;
     range->directory.store(std::hash<std::string_view>()(directory));
     range->file.store(file);
@@ -223,12 +225,12 @@ Range* cover(std::span<const std::byte> mapped, std::string_view directory, int 
 }  // namespace
 
 MappingGuard::MappingGuard(std::span<const std::byte> mapped, std::string_view directory)
-    : range_(cover(mapped, directory, -1)) {}
+    : range_(register_range(mapped, directory, -1)) {}
 
 MappingGuard MappingGuard::for_heap(std::span<const std::byte> mapped, int file) {
-    MappingGuard pages;
-    pages.range_ = cover(mapped, {}, file);
-    return pages;
+    MappingGuard guard;
+    guard.range_ = register_range(mapped, {}, file);
+    return guard;
 }
 
 MappingGuard::~MappingGuard() {
@@ -247,13 +249,14 @@ MappingGuard::~MappingGuard() {
 
 Status check_mapped_pages(std::string_view directory) {
     if (lost_ranges.load() == 0) return {};
-    const auto wanted = std::hash<std::string_view>()(directory);
-    const bool found = any_range([wanted](const Range& range, std::uintptr_t, std::uintptr_t) {
-        return range.lost.load() && range.directory.load() == wanted;
-    });
+    const auto directory_hash = std::hash<std::string_view>()(directory);
+    const bool found =
+        any_range([directory_hash](const Range& range, std::uintptr_t, std::uintptr_t) {
+            return range.lost.load() && range.directory.load() == directory_hash;
+        });
     if (!found) return {};
     return Error{ErrorCode::kIo,
-                 "the disk did not give a page of a mapped file in " + std::string(directory)};
+                 "failed to read a page of a mapped file in " + std::string(directory)};
 }
 
 bool is_detached(std::span<const std::byte> mapped) {

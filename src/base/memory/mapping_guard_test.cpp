@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kPage = 4096;
 constexpr std::size_t kPages = 8;
 
-/// A file of pages, each full of its number plus one, mapped for reading and writing.
+/// A file that is mapped for reading and writing. Page i is filled with the byte i + 1.
 class MappedFile {
   public:
     MappedFile() : path_(::testing::TempDir() + "/file_pages_test_XXXXXX") {
@@ -43,8 +43,8 @@ class MappedFile {
     MappedFile(const MappedFile&) = delete;
     MappedFile& operator=(const MappedFile&) = delete;
 
-    /// Pages behind the end of a file are not to be had, as those that a disk refuses.
-    void cut(std::size_t pages) const {
+    /// Accessing a page past the end of the file raises SIGBUS, as an unreadable page does.
+    void truncate_to(std::size_t pages) const {
         EXPECT_EQ(::ftruncate(file_, static_cast<off_t>(pages * kPage)), 0);
     }
     [[nodiscard]] int file() const { return file_; }
@@ -68,8 +68,8 @@ class MappedFile {
     std::span<std::byte> bytes_;
 };
 
-/// What the system sends for a write without room; a process may send it to itself.
-void refuse_write(const std::byte* address) {
+/// Raises the signal that the kernel sends for a write to a mapping on a full disk.
+void raise_write_fault(const std::byte* address) {
     siginfo_t info{};
     info.si_signo = SIGBUS;
     info.si_code = BUS_ADRERR;
@@ -77,50 +77,50 @@ void refuse_write(const std::byte* address) {
     EXPECT_EQ(::syscall(SYS_rt_tgsigqueueinfo, ::getpid(), ::gettid(), SIGBUS, &info), 0);
 }
 
-TEST(FilePagesTest, APageThatIsNotToBeHadIsReadAsZerosAndCountsAsLost) {
+TEST(MappingGuardTest, UnreadablePageReadsAsZerosAndIsReportedLost) {
     const MappedFile file;
     {
-        const MappingGuard cover(file.bytes(), "/data/a");
+        const MappingGuard guard(file.bytes(), "/data/a");
         const MappingGuard other(std::span(file.bytes()).first(0), "/data/b");
         EXPECT_EQ(file.at(5), 6);
-        file.cut(4);
+        file.truncate_to(4);
         EXPECT_TRUE(check_mapped_pages("/data/a").ok());
         EXPECT_EQ(file.at(5), 0);
         EXPECT_EQ(file.at(3), 4);
         EXPECT_EQ(check_mapped_pages("/data/a").error().code, ErrorCode::kIo);
         EXPECT_TRUE(check_mapped_pages("/data/b").ok());
     }
-    // Whoever maps it anew begins anew.
+    // Destroying the guard clears the error.
     EXPECT_TRUE(check_mapped_pages("/data/a").ok());
 }
 
-TEST(FilePagesTest, AWriteWithoutRoomGoesToMemory) {
+TEST(MappingGuardTest, WriteToFullDiskGoesToAnonymousMemory) {
     const MappedFile file;
-    const MappingGuard cover(file.bytes(), "/data/a");
+    const MappingGuard guard(file.bytes(), "/data/a");
     EXPECT_FALSE(is_detached(file.bytes()));
-    refuse_write(&file.bytes()[2 * kPage + 7]);
+    raise_write_fault(&file.bytes()[2 * kPage + 7]);
     EXPECT_EQ(file.at(2), 3);
     file.put(2, 0, 99);
     EXPECT_EQ(file.at(2), 99);
     EXPECT_EQ(file.in_file(2), 3);
     EXPECT_TRUE(is_detached(file.bytes().subspan(0, kPage)));
     EXPECT_TRUE(check_mapped_pages("/data/a").ok());
-    // Another thread was told the same before the page was replaced.
-    refuse_write(&file.bytes()[2 * kPage]);
+    // A second thread faulted on the same page before it was replaced.
+    raise_write_fault(&file.bytes()[2 * kPage]);
     EXPECT_EQ(file.at(2), 99);
     file.put(3, 0, 98);
     EXPECT_EQ(file.in_file(3), 98);
 }
 
-TEST(FilePagesTest, AHeapKeepsWhatThreadsWriteWhilePagesLeaveItsFile) {
+TEST(MappingGuardTest, HeapKeepsConcurrentWritesWhilePagesAreDetached) {
     const MappedFile file;
-    const auto cover = MappingGuard::for_heap(file.bytes(), file.file());
+    const auto guard = MappingGuard::for_heap(file.bytes(), file.file());
     file.put(1, 1, 77);
     std::vector<std::thread> writers;
     for (std::size_t writer = 0; writer < 4; ++writer) {
         writers.emplace_back([&file, writer] {
             for (std::size_t i = 2 + writer; i < kPage; i += 4) {
-                if (i > kPage / 2 && i < kPage / 2 + 5) refuse_write(&file.bytes()[kPage + i]);
+                if (i > kPage / 2 && i < kPage / 2 + 5) raise_write_fault(&file.bytes()[kPage + i]);
                 file.put(1, i, 55);
             }
         });
@@ -134,30 +134,30 @@ TEST(FilePagesTest, AHeapKeepsWhatThreadsWriteWhilePagesLeaveItsFile) {
               static_cast<std::ptrdiff_t>(kPage - 2));
 }
 
-TEST(FilePagesDeathTest, OtherBusErrorsEndTheProcessAsEver) {
+TEST(MappingGuardDeathTest, OtherBusErrorsTerminateTheProcess) {
     ::testing::FLAGS_gtest_death_test_style = "threadsafe";
-    const auto touch_uncovered = [] {
+    const auto touch_unguarded = [] {
         const MappedFile file;
         const MappedFile other;
-        const MappingGuard cover(other.bytes(), "/data/a");
-        file.cut(1);
+        const MappingGuard guard(other.bytes(), "/data/a");
+        file.truncate_to(1);
         std::_Exit(file.at(2));
     };
-    EXPECT_EXIT(touch_uncovered(), ::testing::KilledBySignal(SIGBUS), "");
+    EXPECT_EXIT(touch_unguarded(), ::testing::KilledBySignal(SIGBUS), "");
     const auto lose_heap = [] {
         const MappedFile file;
-        const auto cover = MappingGuard::for_heap(file.bytes(), file.file());
-        file.cut(1);
+        const auto guard = MappingGuard::for_heap(file.bytes(), file.file());
+        file.truncate_to(1);
         std::_Exit(file.at(2));
     };
-    EXPECT_EXIT(lose_heap(), ::testing::KilledBySignal(SIGBUS), "did not give back memory");
-    const auto be_sent_one = [] {
+    EXPECT_EXIT(lose_heap(), ::testing::KilledBySignal(SIGBUS), "failed to read a page");
+    const auto raise_signal = [] {
         const MappedFile file;
-        const MappingGuard cover(file.bytes(), "/data/a");
+        const MappingGuard guard(file.bytes(), "/data/a");
         std::raise(SIGBUS);
         std::_Exit(0);
     };
-    EXPECT_EXIT(be_sent_one(), ::testing::KilledBySignal(SIGBUS), "");
+    EXPECT_EXIT(raise_signal(), ::testing::KilledBySignal(SIGBUS), "");
 }
 
 }  // namespace

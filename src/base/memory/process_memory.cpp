@@ -24,7 +24,7 @@ std::uint64_t bytes_of_pages(std::uint64_t pages) {
     return page > 0 ? pages * static_cast<std::uint64_t>(page) : 0;
 }
 
-/// The number behind `name` in a file of names and numbers.
+/// Returns the number after `name` in a file of name-value lines.
 std::optional<std::uint64_t> number_in(const char* path, std::string_view name) {
     std::ifstream file(path);
     std::string line;
@@ -41,17 +41,17 @@ std::optional<std::uint64_t> number_in(const char* path, std::string_view name) 
 std::uint64_t available_memory() {
     constexpr std::uint64_t kKib = 1024;
     const auto kibibytes = number_in("/proc/meminfo", "MemAvailable:");
-    const auto of_machine =
+    const auto machine_bytes =
         kibibytes ? *kibibytes * kKib : std::numeric_limits<std::uint64_t>::max();
-    return std::min(of_machine, cgroup_limits().memory_available.value_or(of_machine));
+    return std::min(machine_bytes, cgroup_limits().memory_available.value_or(machine_bytes));
 }
 
 std::uint64_t resident_memory() {
     std::ifstream file("/proc/self/statm");
-    std::uint64_t whole = 0;
+    std::uint64_t total = 0;
     std::uint64_t resident = 0;
     std::uint64_t file_backed = 0;
-    if (!(file >> whole >> resident >> file_backed)) return 0;
+    if (!(file >> total >> resident >> file_backed)) return 0;
     // The kernel evicts pages of mapped files under pressure, so they do not count.
     return bytes_of_pages(resident - std::min(resident, file_backed));
 }
@@ -65,17 +65,17 @@ std::uint64_t memory_limit() {
 }
 
 std::uint64_t cached_bytes(std::span<const std::byte> mapped) {
-    constexpr std::size_t kPagesAtOnce = 4096;
+    constexpr std::size_t kPagesPerCall = 4096;
     const std::size_t page = bytes_of_pages(1);
     if (page == 0 || mapped.empty()) return 0;
-    const auto ahead = reinterpret_cast<std::uintptr_t>(mapped.data()) % page;
-    const auto* at = mapped.data() - ahead;
-    std::size_t left = mapped.size() + ahead;
-    std::array<unsigned char, kPagesAtOnce> pages{};
+    const auto page_offset = reinterpret_cast<std::uintptr_t>(mapped.data()) % page;
+    const auto* at = mapped.data() - page_offset;
+    std::size_t left = mapped.size() + page_offset;
+    std::array<unsigned char, kPagesPerCall> pages{};
     std::uint64_t cached = 0;
     while (left > 0) {
-        const auto length = std::min(left, kPagesAtOnce * page);
-        // It changes nothing, though its first parameter is not constant.
+        const auto length = std::min(left, kPagesPerCall * page);
+        // mincore() does not modify the memory, although its parameter is not const.
         if (::mincore(const_cast<std::byte*>(at), length, pages.data()) != 0) break;
         const auto count = (length + page - 1) / page;
         for (std::size_t i = 0; i < count; ++i)

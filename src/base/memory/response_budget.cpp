@@ -11,20 +11,21 @@ Status ResponseReservation::take(std::size_t bytes) {
     if (bytes > limits_.response_bytes_max - std::min(before, limits_.response_bytes_max)) {
         rejected_ = true;
         return Error{ErrorCode::kBadRequest,
-                     fmt::format("the answer is larger than {} MiB: ask for fewer points at once "
-                                 "(`limit`), or for less of each (`with_payload`, `with_vector`)",
+                     fmt::format("the response is larger than {} MiB: request fewer points "
+                                 "(`limit`) or less data per point (`with_payload`, `with_vector`)",
                                  limits_.response_bytes_max >> 20U)};
     }
-    // One that grows out of the small ones takes its place anew.
-    const bool grows = !is_large_ && before + bytes > limits_.small_response_bytes_max;
-    auto more = (is_large_ || grows ? large_ : small_)->take(grows ? before + bytes : bytes);
-    if (!more) {
+    // A response that is no longer small moves its whole reservation to the large budget.
+    const bool becomes_large = !is_large_ && before + bytes > limits_.small_response_bytes_max;
+    auto added = (is_large_ || becomes_large ? large_ : small_)
+                     ->take(becomes_large ? before + bytes : bytes);
+    if (!added) {
         rejected_ = true;
-        return Error{ErrorCode::kUnavailable, "too many large answers are being sent", 1};
+        return Error{ErrorCode::kUnavailable, "too many large responses are being sent", 1};
     }
-    if (grows) held_ = ByteBudget::Reservation();
-    is_large_ = is_large_ || grows;
-    held_.join(std::move(*more));
+    if (becomes_large) held_ = ByteBudget::Reservation();
+    is_large_ = is_large_ || becomes_large;
+    held_.join(std::move(*added));
     return {};
 }
 

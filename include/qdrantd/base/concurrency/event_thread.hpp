@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Threads that wait for requests, and what they may do themselves: to hand a small search to a pool
-// and the answer back costs more than the search. How to use: such a thread keeps an EventThread;
-// who has work that surely ends soon asks is_current(), and gives it to InlineExecutor rather than to a pool.
-// Thread safety: everything here is of the thread that calls. Errors: none.
+// Lets network threads run short work inline, because handing a small search to a pool and its
+// response back costs more than the search itself.
+// Usage: a network thread holds an EventThread. Code with work that is certain to be short checks
+// is_current() and, if it is true, posts to an InlineExecutor instead of a pool.
+// Thread safety: all state is thread-local.
 #pragma once
 
 #include <qdrantd/base/concurrency/executor.hpp>
 
 namespace qdrantd {
 
-/// While it lives its thread is one of them.
+/// Marks the current thread as an event thread for the lifetime of this object.
 class EventThread {
   public:
     EventThread() : previous_(is_event_thread) { is_event_thread = true; }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where work runs. ThreadPool: a fixed number of threads behind one bounded queue. Lane: one task
-// at a time, in order, on a pool. Thread safety: all methods. Errors: a full or stopped queue
-// refuses at once; the task was not taken.
+// Executors. ThreadPool runs tasks on a fixed number of threads behind one bounded queue.
+// Thread safety: all methods are thread-safe.
+// Errors: a full or stopped executor rejects a task immediately and never runs it.
 #pragma once
 
 #include <condition_variable>
@@ -24,8 +24,8 @@ using Task = UniqueFunction<void()>;
 class Executor {
   public:
     virtual ~Executor() = default;
-    /// kUnavailable when the queue is full or the executor stopped; then the task is destroyed
-    /// unrun.
+    /// Returns kUnavailable, and destroys the task without running it, if the queue is full or the
+    /// executor has stopped.
     virtual Status post(Task task) = 0;
 };
 
@@ -42,7 +42,7 @@ class ThreadPool final : public Executor {
     ~ThreadPool() override;
 
     Status post(Task task) override;
-    /// Refuses new tasks, runs those queued, joins the threads. May be called more than once.
+    /// Rejects new tasks, runs the queued ones and joins the threads. Idempotent.
     void stop();
     [[nodiscard]] std::size_t queued() const;
     [[nodiscard]] std::size_t threads() const { return options_.threads; }
@@ -58,13 +58,13 @@ class ThreadPool final : public Executor {
     std::vector<std::thread> threads_;
 };
 
-/// Runs only when a test asks it to.
+/// An executor for tests, which runs tasks only on demand.
 class ManualExecutor final : public Executor {
   public:
     Status post(Task task) override;
-    /// Runs one task; false when there is none.
+    /// Runs one task. Returns false if the queue is empty.
     bool run_one();
-    /// Runs until none is left; returns how many ran.
+    /// Runs tasks until the queue is empty, and returns their number.
     std::size_t run_all();
 
   private:

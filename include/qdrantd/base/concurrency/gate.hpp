@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Counts work in flight so that an owner can stop: close() refuses new work and waits for what
-// runs. Thread safety: all methods. Invariants: empty and closed, or never entered, when destroyed.
+// Counts work in flight so that its owner can shut down: close() rejects new work and waits for the
+// running work.
+// Thread safety: all methods are thread-safe.
+// Invariants: no pass is outstanding when the gate is destroyed.
 #pragma once
 
 #include <condition_variable>
@@ -12,7 +14,7 @@ namespace qdrantd {
 
 class Gate {
   public:
-    /// Leaves the gate when destroyed. False when the gate was closed.
+    /// Leaves the gate when destroyed. Converts to false if the gate was already closed.
     class Pass {
       public:
         Pass() = default;
@@ -35,17 +37,17 @@ class Gate {
     ~Gate();
 
     [[nodiscard]] Pass enter();
-    /// Refuses new passes and waits until all are returned. May be called more than once.
+    /// Rejects new passes and waits until all outstanding ones are destroyed. Idempotent.
     void close();
     [[nodiscard]] bool closed() const;
     [[nodiscard]] bool empty() const;
-    /// Runs `act`, which must not block, if nobody is inside; nobody enters meanwhile. Returns
-    /// whether it ran.
-    template <typename Act>
-    bool run_if_empty(Act act) {
+    /// Runs `action` if no pass is outstanding, and issues none meanwhile. Returns whether it ran.
+    /// REQUIRES: `action` does not block.
+    template <typename Action>
+    bool run_if_empty(Action action) {
         const std::lock_guard lock(mutex_);
         if (in_flight_ > 0) return false;
-        act();
+        action();
         return true;
     }
 

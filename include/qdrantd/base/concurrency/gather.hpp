@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Collects the answers of several asynchronous calls and passes them on together, or the first
-// error, once all have answered. How to use: auto gather = Gather<T>::make(n, done); pass
-// gather->part(i) as the reply of call i. Thread safety: parts may be answered on any threads.
-// Ownership: kept alive by its parts.
+// Waits for the results of several asynchronous calls, then delivers either all values or the first
+// error.
+// Usage: `auto gather = Gather<T>::make(n, done);` then pass `gather->part(i)` as the reply of call
+// i.
+// Thread safety: the parts may complete on any threads.
+// Ownership: the parts keep the Gather alive.
 #pragma once
 
 #include <memory>
@@ -17,7 +19,7 @@ namespace qdrantd {
 template <typename T>
 class Gather : public std::enable_shared_from_this<Gather<T>> {
   public:
-    /// With no parts the answer comes at once.
+    /// If `parts` is 0, `done` is called immediately.
     static std::shared_ptr<Gather> make(std::size_t parts, Reply<std::vector<T>> done) {
         auto gather = std::shared_ptr<Gather>(new Gather(parts, std::move(done)));
         if (parts == 0) gather->done_(std::vector<T>{});
@@ -26,15 +28,15 @@ class Gather : public std::enable_shared_from_this<Gather<T>> {
 
     Reply<T> part(std::size_t index) {
         return [self = this->shared_from_this(), index](Result<T> result) {
-            self->answer(index, std::move(result));
+            self->complete(index, std::move(result));
         };
     }
 
   private:
     Gather(std::size_t parts, Reply<std::vector<T>> done)
-        : open_(parts), parts_(parts), done_(std::move(done)) {}
+        : pending_(parts), parts_(parts), done_(std::move(done)) {}
 
-    void answer(std::size_t index, Result<T> result) {
+    void complete(std::size_t index, Result<T> result) {
         {
             const std::lock_guard lock(mutex_);
             if (result.ok()) {
@@ -42,22 +44,22 @@ class Gather : public std::enable_shared_from_this<Gather<T>> {
             } else if (!error_) {
                 error_ = std::move(result).error();
             }
-            if (--open_ > 0) return;
+            if (--pending_ > 0) return;
         }
-        // The last answer: nobody else touches the state any more.
+        // This was the last result, so no other thread touches the state any more.
         if (error_) {
             done_(std::move(*error_));
             return;
         }
-        std::vector<T> all;
-        all.reserve(parts_.size());
-        for (auto& one : parts_)
-            all.push_back(std::move(*one));
-        done_(std::move(all));
+        std::vector<T> values;
+        values.reserve(parts_.size());
+        for (auto& value : parts_)
+            values.push_back(std::move(*value));
+        done_(std::move(values));
     }
 
     std::mutex mutex_;
-    std::size_t open_;
+    std::size_t pending_;
     std::vector<std::optional<T>> parts_;
     std::optional<Error> error_;
     Reply<std::vector<T>> done_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Data reachable only through its lock: `auto access = table.lock(); access->insert(…)`.
-// Thread safety: lock() and read() from any thread. No lock is held across I/O, a callback or
-// co_await.
+// Data that is reachable only through its lock: `auto access = table.lock(); access->insert(…)`.
+// Thread safety: lock() and read() may be called from any thread. Never hold the lock across I/O, a
+// callback or co_await.
 #pragma once
 
 #include <mutex>

@@ -8,24 +8,25 @@
 #include <memory>
 #include <utility>
 
-#include <qdrantd/base/memory/response_budget.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
 
 namespace qdrantd {
 
 /// A response of this size takes about a millisecond to encode as JSON.
 inline constexpr std::size_t kInlineReplyBytesMax = std::size_t{128} << 10;
 
-/// Returns a reply that calls `reply` on `workers` if the result reserved more than
-/// kInlineReplyBytesMax of `room`, and directly otherwise. `room` may be null.
+/// Returns a reply that calls `reply` on `workers` if `reservation` holds more than
+/// kInlineReplyBytesMax, and directly otherwise. `reservation` may be null.
 template <typename T>
-Reply<T> offload_if_large(std::shared_ptr<const ResponseReservation> room, Executor& workers,
+Reply<T> offload_if_large(std::shared_ptr<const ResponseReservation> reservation, Executor& workers,
                           Reply<T> reply) {
-    if (!room) return reply;
-    return [room = std::move(room), &workers, reply = std::move(reply)](Result<T> result) mutable {
-        const bool large = result.ok() && room->bytes() > kInlineReplyBytesMax;
-        room.reset();
+    if (!reservation) return reply;
+    return [reservation = std::move(reservation), &workers,
+            reply = std::move(reply)](Result<T> result) mutable {
+        const bool large = result.ok() && reservation->bytes() > kInlineReplyBytesMax;
+        reservation.reset();
         if (!large) return reply(std::move(result));
         const auto held =
             std::make_shared<std::pair<Reply<T>, Result<T>>>(std::move(reply), std::move(result));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How an asynchronous operation answers: called exactly once, on any thread, and must not block.
+// The completion callback of an asynchronous operation. It is called exactly once, on any thread,
+// and must not block.
 #pragma once
 
 #include <qdrantd/base/result.hpp>

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs small tasks at a time: deadlines of waiting callers, flush and sync intervals. One thread
-// for the whole process. How to use: Timer::instance().at(when, task) returns a ticket for
-// cancel(). Thread safety: all methods. Tasks run on the timer's thread and must not block; long
-// work is posted to an executor. Ownership: a task that has not begun is destroyed by cancel() or
-// with the timer.
+// Runs short tasks at a given time, such as request timeouts and flush intervals. One thread serves
+// the whole process.
+// Usage: Timer::instance().at(when, task) returns a ticket for cancel().
+// Thread safety: all methods are thread-safe. Tasks run on the timer thread and must not block;
+// post long work to an executor.
+// Ownership: a task that has not started is destroyed by cancel() or with the timer.
 #pragma once
 
 #include <condition_variable>
@@ -18,7 +19,7 @@ namespace qdrantd {
 
 class Timer {
   public:
-    /// Time and a number that makes it unique; {TimePoint(), 0} names nothing.
+    /// The due time and a unique number. {TimePoint(), 0} refers to no task.
     using Ticket = std::pair<TimePoint, std::uint64_t>;
 
     Timer();
@@ -30,7 +31,7 @@ class Timer {
 
     Ticket at(TimePoint when, Task task);
     Ticket after(Duration time, Task task);
-    /// False when the task began, ended, or never was. Does not wait for it.
+    /// Returns false if the task has already started or does not exist. Does not wait for the task.
     bool cancel(Ticket ticket);
 
   private:

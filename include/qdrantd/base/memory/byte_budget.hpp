@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A bound in bytes that many share: what a process may hold of something at once. How to use:
-// take() before the memory is used, keep the Hold as long as it is, refuse the work where there is
-// none; or wait for room with take_until(), holding nothing of the same budget meanwhile. Thread
-// safety: all methods; a Hold belongs to one thread at a time. Ownership: a Hold
-// shares the budget, so it may outlive whoever made it. Errors: none; an empty optional is a
-// refusal. Units: bytes, as estimated by the caller. Invariants: used() is the sum of the Holds,
-// and at most the limit except for a Hold that was alone when it was taken.
+// A shared memory budget.
+// Usage: call take() before allocating, keep the Reservation while the memory is in use, and reject
+// the work if there is none. Alternatively wait with take_until(), without holding another
+// reservation of the same budget.
+// Thread safety: ByteBudget is thread-safe. A Reservation belongs to one thread at a time.
+// Ownership: a Reservation shares ownership of the budget, so it may outlive the budget's creator.
+// Units: bytes, as estimated by the caller.
+// Invariants: used() is the sum of all reservations. It exceeds the limit only if an oversized
+// reservation was granted while the budget was unused.
 #pragma once
 
 #include <atomic>
@@ -35,13 +37,13 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
             return *this;
         }
         ~Reservation() { shrink(0); }
-        /// Gives back what is above `bytes`.
+        /// Releases everything above `bytes`.
         void shrink(std::size_t bytes) {
             if (bytes >= bytes_) return;
             budget_->release(bytes_ - bytes);
             bytes_ = bytes;
         }
-        /// Takes over what `other` holds. REQUIRES: both are of one budget, or this one is empty.
+        /// Absorbs `other`. REQUIRES: both belong to the same budget, or this one is empty.
         void join(Reservation other) {
             if (!budget_) budget_ = other.budget_;
             bytes_ += std::exchange(other.bytes_, 0);
@@ -60,8 +62,8 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
         return std::shared_ptr<ByteBudget>(new ByteBudget(limit));
     }
 
-    /// One that is larger than the whole budget is taken when nothing else is held: it could never
-    /// be served otherwise.
+    /// Returns nullopt if the budget is exhausted. A request larger than the limit is granted while
+    /// the budget is unused, because it could otherwise never be served.
     std::optional<Reservation> take(std::size_t bytes) {
         auto used = used_.load();
         do {
@@ -70,21 +72,21 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
         } while (!used_.compare_exchange_weak(used, used + bytes));
         return Reservation(shared_from_this(), bytes);
     }
-    /// take(), waiting for room; nothing when none came free before the deadline.
+    /// Like take(), but waits for capacity. Returns nullopt if the deadline passes first.
     std::optional<Reservation> take_until(std::size_t bytes, Deadline deadline) {
-        if (auto hold = take(bytes)) return hold;
-        std::optional<Reservation> hold;
+        if (auto reservation = take(bytes)) return reservation;
+        std::optional<Reservation> reservation;
         std::unique_lock lock(mutex_);
-        // Before it looks again: who gives back after that look sees it waiting.
+        // Register before checking again, so that any release after that check sees the waiter.
         waiting_.fetch_add(1);
-        const auto taken = [&] { return (hold = take(bytes)).has_value(); };
+        const auto try_take = [&] { return (reservation = take(bytes)).has_value(); };
         if (deadline.is_never()) {
-            freed_.wait(lock, taken);
+            freed_.wait(lock, try_take);
         } else {
-            freed_.wait_until(lock, deadline.when(), taken);
+            freed_.wait_until(lock, deadline.when(), try_take);
         }
         waiting_.fetch_sub(1);
-        return hold;
+        return reservation;
     }
     [[nodiscard]] std::size_t used() const { return used_.load(); }
     [[nodiscard]] std::size_t limit() const { return limit_; }
@@ -101,7 +103,7 @@ class ByteBudget : public std::enable_shared_from_this<ByteBudget> {
     const std::size_t limit_;
     std::atomic<std::size_t> used_{0};
     std::atomic<std::size_t> waiting_{0};
-    std::mutex mutex_;  // of take_until() between its look and its wait
+    std::mutex mutex_;  // held by take_until() between its check and its wait
     std::condition_variable freed_;
 };
 

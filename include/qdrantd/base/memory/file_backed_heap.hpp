@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Memory in files, for structures of small pieces that nobody wants to keep in RAM: the system may
-// write it out and read it again as it needs room. How to use: the program calls open() once; a
-// FileBackedHeap::Scope then lets everything that its thread makes with `new` lie there. It is freed as
-// all memory is, by any thread. Without open(), or where the disk has no room, it is ordinary
-// memory. What C libraries allocate, such as Roaring's bitmaps, stays ordinary, too. Thread safety:
-// all. Ownership: the files have no names and go with the process. Source: docs/decisions/0028.
+// A file-backed heap for structures of many small allocations that need not stay in RAM. The kernel
+// may page it out under memory pressure. See decision 0028.
+// Usage: the program's allocator opens the heap once. Within a FileBackedHeap::Scope, everything
+// that the thread allocates with `new` comes from it, and any thread frees it as usual. Ordinary
+// memory is used if the heap is not open or the disk is full, and for allocations by C libraries
+// such as Roaring.
+// Thread safety: thread-safe.
+// Ownership: the files are anonymous and disappear with the process.
 #pragma once
 
 #include <string>
@@ -17,7 +19,9 @@ class FileBackedHeap {
   public:
     class Scope {
       public:
-        explicit Scope(bool wanted) : previous_(file_backed) { file_backed = file_backed || wanted; }
+        explicit Scope(bool wanted) : previous_(file_backed) {
+            file_backed = file_backed || wanted;
+        }
         ~Scope() { file_backed = previous_; }
         Scope(const Scope&) = delete;
         Scope& operator=(const Scope&) = delete;
@@ -26,11 +30,10 @@ class FileBackedHeap {
         const bool previous_;
     };
 
-    /// Of this thread, now.
+    /// Returns whether the calling thread is inside an active Scope.
     [[nodiscard]] static bool wanted() { return file_backed; }
-    /// Whether there is any.
     [[nodiscard]] static bool is_open();
-    /// Told by the program's allocator.
+    /// Called by the program's allocator.
     static void set_open(bool open);
 
   private:

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// How little memory the process is to take for what it can read from files instead (spec
-// operations.md §5.6), whatever the collections say: their configuration stays. How to use:
-// set_low_memory_mode() once, before the first shard is opened; whoever places data asks. Thread safety:
-// all.
+// The process-wide low memory mode, which keeps data in files instead of RAM. It overrides the
+// collections' configuration without changing it.
+// Usage: call set_low_memory_mode() once, before the first shard is opened. Code that decides where
+// to place data calls is_low_memory_mode().
+// Thread safety: thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +12,12 @@ namespace qdrantd {
 
 enum class LowMemoryMode : std::uint8_t {
     kDisabled,
-    kNoResident,  // codes and payload indexes lie in mapped files
-    kNoPopulate,  // so do vectors, which are read as searches need them
+    kNoResident,  // quantized vectors and payload indexes are memory-mapped
+    kNoPopulate,  // so are the original vectors, which are paged in on demand
 };
 
 void set_low_memory_mode(LowMemoryMode mode);
-/// Whether `mode` holds, or one that spares more.
+/// Returns whether `mode` or a stricter mode is active.
 [[nodiscard]] bool is_low_memory_mode(LowMemoryMode mode);
 
 }  // namespace qdrantd

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Cover for pages of files that are mapped into memory. Where the disk does not give a page, or the
-// file system has no room for what is written to one, the system sends SIGBUS (mmap(2)), which ends
-// the whole process. Of a covered range, ordinary memory takes the page's place instead, and the
-// thread goes on: with the same content where that can still be read, so that only the file lacks
-// what is written from then on; or else with zeros, and the page counts as lost.
-// How to use: one MappingGuard for each mapping, made before anybody touches it. Who used what he
-// read asks check_mapped_pages() afterwards and before he answers or keeps anything. Who wants to
-// find in the file what he wrote to the mapping asks is_detached() first.
-// Thread safety: all. The handler of the signal takes no lock that anything else holds while it
-// touches mapped memory. Ownership: the mapping is the caller's; it is given up after its cover.
+// Protects file mappings against SIGBUS, which the kernel raises (see mmap(2)) when a page cannot
+// be read from disk or there is no space to write it. In a guarded range, the signal handler
+// replaces the page with anonymous memory and the thread continues. If the content is still
+// readable, it is preserved and the range is "detached": later writes do not reach the file.
+// Otherwise the page is filled with zeros and counts as "lost".
+// Usage: create one MappingGuard per mapping before the first access. After reading, call
+// check_mapped_pages() before returning or persisting a result. Call is_detached() before relying
+// on the file to contain what was written through the mapping.
+// Thread safety: thread-safe. No thread touches mapped memory while it holds a lock that the signal
+// handler takes.
+// Ownership: the caller owns the mapping, and unmaps it after destroying the guard.
 // Errors: kIo for lost pages.
 #pragma once
 
@@ -24,11 +25,11 @@ namespace qdrantd {
 class MappingGuard {
   public:
     MappingGuard() = default;
-    /// `directory`: by which check_mapped_pages() knows them.
+    /// `directory` is the key under which check_mapped_pages() finds this range.
     MappingGuard(std::span<const std::byte> mapped, std::string_view directory);
-    /// For memory that holds addresses, and that many threads write at once: `file` is mapped there
-    /// from its beginning and stays open. Nothing can go on without a lost page of it, so such a
-    /// page ends the process after all. Units: the range begins at a whole page.
+    /// Guards heap memory, which contains pointers and is written by many threads at once. A lost
+    /// heap page is unrecoverable and still terminates the process.
+    /// REQUIRES: `mapped` is page-aligned and maps `file` from offset 0, and `file` stays open.
     static MappingGuard for_heap(std::span<const std::byte> mapped, int file);
     ~MappingGuard();
     MappingGuard(MappingGuard&& other) noexcept : range_(std::exchange(other.range_, nullptr)) {}
@@ -37,16 +38,16 @@ class MappingGuard {
         return *this;
     }
 
-    struct Range;  // the inside
+    struct Range;
 
   private:
     Range* range_ = nullptr;
 };
 
-/// kIo while a range of this folder has a lost page: what was read there may be wrong. Costs
-/// nothing worth counting while no page is lost.
+/// Returns kIo while a range of `directory` has a lost page, because data read from it may be
+/// wrong. The call is nearly free while no page is lost.
 [[nodiscard]] Status check_mapped_pages(std::string_view directory);
-/// Whether something written to this mapped memory may be missing in its file.
+/// Returns whether writes to this mapped memory may be missing from its file.
 [[nodiscard]] bool is_detached(std::span<const std::byte> mapped);
 
 }  // namespace qdrantd

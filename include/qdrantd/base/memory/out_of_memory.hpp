@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Turns a failed allocation into an answer, at the boundary of a task whose state does not outlive
-// it. How to use: `return catch_out_of_memory([&]() -> Result<T> { … });` around work that only reads,
-// or whose changes the caller takes back on every error. Work that may leave something shared half
-// changed stays outside: there the process ends and recovers from its log
-// (docs/decisions/0007-out-of-memory.md). Thread safety: free functions. Errors: kUnavailable.
+// Converts a failed allocation into an error at the boundary of a self-contained task.
+// Usage: `return catch_out_of_memory([&]() -> Result<T> { … });` around work that only reads, or
+// whose changes the caller rolls back on every error. Do not wrap work that could leave shared
+// state partially updated: there the process terminates and recovers from its log (decision 0007).
+// Errors: kUnavailable with ErrorReason::kOutOfMemory.
 #pragma once
 
 #include <new>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The memory that this process has and may have. Thread safety: free functions. Units: bytes.
-// Errors: what cannot be read counts as nothing used, and as no limit.
+// The memory usage and memory limit of this process.
+// Thread safety: thread-safe.
+// Units: bytes.
+// Errors: an unreadable usage counts as 0, and an unreadable limit as unlimited.
 #pragma once
 
 #include <cstddef>
@@ -9,16 +11,16 @@
 
 namespace qdrantd {
 
-/// Anonymous pages of this process that are in memory. Mapped files do not count.
+/// Returns the resident anonymous memory of this process. Mapped files do not count.
 [[nodiscard]] std::uint64_t resident_memory();
-/// Of the machine, or what its control group allows.
+/// Returns the physical memory of the machine, or the cgroup limit if that is lower.
 [[nodiscard]] std::uint64_t memory_limit();
-/// What may still be taken of it, by anybody, with what the system's cache could give back.
+/// Returns the memory that is still available within that limit, including reclaimable page cache.
 [[nodiscard]] std::uint64_t available_memory();
-/// The one in percent of the other, rounded down.
+/// Returns resident_memory() as a percentage of memory_limit(), rounded down.
 [[nodiscard]] std::uint64_t resident_memory_percent();
 
-/// Of mapped files: those whose pages are in the system's cache, whoever read them.
+/// Returns how much of a file mapping is in the page cache, whichever process read it.
 [[nodiscard]] std::uint64_t cached_bytes(std::span<const std::byte> mapped);
 
 }  // namespace qdrantd

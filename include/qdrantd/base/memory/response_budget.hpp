@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Room for one answer, from its first record until it was sent: what clients ask for, and how
-// slowly they read it, is theirs to choose. How to use: one ResponseBudget for a door, make() a room
-// for each request, take() before or right after memory is used for its answer, shrink_to() once the
-// answer has its final form, and drop the room when it was sent. Answers above Limits::small_response_bytes_max
-// share a bound of their own, so that they never crowd out small ones. Thread safety: all methods
-// of both; several shards gather at once. Ownership: a room shares the bounds, so it may outlive
-// the ResponseBudget. Errors: kBadRequest for an answer that is too large by itself, kUnavailable when
-// others take the room. Units: bytes, as estimated by the caller.
+// Bounds the memory that responses hold from their first record until they are sent. Clients
+// control both the size of a response and how slowly they read it. Large responses have a budget of
+// their own, so they never crowd out small ones.
+// Usage: each API front end has one ResponseBudget and calls make() for each request. Call take()
+// before or right after allocating for the response, call shrink_to() once it has its final form,
+// and drop the reservation once it is sent.
+// Thread safety: both classes are thread-safe, because several shards fill one response at once.
+// Ownership: a reservation shares ownership of the budgets, so it may outlive the ResponseBudget.
+// Errors: kBadRequest if a response is too large by itself, and kUnavailable if other responses
+// have exhausted the budget.
+// Units: bytes, as estimated by the caller.
 #pragma once
 
 #include <cstddef>
@@ -21,22 +24,26 @@ namespace qdrantd {
 class ResponseReservation {
   public:
     struct Limits {
-        std::size_t response_bytes_max = std::size_t{256} << 20;     // of a single answer
-        std::size_t large_total_bytes_max = std::size_t{512} << 20;     // of all that are not small
-        std::size_t small_response_bytes_max = std::size_t{1} << 20;     // answers up to this are small
-        std::size_t small_total_bytes_max = std::size_t{256} << 20;  // of all small ones
+        /// The limit for a single response.
+        std::size_t response_bytes_max = std::size_t{256} << 20;
+        /// The limit for all large responses together.
+        std::size_t large_total_bytes_max = std::size_t{512} << 20;
+        /// A response up to this size counts as small.
+        std::size_t small_response_bytes_max = std::size_t{1} << 20;
+        /// The limit for all small responses together.
+        std::size_t small_total_bytes_max = std::size_t{256} << 20;
     };
 
     ResponseReservation(const Limits& limits, std::shared_ptr<ByteBudget> small,
-               std::shared_ptr<ByteBudget> large)
+                        std::shared_ptr<ByteBudget> large)
         : limits_(limits), small_(std::move(small)), large_(std::move(large)) {}
 
-    /// What was taken before stays taken after an error.
+    /// After an error, the bytes that were reserved earlier stay reserved.
     Status take(std::size_t bytes);
-    /// Gives back what is above `bytes`.
+    /// Releases everything above `bytes`.
     void shrink_to(std::size_t bytes);
     [[nodiscard]] std::size_t bytes() const;
-    /// take() gave an error: another try of the same request would, too.
+    /// Returns whether take() has failed, in which case a retry of the request would fail too.
     [[nodiscard]] bool rejected() const;
 
   private:
@@ -45,7 +52,7 @@ class ResponseReservation {
     const std::shared_ptr<ByteBudget> large_;
     mutable std::mutex mutex_;
     ByteBudget::Reservation held_;
-    bool is_large_ = false;  // held_ is of `large_`
+    bool is_large_ = false;  // whether held_ is charged to large_
     bool rejected_ = false;
 };
 
