@@ -24,7 +24,7 @@ namespace {
 
 using Count = std::optional<std::uint64_t>;
 
-/// The number behind `name` in a file of names and numbers.
+/// Returns the number after `name` in a file of name-value lines.
 Count number_in(const char* path, std::string_view name) {
     std::ifstream file(path);
     std::string line;
@@ -44,44 +44,44 @@ Count count_mappings() {
 
 Count count_open_files() {
     std::error_code error;
-    std::filesystem::directory_iterator at("/proc/self/fd", error);
+    std::filesystem::directory_iterator entry("/proc/self/fd", error);
     std::uint64_t count = 0;
-    while (!error && at != std::filesystem::directory_iterator()) {
+    while (!error && entry != std::filesystem::directory_iterator()) {
         ++count;
-        at.increment(error);
+        entry.increment(error);
     }
     if (error || count == 0) return std::nullopt;
-    return count - 1;  // without that of this look
+    return count - 1;  // excludes the descriptor of this listing
 }
 
-/// A count that may take long, and then is not made anew for twenty times as long.
-class KeptCount {
+/// A count that is cached for 20 times as long as it took, if it was slow.
+class CachedCount {
   public:
-    explicit KeptCount(Count (*count)()) : count_(count) {}
+    explicit CachedCount(Count (*count)()) : count_(count) {}
 
     Count get() {
         const std::lock_guard lock(mutex_);
-        const auto began = SystemClock::instance().now();
-        if (began < until_) return last_;
+        const auto start = SystemClock::instance().now();
+        if (start < valid_until_) return last_;
         last_ = count_();
-        const auto took = SystemClock::instance().now() - began;
-        if (took >= kQuick) until_ = began + 20 * took;
+        const auto duration = SystemClock::instance().now() - start;
+        if (duration >= kSlowThreshold) valid_until_ = start + 20 * duration;
         return last_;
     }
 
   private:
-    static constexpr Duration kQuick = std::chrono::milliseconds(5);
+    static constexpr Duration kSlowThreshold = std::chrono::milliseconds(5);
     Count (*const count_)();
-    std::mutex mutex_;  // guards what follows
+    std::mutex mutex_;  // guards the members below
     Count last_;
-    TimePoint until_{};
+    TimePoint valid_until_{};
 };
 
 double seconds_of(const timeval& time) {
     return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
-/// Processors that were busy for this process, on average since an earlier look.
+/// The average number of CPU cores that this process has used since the previous sample.
 class UsedCores {
   public:
     double get(double cpu_seconds) {
@@ -91,18 +91,18 @@ class UsedCores {
             before_ = cpu_seconds;
             since_ = now;
         }
-        const auto passed = std::chrono::duration<double>(now - since_).count();
-        // Several readers may ask at the same time: a moment tells little.
-        if (passed < kLeast) return last_;
-        last_ = (cpu_seconds - before_) / passed;
+        const auto elapsed = std::chrono::duration<double>(now - since_).count();
+        // Scrapes may arrive at nearly the same time, and a very short window would be noisy.
+        if (elapsed < kWindowSecondsMin) return last_;
+        last_ = (cpu_seconds - before_) / elapsed;
         before_ = cpu_seconds;
         since_ = now;
         return last_;
     }
 
   private:
-    static constexpr double kLeast = 1;
-    std::mutex mutex_;  // guards what follows
+    static constexpr double kWindowSecondsMin = 1;
+    std::mutex mutex_;  // guards the members below
     TimePoint since_{};
     double before_ = 0;
     double last_ = 0;
@@ -114,45 +114,43 @@ void append_usage(MetricText& out) {
     rusage children{};
     if (::getrusage(RUSAGE_SELF, &self) != 0 || ::getrusage(RUSAGE_CHILDREN, &children) != 0)
         return;
-    out.counter("process_minor_page_faults_total", "page faults that needed no disk",
+    out.counter("process_minor_page_faults_total", "Page faults that needed no disk I/O",
                 self.ru_minflt + children.ru_minflt);
-    out.counter("process_major_page_faults_total", "page faults that waited for a disk",
+    out.counter("process_major_page_faults_total", "Page faults that needed disk I/O",
                 self.ru_majflt + children.ru_majflt);
     const auto cpu = seconds_of(self.ru_utime) + seconds_of(self.ru_stime);
-    out.counter("process_cpu_seconds_total", "processor time, in user and system mode", cpu);
-    out.gauge("cpu_cores_used", "processors that were busy for this process, since the last look",
-              cores.get(cpu));
+    out.counter("process_cpu_seconds_total", "User and system CPU time", cpu);
+    out.gauge("cpu_cores_used", "Average CPU cores used since the previous scrape", cores.get(cpu));
 }
 
 void append_allocator(MetricText& out) {
     const auto memory = read_allocator_statistics();
     if (!memory) return;
-    out.gauge("memory_active_bytes", "pages of the allocator that have something in use",
+    out.gauge("memory_active_bytes", "Bytes in allocator pages that contain live allocations",
               memory->active);
-    out.gauge("memory_allocated_bytes", "memory that the program asked for", memory->allocated);
-    out.gauge("memory_metadata_bytes", "what the allocator takes itself", memory->metadata);
-    out.gauge("memory_resident_bytes", "memory that the allocator has from the system",
-              memory->resident);
-    out.gauge("memory_retained_bytes", "addresses without memory that the allocator keeps",
+    out.gauge("memory_allocated_bytes", "Bytes in live allocations", memory->allocated);
+    out.gauge("memory_metadata_bytes", "Bytes of allocator metadata", memory->metadata);
+    out.gauge("memory_resident_bytes", "Resident bytes held by the allocator", memory->resident);
+    out.gauge("memory_retained_bytes", "Bytes of address space retained by the allocator",
               memory->retained);
 }
 
 }  // namespace
 
 void append_process_metrics(MetricText& out) {
-    static KeptCount mappings(count_mappings);
-    static KeptCount open_files(count_open_files);
+    static CachedCount mappings(count_mappings);
+    static CachedCount open_files(count_open_files);
     const auto append = [&](std::string_view name, std::string_view help, Count value) {
         if (value) out.gauge(name, help, *value);
     };
-    append("process_threads", "threads", number_in("/proc/self/status", "Threads:"));
-    append("process_open_mmaps", "mappings of memory", mappings.get());
-    append("system_max_mmaps", "mappings that a process may have",
+    append("process_threads", "Number of threads", number_in("/proc/self/status", "Threads:"));
+    append("process_open_mmaps", "Number of memory mappings", mappings.get());
+    append("system_max_mmaps", "Maximum number of memory mappings per process",
            number_in("/proc/sys/vm/max_map_count", ""));
-    append("process_open_fds", "open files and connections", open_files.get());
+    append("process_open_fds", "Number of open file descriptors", open_files.get());
     rlimit files{};
     if (::getrlimit(RLIMIT_NOFILE, &files) == 0)
-        append("process_max_fds", "files and connections that may be open", files.rlim_cur);
+        append("process_max_fds", "Maximum number of open file descriptors", files.rlim_cur);
     append_usage(out);
     append_allocator(out);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What counting costs a request, alone and beside others.
+// The cost of recording a request, with and without contention.
 #include <qdrantd/metrics/request_statistics.hpp>
 
 #include <benchmark/benchmark.h>

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the program's allocator says of itself, for GET /metrics and GET /telemetry. How to use: the
-// program, which alone knows its allocator, calls set_allocator_reader() once before other threads
-// start; others call read_allocator_statistics(). Thread safety: read_allocator_statistics() from any thread. Errors:
-// nothing where the allocator tells nothing, as that of a sanitizer. Units: bytes.
+// Allocator statistics for GET /metrics and GET /telemetry.
+// Usage: the main program, which alone knows its allocator, calls set_allocator_reader() once
+// before other threads start.
+// Thread safety: read_allocator_statistics() is thread-safe.
+// Errors: it returns nullopt if the allocator provides no statistics, as under a sanitizer.
+// Units: bytes.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +13,11 @@
 namespace qdrantd::metrics {
 
 struct AllocatorStatistics {
-    std::uint64_t active = 0;     // of pages that have something in use
-    std::uint64_t allocated = 0;  // asked for and not given back
-    std::uint64_t metadata = 0;   // of the allocator itself
-    std::uint64_t resident = 0;   // in memory, with pages that it keeps for later
-    std::uint64_t retained = 0;   // addresses without memory that it keeps for later
+    std::uint64_t active = 0;     // in pages that contain live allocations
+    std::uint64_t allocated = 0;  // in live allocations
+    std::uint64_t metadata = 0;   // the allocator's own bookkeeping
+    std::uint64_t resident = 0;   // in RAM, including pages that are cached for reuse
+    std::uint64_t retained = 0;   // address space without memory that is kept for reuse
 };
 
 using AllocatorReader = std::optional<AllocatorStatistics> (*)();

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the system knows of this process, for GET /metrics (spec operations.md §4.2). Thread safety:
-// free functions. Errors: what cannot be read is left out. What takes long to count, in a process
-// with many files or mappings, is counted now and then only.
+// The operating system's statistics about this process, for GET /metrics. Values that are slow to
+// count, because the process has many files or mappings, are cached.
+// Thread safety: thread-safe.
+// Errors: a value that cannot be read is omitted.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@ namespace qdrantd::metrics {
 
 void append_process_metrics(MetricText& out);
 
-/// Pages of mapped files that are in the memory of this process, in bytes.
+/// Returns the resident bytes of this process's file mappings.
 [[nodiscard]] std::uint64_t mapped_memory();
 
 }  // namespace qdrantd::metrics

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many requests a door answered and how long they took: by endpoint and status, and the same by
-// collection. How to use: record() each answered request; read() gives values for GET /metrics and
-// GET /telemetry. A record takes a quarter of a microsecond: threads share numbers, and a lock only
-// for kinds of requests that they have not seen yet.
-// Thread safety: all methods. Ownership: everything it gives is a value. Errors: none.
-// Limits: so many series are kept by collection as Limits says; what is above is counted together,
-// as are failed requests for names that nobody has used with success.
+// Request counts and latencies of an API front end, by endpoint and status, both in total and per
+// collection.
+// Usage: record() each completed request, and read() the values for GET /metrics and GET
+// /telemetry. record() takes about 0.25 microseconds: it updates shared atomics, and locks only
+// when the thread sees a series for the first time.
+// Thread safety: all methods are thread-safe.
+// Limits: per-collection series beyond Limits::series are counted under kOtherCollections, as are
+// failed requests for names that have never had a successful request.
 #pragma once
 
 #include <array>
@@ -20,47 +21,47 @@
 
 namespace qdrantd::metrics {
 
-/// Upper bounds of the parts of the histogram; the last part has none.
+/// The upper bounds of the histogram buckets, in seconds. A last bucket has no upper bound.
 inline constexpr std::array<double, 11> kLatencyBucketBounds{0.001, 0.005, 0.01, 0.02, 0.05, 0.1,
-                                                        0.5,   1,     5,    10,   50};
+                                                             0.5,   1,     5,    10,   50};
 
-/// In microseconds where it is not said otherwise.
+/// Times are in microseconds.
 struct LatencyStatistics {
     std::uint64_t count = 0;
     std::uint64_t total = 0;
     std::uint64_t shortest = 0, longest = 0;
-    std::uint64_t average = 0;                                   // of the last 128
-    std::int64_t last = 0;                                       // since the Unix epoch
-    std::array<std::uint64_t, kLatencyBucketBounds.size() + 1> buckets{};  // answers in each part
+    std::uint64_t average = 0;  // of the last 128 requests
+    std::int64_t last = 0;      // time of the last request, since the Unix epoch
+    std::array<std::uint64_t, kLatencyBucketBounds.size() + 1> buckets{};  // not cumulative
 };
 
-/// The answers of one kind.
+/// The statistics of one series.
 struct EndpointStatistics {
     std::string method;      // `PUT`; empty for gRPC
     std::string endpoint;    // `/collections/{collection_name}/points`, `/qdrant.Points/Upsert`
-    int status = 0;          // of HTTP, or a code of gRPC
-    std::string collection;  // as requests name it; empty in sums of all
+    int status = 0;          // an HTTP status or a gRPC code
+    std::string collection;  // as named in the request; empty in totals
     LatencyStatistics latency;
 };
 
-/// Instead of a collection's name, which cannot have this letter: what is counted together.
+/// The label of the overflow series. No collection name can contain this character.
 inline constexpr std::string_view kOtherCollections = "*";
 
-/// `method` and `endpoint` are of the tables of the door: their text must stay for ever.
+/// REQUIRES: `method` and `endpoint` have static storage duration, like the route tables.
 struct RequestSample {
     std::string_view method;
     std::string_view endpoint;
     int status = 0;
-    bool succeeded = false;            // the request did what it asked for
-    std::string_view collection;  // empty: of none
+    bool succeeded = false;
+    std::string_view collection;  // empty if the request names no collection
     Duration latency{};
 };
 
 class RequestStatistics {
   public:
     struct Limits {
-        std::size_t series = 5000;              // by collection
-        Duration idle = std::chrono::hours(1);  // a collection gives way to others after this time
+        std::size_t series = 5000;              // the maximum number of per-collection series
+        Duration idle = std::chrono::hours(1);  // an idle collection may then be evicted
     };
     explicit RequestStatistics(Limits limits, const Clock& clock = SystemClock::instance());
     RequestStatistics() : RequestStatistics(Limits()) {}
@@ -68,9 +69,9 @@ class RequestStatistics {
     RequestStatistics(const RequestStatistics&) = delete;
     RequestStatistics& operator=(const RequestStatistics&) = delete;
 
-    void record(const RequestSample& answered);
+    void record(const RequestSample& sample);
 
-    /// Sorted by collection, endpoint, method and status.
+    /// Both are sorted by collection, endpoint, method and status.
     [[nodiscard]] std::vector<EndpointStatistics> read() const;
     [[nodiscard]] std::vector<EndpointStatistics> read_by_collection() const;
 
@@ -79,7 +80,7 @@ class RequestStatistics {
     std::unique_ptr<Impl> impl_;
 };
 
-/// Of both doors, which each gets with its options.
+/// The statistics of both API front ends, which receive them through their options.
 struct ApiStatistics {
     RequestStatistics rest, grpc;
 };
