@@ -1,9 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(storage
-  SOURCES archive.cpp archive_random.cpp file.cpp watermark_file.cpp memory_store.cpp rocksdb/lazy_directory_file_system.cpp rocksdb/quota_error_file_system.cpp rocksdb/write_reserve_file_system.cpp rocksdb/rocksdb_crc.cpp rocksdb/rocksdb_options.cpp
-          rocksdb/rocksdb_store.cpp sha256.cpp metadata_reserve.cpp rocksdb/write_batch.cpp write_reserve.cpp
-  TESTS archive_test.cpp file_test.cpp kv_store_test.cpp watermark_file_test.cpp rocksdb/quota_error_file_system_test.cpp rocksdb/write_reserve_file_system_test.cpp rocksdb/rocksdb_crc_test.cpp
-        metadata_reserve_test.cpp write_reserve_test.cpp
+  SOURCES
+    archive.cpp
+    archive_random.cpp
+    file.cpp
+    memory_store.cpp
+    metadata_reserve.cpp
+    rocksdb/lazy_directory_file_system.cpp
+    rocksdb/quota_error_file_system.cpp
+    rocksdb/rocksdb_crc.cpp
+    rocksdb/rocksdb_options.cpp
+    rocksdb/rocksdb_store.cpp
+    rocksdb/write_batch.cpp
+    rocksdb/write_reserve_file_system.cpp
+    sha256.cpp
+    watermark_file.cpp
+    write_reserve.cpp
+  TESTS
+    archive_test.cpp
+    file_test.cpp
+    kv_store_test.cpp
+    metadata_reserve_test.cpp
+    rocksdb/quota_error_file_system_test.cpp
+    rocksdb/rocksdb_crc_test.cpp
+    rocksdb/write_reserve_file_system_test.cpp
+    watermark_file_test.cpp
+    write_reserve_test.cpp
   LINK PRIVATE RocksDB::rocksdb-shared LibArchive::LibArchive OpenSSL::Crypto PkgConfig::isal
   TEST_LINK RocksDB::rocksdb-shared LibArchive::LibArchive
   FUZZ archive_fuzz.cpp
@@ -12,10 +34,10 @@ if(QD_FUZZ)
   return()
 endif()
 
-# Nothing here calls it: RocksDB does.
+# Only RocksDB calls our CRC-32C function, so the linker must be told to keep it.
 target_link_options(qd_storage INTERFACE "LINKER:--undefined=_ZN7rocksdb6crc32c6ExtendEjPKcm")
 
-# Disks that lose power, fill up and fail; for tests only.
+# A simulated disk that loses power, fills up and fails. Only tests link it.
 add_library(qd_storage_testing STATIC testing/fault_injection_disk.cpp)
 target_include_directories(qd_storage_testing PUBLIC "${CMAKE_SOURCE_DIR}/include" PRIVATE "${CMAKE_SOURCE_DIR}/src")
 target_link_libraries(qd_storage_testing PUBLIC qd_storage PRIVATE qd_warnings RocksDB::rocksdb-shared)

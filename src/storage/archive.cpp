@@ -26,26 +26,27 @@ namespace qdrantd::storage {
 
 namespace {
 
-constexpr std::size_t kPartBytes = std::size_t{1} << 20;
+constexpr std::size_t kBufferBytes = std::size_t{1} << 20;
 constexpr int kBlockBytes = 256 * 1024;
 
-Error bad_archive(std::string_view what) {
-    // What is in the file is not repeated: it may be anything a client made us read.
-    return {ErrorCode::kBadInput, fmt::format("the snapshot is no readable archive: {}", what)};
+Error bad_archive(std::string_view reason) {
+    // Never quote the file's content, because a client can make the server read arbitrary files.
+    return {ErrorCode::kBadInput,
+            fmt::format("the snapshot is not a readable archive: {}", reason)};
 }
 
 class OwnedFile {
   public:
-    explicit OwnedFile(int number) : number_(number) {}
+    explicit OwnedFile(int descriptor) : descriptor_(descriptor) {}
     OwnedFile(const OwnedFile&) = delete;
     OwnedFile& operator=(const OwnedFile&) = delete;
     ~OwnedFile() {
-        if (number_ >= 0) ::close(number_);
+        if (descriptor_ >= 0) ::close(descriptor_);
     }
-    [[nodiscard]] int get() const { return number_; }
+    [[nodiscard]] int get() const { return descriptor_; }
 
   private:
-    int number_;
+    int descriptor_;
 };
 
 Status write_archive_bytes(int file, std::string_view bytes, const std::string& path) {
@@ -58,10 +59,10 @@ Status write_archive_bytes(int file, std::string_view bytes, const std::string& 
     return {};
 }
 
-Result<std::size_t> read_some(int file, std::vector<char>& buffer, std::size_t wanted,
+Result<std::size_t> read_some(int file, std::vector<char>& buffer, std::size_t size_max,
                               const std::string& path) {
     for (;;) {
-        const auto n = ::read(file, buffer.data(), std::min(wanted, buffer.size()));
+        const auto n = ::read(file, buffer.data(), std::min(size_max, buffer.size()));
         if (n < 0 && errno == EINTR) continue;
         if (n < 0) return file_error(errno, "read", path);
         return static_cast<std::size_t>(n);
@@ -71,22 +72,23 @@ Result<std::size_t> read_some(int file, std::vector<char>& buffer, std::size_t w
 class TarWriter final : public ArchiveWriter {
   public:
     TarWriter(std::string path, int file, CancellationCheck check_cancelled)
-        : path_(std::move(path)), file_(file), keep_going_(std::move(check_cancelled)) {}
+        : path_(std::move(path)), file_(file), check_cancelled_(std::move(check_cancelled)) {}
 
     ~TarWriter() override {
         if (tar_ != nullptr) ::archive_write_free(tar_);
-        if (!finished_) ignore_result(remove_file(path_), "what is left is found by its name");
+        if (!finished_)
+            ignore_result(remove_file(path_), "a leftover file is recognized by its name");
     }
 
     Status open() {
         tar_ = ::archive_write_new();
-        if (tar_ == nullptr) return Error{ErrorCode::kUnavailable, "no memory for an archive"};
+        if (tar_ == nullptr) return Error{ErrorCode::kUnavailable, "out of memory for an archive"};
         if (::archive_write_set_format_pax_restricted(tar_) != ARCHIVE_OK ||
-            // Names are the bytes that users gave, whatever the locale.
+            // Store names as the bytes that the user supplied, regardless of the locale.
             ::archive_write_set_options(tar_, "hdrcharset=BINARY") != ARCHIVE_OK ||
             ::archive_write_set_bytes_per_block(tar_, kBlockBytes) != ARCHIVE_OK ||
             ::archive_write_set_bytes_in_last_block(tar_, 1) != ARCHIVE_OK ||
-            ::archive_write_open(tar_, this, nullptr, take, nullptr) != ARCHIVE_OK) {
+            ::archive_write_open(tar_, this, nullptr, on_write, nullptr) != ARCHIVE_OK) {
             return failure();
         }
         return {};
@@ -103,14 +105,16 @@ class TarWriter final : public ArchiveWriter {
         if (source.get() < 0) return file_error(errno, "open", path);
         QD_TRY(begin(name, bytes));
         std::vector<char> buffer(static_cast<std::size_t>(
-            std::clamp<std::uint64_t>(bytes, 1, std::uint64_t{kPartBytes})));
+            std::clamp<std::uint64_t>(bytes, 1, std::uint64_t{kBufferBytes})));
         for (std::uint64_t left = bytes; left > 0;) {
-            if (keep_going_) QD_TRY(keep_going_());
-            const auto wanted = static_cast<std::size_t>(std::min<std::uint64_t>(left, kPartBytes));
-            QD_ASSIGN(const auto got, read_some(source.get(), buffer, wanted, path));
-            if (got == 0) return Error{ErrorCode::kChecksum, path + " is shorter than it was"};
-            QD_TRY(put({buffer.data(), got}));
-            left -= got;
+            if (check_cancelled_) QD_TRY(check_cancelled_());
+            const auto size_max =
+                static_cast<std::size_t>(std::min<std::uint64_t>(left, kBufferBytes));
+            QD_ASSIGN(const auto bytes_read, read_some(source.get(), buffer, size_max, path));
+            if (bytes_read == 0)
+                return Error{ErrorCode::kChecksum, path + " was truncated while being archived"};
+            QD_TRY(put({buffer.data(), bytes_read}));
+            left -= bytes_read;
         }
         return {};
     }
@@ -123,10 +127,11 @@ class TarWriter final : public ArchiveWriter {
     }
 
   private:
-    static la_ssize_t take(archive* tar, void* self, const void* bytes, std::size_t size) {
+    static la_ssize_t on_write(archive* tar, void* self, const void* bytes, std::size_t size) {
         auto& writer = *static_cast<TarWriter*>(self);
         const std::string_view part(static_cast<const char*>(bytes), size);
-        if (auto written = write_archive_bytes(writer.file_.get(), part, writer.path_); !written.ok()) {
+        if (auto written = write_archive_bytes(writer.file_.get(), part, writer.path_);
+            !written.ok()) {
             ::archive_set_error(tar, EIO, "write");
             writer.error_ = written.error();
             return -1;
@@ -144,10 +149,10 @@ class TarWriter final : public ArchiveWriter {
     }
 
     Status begin(const std::string& name, std::uint64_t bytes) {
-        if (keep_going_) QD_TRY(keep_going_());
+        if (check_cancelled_) QD_TRY(check_cancelled_());
         QD_TRY(observe_before(FileStep::kWrite, path_));
         auto* entry = ::archive_entry_new();
-        if (entry == nullptr) return Error{ErrorCode::kUnavailable, "no memory for an archive"};
+        if (entry == nullptr) return Error{ErrorCode::kUnavailable, "out of memory for an archive"};
         ::archive_entry_set_pathname(entry, name.c_str());
         ::archive_entry_set_size(entry, static_cast<la_int64_t>(bytes));
         ::archive_entry_set_filetype(entry, AE_IFREG);
@@ -168,7 +173,7 @@ class TarWriter final : public ArchiveWriter {
 
     const std::string path_;
     const OwnedFile file_;
-    const CancellationCheck keep_going_;
+    const CancellationCheck check_cancelled_;
     archive* tar_ = nullptr;
     Sha256 sha256_;
     std::uint64_t bytes_ = 0;
@@ -176,7 +181,7 @@ class TarWriter final : public ArchiveWriter {
     bool finished_ = false;
 };
 
-/// Of a name in an archive; nothing for one that would leave the target.
+/// Normalizes the name of an entry. Returns nullopt if it would escape the target directory.
 std::optional<std::string> safe_name(const char* name) {
     if (name == nullptr) return std::nullopt;
     const std::filesystem::path path(name);
@@ -196,16 +201,16 @@ class Extraction {
         : directory_(std::move(directory)),
           bytes_left_(bytes_max),
           entries_left_(limits.entries_max),
-          keep_going_(check_cancelled),
-          buffer_(kPartBytes) {}
+          check_cancelled_(check_cancelled),
+          buffer_(kBufferBytes) {}
 
     Status run(const std::string& path) {
         const std::unique_ptr<archive, int (*)(archive*)> tar(::archive_read_new(),
                                                               ::archive_read_free);
-        if (tar == nullptr) return Error{ErrorCode::kUnavailable, "no memory for an archive"};
+        if (tar == nullptr) return Error{ErrorCode::kUnavailable, "out of memory for an archive"};
         if (::archive_read_support_format_tar(tar.get()) != ARCHIVE_OK ||
             ::archive_read_open_filename(tar.get(), path.c_str(), kBlockBytes) != ARCHIVE_OK) {
-            return bad_archive("it is no tar file");
+            return bad_archive("it is not a tar file");
         }
         QD_TRY(create_directories_durably(directory_));
         directories_.insert(directory_);
@@ -213,14 +218,14 @@ class Extraction {
             archive_entry* entry = nullptr;
             const auto status = ::archive_read_next_header(tar.get(), &entry);
             if (status == ARCHIVE_EOF) break;
-            // A warning is of what is not used here, such as a name that the locale has no letters
-            // for: its bytes are there.
-            const bool is_whole = status == ARCHIVE_OK || status == ARCHIVE_WARN;
-            if (!is_whole || ::archive_entry_pathname(entry) == nullptr)
-                return bad_archive("a damaged entry");
+            // Warnings are harmless here. A typical one is about a name that the locale cannot
+            // represent, whose bytes are still available.
+            const bool is_readable = status == ARCHIVE_OK || status == ARCHIVE_WARN;
+            if (!is_readable || ::archive_entry_pathname(entry) == nullptr)
+                return bad_archive("an entry is corrupt");
             if (entries_left_-- == 0) return bad_archive("too many entries");
-            if (keep_going_) QD_TRY(keep_going_());
-            QD_TRY(take(tar.get(), entry));
+            if (check_cancelled_) QD_TRY(check_cancelled_());
+            QD_TRY(extract_entry(tar.get(), entry));
         }
         for (const auto& directory : directories_)
             QD_TRY(sync_directory(directory));
@@ -228,22 +233,22 @@ class Extraction {
     }
 
   private:
-    Status take(archive* tar, archive_entry* entry) {
+    Status extract_entry(archive* tar, archive_entry* entry) {
         const auto name = safe_name(::archive_entry_pathname(entry));
         if (!name || name->empty()) return {};
         if (::archive_entry_hardlink(entry) != nullptr ||
             ::archive_entry_symlink(entry) != nullptr) {
-            return bad_archive("it has links");
+            return bad_archive("it contains links");
         }
         const auto target = directory_ + "/" + *name;
         const auto type = ::archive_entry_filetype(entry);
-        if (type == AE_IFDIR) return remember_folder(target);
-        if (type != AE_IFREG) return bad_archive("it has entries that are no files");
-        QD_TRY(remember_folder(std::filesystem::path(target).parent_path().string()));
+        if (type == AE_IFDIR) return add_directory(target);
+        if (type != AE_IFREG) return bad_archive("it contains special files");
+        QD_TRY(add_directory(std::filesystem::path(target).parent_path().string()));
         return write_file(tar, target);
     }
 
-    Status remember_folder(const std::string& directory) {
+    Status add_directory(const std::string& directory) {
         if (!directories_.insert(directory).second) return {};
         return create_directories_durably(directory);
     }
@@ -253,17 +258,18 @@ class Extraction {
         const OwnedFile file(
             ::open(target.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644));
         if (file.get() < 0) {
-            if (errno == EEXIST) return bad_archive("two entries of one name");
+            if (errno == EEXIST) return bad_archive("two entries have the same name");
             return file_error(errno, "open", target);
         }
         for (;;) {
-            if (keep_going_) QD_TRY(keep_going_());
+            if (check_cancelled_) QD_TRY(check_cancelled_());
             const auto n = ::archive_read_data(tar, buffer_.data(), buffer_.size());
             if (n == 0) break;
-            if (n < 0) return bad_archive("it ends too early");
+            if (n < 0) return bad_archive("it is truncated");
             const auto size = static_cast<std::size_t>(n);
-            // Holes that cost the archive nothing would fill the disk.
-            if (size > bytes_left_) return bad_archive("it holds more than its size");
+            // Without this limit, a tiny archive of sparse files could fill the disk.
+            if (size > bytes_left_)
+                return bad_archive("its content is larger than the archive itself");
             bytes_left_ -= size;
             QD_TRY(write_archive_bytes(file.get(), {buffer_.data(), size}, target));
         }
@@ -273,7 +279,7 @@ class Extraction {
     const std::string directory_;
     std::uint64_t bytes_left_;
     std::uint64_t entries_left_;
-    const CancellationCheck& keep_going_;
+    const CancellationCheck& check_cancelled_;
     std::vector<char> buffer_;
     std::set<std::string> directories_;
 };
@@ -292,12 +298,13 @@ Result<std::unique_ptr<ArchiveWriter>> ArchiveWriter::create(const std::string& 
 
 Status extract_archive(const std::string& path, const std::string& directory,
                        const ExtractLimits& limits, const CancellationCheck& check_cancelled) {
-    struct stat found {};
-    if (::stat(path.c_str(), &found) != 0) return file_error(errno, "open", path);
-    Extraction extraction(directory, static_cast<std::uint64_t>(found.st_size), limits, check_cancelled);
-    auto done = extraction.run(path);
-    if (!done.ok()) ignore_result(remove_tree(directory), "why it failed says more");
-    return done;
+    struct stat info {};
+    if (::stat(path.c_str(), &info) != 0) return file_error(errno, "open", path);
+    Extraction extraction(directory, static_cast<std::uint64_t>(info.st_size), limits,
+                          check_cancelled);
+    auto status = extraction.run(path);
+    if (!status.ok()) ignore_result(remove_tree(directory), "the original error is more useful");
+    return status;
 }
 
 std::string sha256_of(std::string_view bytes) {
@@ -306,16 +313,17 @@ std::string sha256_of(std::string_view bytes) {
     return sum.finish();
 }
 
-Result<std::string> sha256_of_file(const std::string& path, const CancellationCheck& check_cancelled) {
+Result<std::string> sha256_of_file(const std::string& path,
+                                   const CancellationCheck& check_cancelled) {
     const OwnedFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (file.get() < 0) return file_error(errno, "open", path);
     Sha256 sum;
-    std::vector<char> buffer(kPartBytes);
+    std::vector<char> buffer(kBufferBytes);
     for (;;) {
         if (check_cancelled) QD_TRY(check_cancelled());
-        QD_ASSIGN(const auto got, read_some(file.get(), buffer, buffer.size(), path));
-        if (got == 0) return sum.finish();
-        sum.add({buffer.data(), got});
+        QD_ASSIGN(const auto bytes_read, read_some(file.get(), buffer, buffer.size(), path));
+        if (bytes_read == 0) return sum.finish();
+        sum.add({buffer.data(), bytes_read});
     }
 }
 

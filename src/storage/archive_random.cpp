@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one call of libarchive that the C library of Ubuntu 22.04 lacks. A release, which holds
-// libarchive, starts there for it.
+// The only function that libarchive needs and the C library of Ubuntu 22.04 lacks. Defining it lets
+// release builds, which link libarchive statically, start there.
 #include <sys/random.h>
 
 #include <cerrno>
@@ -15,7 +15,7 @@ extern "C" void arc4random_buf(void* buffer, std::size_t size) noexcept {
             at += filled;
             size -= static_cast<std::size_t>(filled);
         } else if (errno != EINTR) {
-            std::abort();  // Its callers take no error.
+            std::abort();  // The interface cannot report an error.
         }
     }
 }

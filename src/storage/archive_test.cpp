@@ -26,14 +26,14 @@ class ArchiveTest : public ::testing::Test {
     }
     ~ArchiveTest() override { fs::remove_all(root_); }
 
-    void expect_refused(const std::string& path) {
+    void expect_rejected(const std::string& path) {
         const auto status = extract_archive(path, out_, {});
         ASSERT_FALSE(status.ok());
         EXPECT_EQ(status.error().code, ErrorCode::kBadInput) << describe(status.error());
         EXPECT_FALSE(fs::exists(out_));
     }
-    /// An archive with one entry of any kind.
-    void write_foreign(const std::string& name, unsigned type, const std::string& link = {}) {
+    /// Writes an archive with one entry of any type.
+    void write_single_entry(const std::string& name, unsigned type, const std::string& link = {}) {
         auto* tar = ::archive_write_new();
         ::archive_write_set_format_gnutar(tar);
         ::archive_write_open_filename(tar, tar_.c_str());
@@ -55,7 +55,7 @@ class ArchiveTest : public ::testing::Test {
     const std::string out_ = root_ + "/out";
 };
 
-TEST_F(ArchiveTest, GivesBackWhatWasPutIn) {
+TEST_F(ArchiveTest, RoundTripsEntries) {
     std::string large(3'000'000, 'x');
     for (std::size_t i = 0; i < large.size(); ++i)
         large[i] = static_cast<char>(i * 31 >> 3);
@@ -85,13 +85,13 @@ TEST_F(ArchiveTest, GivesBackWhatWasPutIn) {
     EXPECT_EQ(read_file(out_ + "/0/segments/1/vec").value(), large);
 }
 
-TEST_F(ArchiveTest, KnowsTheHashOfAbc) {
+TEST_F(ArchiveTest, ComputesKnownSha256) {
     ASSERT_TRUE(write_file_durably(tar_, "abc").ok());
     EXPECT_EQ(sha256_of_file(tar_).value(),
               "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 }
 
-TEST_F(ArchiveTest, WriterThatIsDroppedLeavesNothing) {
+TEST_F(ArchiveTest, UnfinishedWriterRemovesItsFile) {
     {
         auto writer = ArchiveWriter::create(tar_);
         ASSERT_TRUE(writer.ok());
@@ -100,38 +100,37 @@ TEST_F(ArchiveTest, WriterThatIsDroppedLeavesNothing) {
     EXPECT_FALSE(fs::exists(tar_));
 }
 
-TEST_F(ArchiveTest, CutAndForeignFilesAreRefused) {
+TEST_F(ArchiveTest, RejectsTruncatedAndNonTarFiles) {
     auto writer = ArchiveWriter::create(tar_);
     ASSERT_TRUE((*writer)->add_bytes("a", std::string(100'000, 'a')).ok());
     ASSERT_TRUE((*writer)->finish().ok());
     fs::resize_file(tar_, 50'000);
-    expect_refused(tar_);
+    expect_rejected(tar_);
     std::ofstream(root_ + "/text") << std::string(5000, 'q');
-    expect_refused(root_ + "/text");
+    expect_rejected(root_ + "/text");
 }
 
-TEST_F(ArchiveTest, LinksAndDevicesAreRefused) {
-    write_foreign("a", AE_IFLNK, "/etc/passwd");
-    expect_refused(tar_);
-    write_foreign("a", AE_IFREG, "/etc/passwd");
-    expect_refused(tar_);
-    write_foreign("a", AE_IFIFO);
-    expect_refused(tar_);
+TEST_F(ArchiveTest, RejectsLinksAndSpecialFiles) {
+    write_single_entry("a", AE_IFLNK, "/etc/passwd");
+    expect_rejected(tar_);
+    write_single_entry("a", AE_IFREG, "/etc/passwd");
+    expect_rejected(tar_);
+    write_single_entry("a", AE_IFIFO);
+    expect_rejected(tar_);
 }
 
-TEST_F(ArchiveTest, NamesThatLeaveTheTargetAreSkipped) {
+TEST_F(ArchiveTest, SkipsNamesThatEscapeTheTarget) {
     for (const auto* name : {"../outside", "a/../../outside", "/tmp/qdrantd_outside"}) {
         fs::remove_all(out_);
-        write_foreign(name, AE_IFREG);
+        write_single_entry(name, AE_IFREG);
         ASSERT_TRUE(extract_archive(tar_, out_, {}).ok()) << name;
         EXPECT_TRUE(fs::is_empty(out_)) << name;
         EXPECT_FALSE(fs::exists(root_ + "/outside"));
     }
 }
 
-/// As other programs pack it: names in pax headers are UTF-8, for which the locale of a server has
-/// no letters.
-TEST_F(ArchiveTest, NamesOfOtherProgramsKeepTheirLetters) {
+/// Other programs write UTF-8 names in pax headers, which the server's locale may not represent.
+TEST_F(ArchiveTest, PreservesUtf8NamesInPaxHeaders) {
     const std::string name =
         "b\xC3\xBC"
         "cher.snapshot";
@@ -159,7 +158,7 @@ TEST_F(ArchiveTest, NamesOfOtherProgramsKeepTheirLetters) {
     EXPECT_EQ(read_file(out_ + "/" + name).value(), "abc");
 }
 
-TEST_F(ArchiveTest, TooManyEntriesAreRefused) {
+TEST_F(ArchiveTest, RejectsTooManyEntries) {
     auto writer = ArchiveWriter::create(tar_);
     for (int i = 0; i < 5; ++i)
         ASSERT_TRUE((*writer)->add_bytes(std::to_string(i), "x").ok());
@@ -169,11 +168,11 @@ TEST_F(ArchiveTest, TooManyEntriesAreRefused) {
     EXPECT_FALSE(fs::exists(out_));
 }
 
-TEST_F(ArchiveTest, EndsWhenItIsToldTo) {
+TEST_F(ArchiveTest, StopsWhenCancelled) {
     auto writer = ArchiveWriter::create(tar_);
     ASSERT_TRUE((*writer)->add_bytes("a", std::string(100'000, 'a')).ok());
     ASSERT_TRUE((*writer)->finish().ok());
-    const CancellationCheck stop = [] { return Status(Error{ErrorCode::kCancelled, "told"}); };
+    const CancellationCheck stop = [] { return Status(Error{ErrorCode::kCancelled, "cancelled"}); };
     EXPECT_EQ(extract_archive(tar_, out_, {}, stop).error().code, ErrorCode::kCancelled);
     EXPECT_EQ(sha256_of_file(tar_, stop).error().code, ErrorCode::kCancelled);
 }

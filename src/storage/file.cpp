@@ -21,12 +21,12 @@ namespace qdrantd::storage {
 
 namespace {
 
-constexpr std::size_t kCopiedBlockBytes = std::size_t{1} << 20U;
+constexpr std::size_t kCopyBlockBytes = std::size_t{1} << 20U;
 
 std::atomic<FileObserver*> observer{nullptr};
 
 void observe_after(FileStep step, const std::string& path) {
-    if (auto* seen = observer.load(std::memory_order_acquire)) seen->after(step, path);
+    if (auto* current = observer.load(std::memory_order_acquire)) current->after(step, path);
 }
 
 /// Closes a descriptor when it goes out of scope.
@@ -63,21 +63,21 @@ Status write_all(int descriptor, std::string_view bytes, const std::string& path
 
 }  // namespace
 
-Error file_error(int error_number, std::string_view what, const std::string& path) {
+Error file_error(int error_number, std::string_view operation, const std::string& path) {
     auto code = ErrorCode::kIo;
     if (error_number == ENOSPC || error_number == EDQUOT) code = ErrorCode::kInsufficientStorage;
     if (error_number == EMFILE || error_number == ENFILE) code = ErrorCode::kUnavailable;
-    return Error{code, fmt::format("{} {}: {}", what, path, std::strerror(error_number))};
+    return Error{code, fmt::format("{} {}: {}", operation, path, std::strerror(error_number))};
 }
 
-void install_file_observer(FileObserver* wanted) {
-    observer.store(wanted, std::memory_order_release);
+void install_file_observer(FileObserver* new_observer) {
+    observer.store(new_observer, std::memory_order_release);
 }
 
 Status observe_before(FileStep step, const std::string& path) {
-    auto* seen = observer.load(std::memory_order_acquire);
-    if (seen == nullptr) return {};
-    const int error_number = seen->before(step, path);
+    auto* current = observer.load(std::memory_order_acquire);
+    if (current == nullptr) return {};
+    const int error_number = current->before(step, path);
     if (error_number != 0) return file_error(error_number, "access", path);
     return {};
 }
@@ -121,16 +121,16 @@ bool file_exists(const std::string& path) {
 }
 
 Status create_directories_durably(const std::string& path) {
-    struct stat found {};
-    if (::stat(path.c_str(), &found) == 0) {
-        if (S_ISDIR(found.st_mode)) return {};
-        return file_error(ENOTDIR, "make folder", path);
+    struct stat info {};
+    if (::stat(path.c_str(), &info) == 0) {
+        if (S_ISDIR(info.st_mode)) return {};
+        return file_error(ENOTDIR, "create directory", path);
     }
     const auto parent = parent_of(path);
     if (parent != path) QD_TRY(create_directories_durably(parent));
     QD_TRY(observe_before(FileStep::kWrite, path));
     if (::mkdir(path.c_str(), 0755) != 0 && errno != EEXIST) {
-        return file_error(errno, "make folder", path);
+        return file_error(errno, "create directory", path);
     }
     observe_after(FileStep::kWrite, path);
     return sync_directory(parent);
@@ -153,14 +153,14 @@ Status rename_no_replace(const std::string& from, const std::string& to) {
     return {};
 }
 
-Status exchange_paths(const std::string& one, const std::string& other) {
-    QD_TRY(observe_before(FileStep::kRename, other));
-    if (::renameat2(AT_FDCWD, one.c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE) != 0) {
-        if (errno != EINVAL && errno != ENOSYS) return file_error(errno, "exchange with", other);
+Status exchange_paths(const std::string& first, const std::string& second) {
+    QD_TRY(observe_before(FileStep::kRename, second));
+    if (::renameat2(AT_FDCWD, first.c_str(), AT_FDCWD, second.c_str(), RENAME_EXCHANGE) != 0) {
+        if (errno != EINVAL && errno != ENOSYS) return file_error(errno, "exchange with", second);
         return Error{ErrorCode::kUnsupported,
-                     fmt::format("the file system of {} cannot exchange two folders", other)};
+                     fmt::format("the file system of {} cannot exchange two directories", second)};
     }
-    observe_after(FileStep::kRename, other);
+    observe_after(FileStep::kRename, second);
     return {};
 }
 
@@ -179,7 +179,7 @@ Status copy_file_durably(const std::string& from, const std::string& to,
         QD_TRY(observe_before(FileStep::kWrite, to));
         const Descriptor target(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
         if (target.get() < 0) return file_error(errno, "open", to);
-        std::string block(kCopiedBlockBytes, '\0');
+        std::string block(kCopyBlockBytes, '\0');
         while (true) {
             if (check_cancelled) QD_TRY(check_cancelled());
             const auto size = ::read(source.get(), block.data(), block.size());
@@ -192,7 +192,7 @@ Status copy_file_durably(const std::string& from, const std::string& to,
         QD_TRY(sync_file(target.get(), to));
         return sync_directory(parent_of(to));
     }();
-    if (!copied.ok()) ignore_result(remove_file(to), "why it failed says more");
+    if (!copied.ok()) ignore_result(remove_file(to), "the original error is more useful");
     return copied;
 }
 
@@ -222,8 +222,8 @@ Status sync_file(int descriptor, const std::string& path) {
 Status sync_directory(const std::string& path) {
     QD_TRY(observe_before(FileStep::kSyncDirectory, path));
     const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (directory.get() < 0) return file_error(errno, "open folder", path);
-    if (::fsync(directory.get()) != 0) return file_error(errno, "sync folder", path);
+    if (directory.get() < 0) return file_error(errno, "open directory", path);
+    if (::fsync(directory.get()) != 0) return file_error(errno, "sync directory", path);
     observe_after(FileStep::kSyncDirectory, path);
     return {};
 }
@@ -234,11 +234,11 @@ std::uint64_t directory_bytes(const std::string& path) {
     std::filesystem::recursive_directory_iterator entries(path, error);
     const std::filesystem::recursive_directory_iterator end;
     while (!error && entries != end) {
-        // Files come and go below; one that vanished counts nothing.
-        std::error_code gone;
-        if (entries->is_regular_file(gone)) {
-            const auto size = entries->file_size(gone);
-            if (!gone) total += size;
+        // Files may be deleted concurrently, and then count as empty.
+        std::error_code entry_error;
+        if (entries->is_regular_file(entry_error)) {
+            const auto size = entries->file_size(entry_error);
+            if (!entry_error) total += size;
         }
         entries.increment(error);
     }
@@ -248,10 +248,10 @@ std::uint64_t directory_bytes(const std::string& path) {
 std::uint64_t cached_file_bytes(const std::string& path) {
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) return 0;
-    struct stat found {};
-    const bool is_known = ::fstat(file, &found) == 0 && found.st_size > 0;
-    const auto size = is_known ? static_cast<std::size_t>(found.st_size) : 0;
-    // Mapped and not read, so that looking does not fill the cache.
+    struct stat info {};
+    const bool is_known = ::fstat(file, &info) == 0 && info.st_size > 0;
+    const auto size = is_known ? static_cast<std::size_t>(info.st_size) : 0;
+    // Map the file instead of reading it, so that the measurement does not fill the page cache.
     void* memory = is_known ? ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file, 0) : MAP_FAILED;
     ::close(file);
     if (memory == MAP_FAILED) return 0;

@@ -13,7 +13,7 @@ class FileTest : public ::testing::Test {
   protected:
     void SetUp() override {
         directory_ = ::testing::TempDir() + "/file_test_" +
-                  ::testing::UnitTest::GetInstance()->current_test_info()->name();
+                     ::testing::UnitTest::GetInstance()->current_test_info()->name();
         ASSERT_TRUE(remove_tree(directory_).ok());
         ASSERT_TRUE(create_directories_durably(directory_).ok());
     }
@@ -21,7 +21,9 @@ class FileTest : public ::testing::Test {
         install_file_observer(nullptr);
         ASSERT_TRUE(remove_tree(directory_).ok());
     }
-    [[nodiscard]] std::string path(const std::string& name) const { return directory_ + "/" + name; }
+    [[nodiscard]] std::string path(const std::string& name) const {
+        return directory_ + "/" + name;
+    }
 
     std::string directory_;
 };
@@ -55,7 +57,7 @@ TEST_F(FileTest, MissingFileIsNotFound) {
     EXPECT_EQ(result.error().code, ErrorCode::kNotFound);
 }
 
-TEST_F(FileTest, MakesAndRemovesTrees) {
+TEST_F(FileTest, CreatesAndRemovesTrees) {
     ASSERT_TRUE(create_directories_durably(path("x/y/z")).ok());
     ASSERT_TRUE(write_file_durably(path("x/y/z/f"), "12345").ok());
     EXPECT_EQ(directory_bytes(directory_), 5U);
@@ -66,19 +68,19 @@ TEST_F(FileTest, MakesAndRemovesTrees) {
     EXPECT_EQ(directory_bytes(path("x")), 0U);
 }
 
-TEST_F(FileTest, AFileInTheWayIsAnError) {
+TEST_F(FileTest, FailsIfAParentIsAFile) {
     ASSERT_TRUE(write_file_durably(path("f"), "").ok());
     EXPECT_FALSE(create_directories_durably(path("f/g")).ok());
     EXPECT_FALSE(write_file_durably(path("f/g"), "").ok());
 }
 
-TEST_F(FileTest, SyncsFileBeforeRenameAndFolderAfter) {
+TEST_F(FileTest, SyncsFileBeforeRenameAndDirectoryAfter) {
     FailingObserver observer(-1, 0);
     install_file_observer(&observer);
     ASSERT_TRUE(write_file_durably(path("a"), "b").ok());
-    const std::vector<FileStep> wanted{FileStep::kWrite, FileStep::kSyncFile, FileStep::kRename,
-                                       FileStep::kSyncDirectory};
-    EXPECT_EQ(observer.done_, wanted);
+    const std::vector<FileStep> expected{FileStep::kWrite, FileStep::kSyncFile, FileStep::kRename,
+                                         FileStep::kSyncDirectory};
+    EXPECT_EQ(observer.done_, expected);
 }
 
 TEST_F(FileTest, FailureOfAnyStepLeavesOldOrNewContent) {
@@ -99,7 +101,7 @@ TEST_F(FileTest, FailureOfAnyStepLeavesOldOrNewContent) {
     }
 }
 
-TEST_F(FileTest, CopiesWholeOrNotAtAll) {
+TEST_F(FileTest, CopiesCompletelyOrNotAtAll) {
     const std::string bytes(3'000'000, 'x');
     ASSERT_TRUE(write_file_durably(path("a"), bytes).ok());
     for (int at = 0;; ++at) {
@@ -113,9 +115,9 @@ TEST_F(FileTest, CopiesWholeOrNotAtAll) {
         break;
     }
     EXPECT_EQ(read_file(path("b")).value(), bytes);
-    int asked = 0;
-    const auto stopped = copy_file_durably(path("a"), path("c"), [&asked]() -> Status {
-        if (++asked < 3) return {};
+    int checks = 0;
+    const auto stopped = copy_file_durably(path("a"), path("c"), [&checks]() -> Status {
+        if (++checks < 3) return {};
         return Error{ErrorCode::kCancelled, "enough"};
     });
     ASSERT_FALSE(stopped.ok());
@@ -123,7 +125,7 @@ TEST_F(FileTest, CopiesWholeOrNotAtAll) {
     EXPECT_FALSE(file_exists(path("c")));
 }
 
-TEST_F(FileTest, MovesOnlyToFreeNamesAndExchangesTaken) {
+TEST_F(FileTest, RenamesWithoutReplacingAndExchangesPaths) {
     ASSERT_TRUE(write_file_durably(path("a"), "a").ok());
     ASSERT_TRUE(write_file_durably(path("b"), "b").ok());
     EXPECT_FALSE(rename_no_replace(path("a"), path("b")).ok());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The contract of KvStore, asked of RocksDB and of the double in memory.
+// Tests the KvStore contract against both RocksDB and the in-memory test double.
 #include <qdrantd/storage/kv_store.hpp>
 
 #include <filesystem>
@@ -16,10 +16,11 @@
 namespace qdrantd::storage {
 namespace {
 
-const std::vector<ColumnFamilySpec> kFamilies{
-    {"log", ColumnFamilyKind::kLog}, {"payload", ColumnFamilyKind::kPayload}, {"meta", ColumnFamilyKind::kSmall}};
+const std::vector<ColumnFamilySpec> kFamilies{{"log", ColumnFamilyKind::kLog},
+                                              {"payload", ColumnFamilyKind::kPayload},
+                                              {"meta", ColumnFamilyKind::kSmall}};
 
-std::string test_folder() {
+std::string test_directory() {
     std::string name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
     std::replace(name.begin(), name.end(), '/', '_');
     return ::testing::TempDir() + "/kv_store_test_" + name;
@@ -28,9 +29,9 @@ std::string test_folder() {
 class KvStoreTest : public ::testing::TestWithParam<bool> {
   protected:
     void SetUp() override {
-        ASSERT_TRUE(remove_tree(test_folder()).ok());
+        ASSERT_TRUE(remove_tree(test_directory()).ok());
         if (GetParam()) {
-            auto opened = open_rocksdb(test_folder(), kFamilies, shared_);
+            auto opened = open_rocksdb(test_directory(), kFamilies, shared_);
             ASSERT_TRUE(opened.ok()) << describe(opened.error());
             store_ = std::move(opened).value();
         } else {
@@ -39,7 +40,7 @@ class KvStoreTest : public ::testing::TestWithParam<bool> {
     }
     void TearDown() override {
         store_.reset();
-        ASSERT_TRUE(destroy_rocksdb(test_folder()).ok());
+        ASSERT_TRUE(destroy_rocksdb(test_directory()).ok());
     }
     std::vector<std::string> keys(std::string lower = {}, std::string upper = {}) const {
         std::vector<std::string> out;
@@ -54,8 +55,9 @@ class KvStoreTest : public ::testing::TestWithParam<bool> {
     std::unique_ptr<KvStore> store_;
 };
 
-INSTANTIATE_TEST_SUITE_P(Stores, KvStoreTest, ::testing::Bool(),
-                         [](const auto& each) { return each.param ? "rocksdb" : "memory"; });
+INSTANTIATE_TEST_SUITE_P(Stores, KvStoreTest, ::testing::Bool(), [](const auto& instance) {
+    return instance.param ? "rocksdb" : "memory";
+});
 
 TEST_P(KvStoreTest, BatchesAreReadBackByFamily) {
     WriteBatch batch;
@@ -85,7 +87,7 @@ TEST_P(KvStoreTest, GetManyKeepsTheOrderOfTheKeys) {
     EXPECT_EQ(found[2], "1");
 }
 
-TEST_P(KvStoreTest, IteratorsHonourBoundsAndSeeTheirOwnMoment) {
+TEST_P(KvStoreTest, IteratorsHonourBoundsAndReadASnapshot) {
     WriteBatch batch;
     for (const char* key : {"a", "b", "c", "d"})
         batch.put(0, key, "v");
@@ -118,9 +120,9 @@ TEST_P(KvStoreTest, AgreesWithAMapUnderRandomOperations) {
     const auto seed =
         std::getenv("QDRANTD_SEED") ? std::stoull(std::getenv("QDRANTD_SEED")) : Random::entropy();
     SCOPED_TRACE(
-        fmt::format("replay: QDRANTD_SEED={} store_test --gtest_filter=*AgreesWithAMap*", seed));
+        fmt::format("replay: QDRANTD_SEED={} storage_test --gtest_filter=*AgreesWithAMap*", seed));
     Random random(seed);
-    std::map<std::string, std::string> wanted;
+    std::map<std::string, std::string> expected;
     for (int round = 0; round < 200; ++round) {
         WriteBatch batch;
         for (int i = 0; i < 10; ++i) {
@@ -128,15 +130,15 @@ TEST_P(KvStoreTest, AgreesWithAMapUnderRandomOperations) {
             if (random.chance(0.6)) {
                 const auto value = std::string(random.below(50), 'v') + std::to_string(round);
                 batch.put(0, key, value);
-                wanted[key] = value;
+                expected[key] = value;
             } else if (random.chance(0.9)) {
                 batch.erase(0, key);
-                wanted.erase(key);
+                expected.erase(key);
             } else {
                 const auto end = fmt::format("{:03}", random.below(300));
                 if (end <= key) continue;
                 batch.erase_range(0, key, end);
-                wanted.erase(wanted.lower_bound(key), wanted.lower_bound(end));
+                expected.erase(expected.lower_bound(key), expected.lower_bound(end));
             }
         }
         ASSERT_TRUE(store_->write(batch, Sync::kNoSync).ok());
@@ -148,15 +150,15 @@ TEST_P(KvStoreTest, AgreesWithAMapUnderRandomOperations) {
     for (auto i = store_->iterate(0); i->valid(); i->next()) {
         found.emplace(std::string(i->key()), std::string(i->value()));
     }
-    EXPECT_EQ(found, wanted);
+    EXPECT_EQ(found, expected);
 }
 
 class RocksdbStoreTest : public ::testing::Test {
   protected:
-    void SetUp() override { ASSERT_TRUE(remove_tree(test_folder()).ok()); }
-    void TearDown() override { ASSERT_TRUE(remove_tree(test_folder()).ok()); }
+    void SetUp() override { ASSERT_TRUE(remove_tree(test_directory()).ok()); }
+    void TearDown() override { ASSERT_TRUE(remove_tree(test_directory()).ok()); }
     void fill(const std::string& value) {
-        auto store = open_rocksdb(test_folder(), kFamilies, shared_);
+        auto store = open_rocksdb(test_directory(), kFamilies, shared_);
         ASSERT_TRUE(store.ok()) << describe(store.error());
         WriteBatch batch;
         for (int i = 0; i < 1000; ++i)
@@ -167,25 +169,26 @@ class RocksdbStoreTest : public ::testing::Test {
     SharedResources shared_{SharedResources::Options{}};
 };
 
-TEST_F(RocksdbStoreTest, KeepsDataOverReopening) {
+TEST_F(RocksdbStoreTest, KeepsDataAcrossReopening) {
     fill("v");
-    auto store = open_rocksdb(test_folder(), kFamilies, shared_, OpenMode::kMustExist);
+    auto store = open_rocksdb(test_directory(), kFamilies, shared_, OpenMode::kMustExist);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     EXPECT_EQ(store.value()->get(1, "key00999").value(), "v");
     EXPECT_GT(store.value()->disk_bytes(), 1000U);
 }
 
-TEST_F(RocksdbStoreTest, MissingStoreIsRefusedWhereItMustExist) {
-    const auto store = open_rocksdb(test_folder(), kFamilies, shared_, OpenMode::kMustExist);
+TEST_F(RocksdbStoreTest, RejectsMissingStoreThatMustExist) {
+    const auto store = open_rocksdb(test_directory(), kFamilies, shared_, OpenMode::kMustExist);
     ASSERT_FALSE(store.ok());
     EXPECT_EQ(store.error().code, ErrorCode::kChecksum);
-    EXPECT_FALSE(file_exists(test_folder()));
+    EXPECT_FALSE(file_exists(test_directory()));
 }
 
-TEST_F(RocksdbStoreTest, OtherFamiliesAreRefused) {
+TEST_F(RocksdbStoreTest, RejectsUnexpectedColumnFamilies) {
     fill("v");
     const auto other = open_rocksdb(
-        test_folder(), {{"log", ColumnFamilyKind::kLog}, {"other", ColumnFamilyKind::kPayload}}, shared_);
+        test_directory(), {{"log", ColumnFamilyKind::kLog}, {"other", ColumnFamilyKind::kPayload}},
+        shared_);
     ASSERT_FALSE(other.ok());
     EXPECT_EQ(other.error().code, ErrorCode::kFormat);
 }
@@ -193,7 +196,7 @@ TEST_F(RocksdbStoreTest, OtherFamiliesAreRefused) {
 TEST_F(RocksdbStoreTest, FlippedTableByteIsAChecksumError) {
     fill(std::string(100, 'v'));
     std::size_t flipped = 0;
-    for (const auto& entry : std::filesystem::directory_iterator(test_folder())) {
+    for (const auto& entry : std::filesystem::directory_iterator(test_directory())) {
         if (entry.path().extension() != ".sst") continue;
         std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
         file.seekp(100);
@@ -201,7 +204,7 @@ TEST_F(RocksdbStoreTest, FlippedTableByteIsAChecksumError) {
         ++flipped;
     }
     ASSERT_GT(flipped, 0U);
-    auto store = open_rocksdb(test_folder(), kFamilies, shared_, OpenMode::kMustExist);
+    auto store = open_rocksdb(test_directory(), kFamilies, shared_, OpenMode::kMustExist);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     const auto value = store.value()->get(1, "key00000");
     ASSERT_FALSE(value.ok());
@@ -209,9 +212,10 @@ TEST_F(RocksdbStoreTest, FlippedTableByteIsAChecksumError) {
 }
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr std::uint64_t kResidentBar = 16U << 20;  // shadow memory and quarantine are resident too
+constexpr std::uint64_t kResidentBytesMax = 16U
+                                            << 20;  // shadow memory and quarantine are resident too
 #else
-constexpr std::uint64_t kResidentBar = 1U << 20;
+constexpr std::uint64_t kResidentBytesMax = 1U << 20;
 #endif
 
 TEST_F(RocksdbStoreTest, EmptyStoresAreCheap) {
@@ -224,7 +228,7 @@ TEST_F(RocksdbStoreTest, EmptyStoresAreCheap) {
     };
     std::vector<std::unique_ptr<KvStore>> stores;
     const auto open_one = [&](int i) {
-        auto opened = open_rocksdb(fmt::format("{}/{}", test_folder(), i), kFamilies, shared_);
+        auto opened = open_rocksdb(fmt::format("{}/{}", test_directory(), i), kFamilies, shared_);
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         stores.push_back(std::move(opened).value());
     };
@@ -233,14 +237,14 @@ TEST_F(RocksdbStoreTest, EmptyStoresAreCheap) {
     const auto before = resident();
     for (int i = 10; i < 60; ++i)
         open_one(i);
-    const auto each = (resident() - before) / 50;
-    RecordProperty("bytes_each", std::to_string(each));
-    EXPECT_LE(each, kResidentBar);
+    const auto bytes_per_store = (resident() - before) / 50;
+    RecordProperty("bytes_each", std::to_string(bytes_per_store));
+    EXPECT_LE(bytes_per_store, kResidentBytesMax);
 }
 
-TEST_F(RocksdbStoreTest, AStoreThatIsOnlyReadKeepsItsFiles) {
+TEST_F(RocksdbStoreTest, ReopeningWithoutWritesAccumulatesNoFiles) {
     const auto open_again = [&](bool writes) {
-        auto store = open_rocksdb(test_folder(), kFamilies, shared_);
+        auto store = open_rocksdb(test_directory(), kFamilies, shared_);
         ASSERT_TRUE(store.ok()) << describe(store.error());
         EXPECT_GT((*store)->open_files(), 0U);
         EXPECT_EQ((*store)->get(0, "key").value().has_value(), !writes);
@@ -251,7 +255,7 @@ TEST_F(RocksdbStoreTest, AStoreThatIsOnlyReadKeepsItsFiles) {
         EXPECT_TRUE((*store)->flush().ok());
     };
     const auto files = [] {
-        const std::filesystem::directory_iterator entries(test_folder());
+        const std::filesystem::directory_iterator entries(test_directory());
         return std::distance(begin(entries), end(entries));
     };
     open_again(true);
@@ -263,8 +267,8 @@ TEST_F(RocksdbStoreTest, AStoreThatIsOnlyReadKeepsItsFiles) {
     EXPECT_EQ(files(), before);
 }
 
-TEST_F(RocksdbStoreTest, TidyingLeavesNothingOfWhatWasReclaimed) {
-    auto store = open_rocksdb(test_folder(), kFamilies, shared_);
+TEST_F(RocksdbStoreTest, CompactionFreesReclaimedRanges) {
+    auto store = open_rocksdb(test_directory(), kFamilies, shared_);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     Random random(7);
     const auto fill = [&](const std::string& prefix) {
@@ -293,7 +297,7 @@ TEST_F(RocksdbStoreTest, TidyingLeavesNothingOfWhatWasReclaimed) {
     EXPECT_EQ((*store)->get(1, "b").value(), "stays");
 }
 
-TEST(MemoryStoreTest, FailsWritesWhenTold) {
+TEST(MemoryStoreTest, FailsWritesOnDemand) {
     MemoryStore store(1);
     store.fail_writes(1, Error{ErrorCode::kInsufficientStorage, "full"});
     WriteBatch batch;

@@ -65,7 +65,8 @@ class Applier final : public rocksdb::WriteBatch::Handler {
 
 }  // namespace
 
-Result<std::optional<std::string>> MemoryStore::get(ColumnFamily family, std::string_view key) const {
+Result<std::optional<std::string>> MemoryStore::get(ColumnFamily family,
+                                                    std::string_view key) const {
     const std::lock_guard lock(mutex_);
     const auto found = families_[family].find(key);
     if (found == families_[family].end()) return std::optional<std::string>();

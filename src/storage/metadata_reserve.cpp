@@ -14,7 +14,9 @@ MetadataReserve::MetadataReserve(std::string directory, std::function<std::uint6
       free_bytes_(free_bytes ? std::move(free_bytes)
                              : [path = directory_] { return storage::free_bytes(path); }) {}
 
-std::string MetadataReserve::path(int part) const { return fmt::format("{}/spare-{}", directory_, part); }
+std::string MetadataReserve::path(int index) const {
+    return fmt::format("{}/spare-{}", directory_, index);
+}
 
 void MetadataReserve::maintain() {
     const auto free = free_bytes_();
@@ -26,9 +28,9 @@ void MetadataReserve::maintain() {
 }
 
 bool MetadataReserve::release_one() {
-    for (int part = 0; part < kFileCount; ++part) {
-        if (!file_exists(path(part))) continue;
-        if (!remove_file(path(part)).ok()) continue;
+    for (int index = 0; index < kFileCount; ++index) {
+        if (!file_exists(path(index))) continue;
+        if (!remove_file(path(index)).ok()) continue;
         log_warn("store", "disk_full", "folder={} spare_bytes_given={}", directory_, kFileBytes);
         return true;
     }
@@ -36,14 +38,14 @@ bool MetadataReserve::release_one() {
 }
 
 void MetadataReserve::acquire() {
-    for (int part = 0; part < kFileCount; ++part) {
-        if (file_exists(path(part))) continue;
-        const int file = ::open(path(part).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+    for (int index = 0; index < kFileCount; ++index) {
+        if (file_exists(path(index))) continue;
+        const int file = ::open(path(index).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
         if (file < 0) return;
-        const int refused = ::posix_fallocate(file, 0, static_cast<off_t>(kFileBytes));
+        const int error_number = ::posix_fallocate(file, 0, static_cast<off_t>(kFileBytes));
         ::close(file);
-        if (refused == 0) continue;
-        ignore_result(remove_file(path(part)), "it is empty, and tried again");
+        if (error_number == 0) continue;
+        ignore_result(remove_file(path(index)), "the next maintain() retries");
         return;
     }
 }

@@ -8,27 +8,27 @@
 namespace qdrantd::storage {
 namespace {
 
-TEST(SpareSpaceTest, IsTakenFromPlentyAndGivenBackOneByOneWhenLittleIsLeft) {
-    const auto directory = ::testing::TempDir() + "/spare_space_test";
+TEST(MetadataReserveTest, AcquiresWithAmpleSpaceAndReleasesOneFileAtATime) {
+    const auto directory = ::testing::TempDir() + "/metadata_reserve_test";
     ASSERT_TRUE(remove_tree(directory).ok());
     ASSERT_TRUE(create_directories_durably(directory).ok());
     std::uint64_t free = MetadataReserve::kAcquireAboveBytes - 1;
-    MetadataReserve spare(directory, [&free] { return free; });
-    spare.maintain();
+    MetadataReserve reserve(directory, [&free] { return free; });
+    reserve.maintain();
     EXPECT_EQ(directory_bytes(directory), 0U);
     free = MetadataReserve::kAcquireAboveBytes;
-    spare.maintain();
+    reserve.maintain();
     EXPECT_EQ(directory_bytes(directory), 2 * MetadataReserve::kFileBytes);
     free = MetadataReserve::kReleaseBelowBytes;
-    spare.maintain();
+    reserve.maintain();
     EXPECT_EQ(directory_bytes(directory), 2 * MetadataReserve::kFileBytes);
     free = 0;
-    spare.maintain();
+    reserve.maintain();
     EXPECT_EQ(directory_bytes(directory), MetadataReserve::kFileBytes);
-    // After a start it is the same.
-    MetadataReserve later(directory, [&free] { return free; });
-    EXPECT_TRUE(later.release_one());
-    EXPECT_FALSE(later.release_one());
+    // The remaining file is found again after a restart.
+    MetadataReserve restarted(directory, [&free] { return free; });
+    EXPECT_TRUE(restarted.release_one());
+    EXPECT_FALSE(restarted.release_one());
     EXPECT_EQ(directory_bytes(directory), 0U);
     ASSERT_TRUE(remove_tree(directory).ok());
 }

@@ -15,7 +15,7 @@ struct Sha256::State {
     std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context{EVP_MD_CTX_new(), EVP_MD_CTX_free};
 };
 
-// OpenSSL refuses here only where it was built without SHA-256 or has no memory.
+// These calls fail only if OpenSSL was built without SHA-256 or is out of memory.
 Sha256::Sha256() : state_(std::make_unique<State>()) {
     QD_ASSERT(state_->context != nullptr);
     QD_ASSERT(EVP_DigestInit_ex(state_->context.get(), EVP_sha256(), nullptr) == 1);

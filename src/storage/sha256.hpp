@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// SHA-256 (FIPS 180-4) of bytes that come in parts, by OpenSSL. Thread safety: one thread.
+// Incremental SHA-256 (FIPS 180-4), using OpenSSL.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <memory>
@@ -16,7 +17,7 @@ class Sha256 {
     Sha256& operator=(const Sha256&) = delete;
 
     void add(std::string_view bytes);
-    /// 64 lower-case hex digits. To be called once.
+    /// Returns 64 lower-case hex digits. Call it only once.
     std::string finish();
 
   private:

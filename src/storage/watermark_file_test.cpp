@@ -12,7 +12,7 @@ namespace {
 constexpr WatermarkFile::Layout kLayout{.version = 3, .count = 2, .counter_index = 0};
 constexpr std::streamoff kHalfBytes = 4096;
 
-class MarkFileTest : public testing::Test {
+class WatermarkFileTest : public testing::Test {
   protected:
     void SetUp() override {
         auto name = testing::TempDir() + "mark_file_XXXXXX";
@@ -23,7 +23,7 @@ class MarkFileTest : public testing::Test {
 
     [[nodiscard]] std::string path() const { return directory_ + "/mark"; }
 
-    /// Changes one byte of a half, as a torn write would.
+    /// Corrupts one byte of a half, as a torn write would.
     void tear(std::streamoff half) const {
         std::fstream file(path(), std::ios::in | std::ios::out | std::ios::binary);
         file.seekp(half * kHalfBytes + 5);
@@ -31,30 +31,30 @@ class MarkFileTest : public testing::Test {
     }
 
     [[nodiscard]] std::uint64_t read() const {
-        auto mark = WatermarkFile::open(path(), kLayout);
-        EXPECT_TRUE(mark.ok());
-        return mark.ok() ? (*mark)->numbers()[1] : 0;
+        auto watermark = WatermarkFile::open(path(), kLayout);
+        EXPECT_TRUE(watermark.ok());
+        return watermark.ok() ? (*watermark)->numbers()[1] : 0;
     }
 
     std::string directory_;
 };
 
-TEST_F(MarkFileTest, KeepsTheNewestNumbers) {
-    auto mark = WatermarkFile::create(path(), kLayout, {0, 10});
-    ASSERT_TRUE(mark.ok());
+TEST_F(WatermarkFileTest, KeepsTheNewestValues) {
+    auto watermark = WatermarkFile::create(path(), kLayout, {0, 10});
+    ASSERT_TRUE(watermark.ok());
     EXPECT_EQ(read(), 10U);
     for (std::uint64_t i = 11; i < 14; ++i) {
-        ASSERT_TRUE((*mark)->write({0, i}).ok());
+        ASSERT_TRUE((*watermark)->write({0, i}).ok());
         EXPECT_EQ(read(), i);
     }
-    EXPECT_EQ((*mark)->numbers()[0], 3U);
+    EXPECT_EQ((*watermark)->numbers()[0], 3U);
 }
 
-TEST_F(MarkFileTest, TornWriteLeavesTheNumbersBefore) {
-    auto mark = WatermarkFile::create(path(), kLayout, {0, 10});
-    ASSERT_TRUE(mark.ok());
-    ASSERT_TRUE((*mark)->write({0, 11}).ok());  // the second half
-    ASSERT_TRUE((*mark)->write({0, 12}).ok());  // the first
+TEST_F(WatermarkFileTest, TornWriteLeavesThePreviousValues) {
+    auto watermark = WatermarkFile::create(path(), kLayout, {0, 10});
+    ASSERT_TRUE(watermark.ok());
+    ASSERT_TRUE((*watermark)->write({0, 11}).ok());  // the second half
+    ASSERT_TRUE((*watermark)->write({0, 12}).ok());  // the first
     tear(0);
     EXPECT_EQ(read(), 11U);
     tear(1);
@@ -63,7 +63,7 @@ TEST_F(MarkFileTest, TornWriteLeavesTheNumbersBefore) {
     EXPECT_EQ(none.error().code, ErrorCode::kChecksum);
 }
 
-TEST_F(MarkFileTest, TellsUnknownVersionAndMissingFile) {
+TEST_F(WatermarkFileTest, ReportsUnknownVersionAndMissingFile) {
     const auto missing = WatermarkFile::open(path(), kLayout);
     ASSERT_FALSE(missing.ok());
     EXPECT_EQ(missing.error().code, ErrorCode::kNotFound);

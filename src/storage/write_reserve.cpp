@@ -18,24 +18,26 @@ namespace {
 
 constexpr Duration kPause = std::chrono::seconds(1);
 
-bool is_on(const std::string& directory, std::uint64_t magic) {
+bool has_file_system_type(const std::string& directory, std::uint64_t magic) {
     struct statfs disk {};
-    return ::statfs(directory.c_str(), &disk) == 0 && static_cast<std::uint64_t>(disk.f_type) == magic;
+    return ::statfs(directory.c_str(), &disk) == 0 &&
+           static_cast<std::uint64_t>(disk.f_type) == magic;
 }
 
-/// 0, or the number of the error. `written`: where the file system cannot reserve, as some NFS.
-int take_file(const std::string& path, std::uint64_t bytes, bool written) {
+/// Returns 0 or an errno. With `may_write`, it falls back to writing the blocks on file systems
+/// without fallocate, such as some NFS servers.
+int allocate_file(const std::string& path, std::uint64_t bytes, bool may_write) {
     const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     if (file < 0) return errno;
     const auto size = static_cast<off_t>(bytes);
-    int refused = 0;
-    if (written) {
-        refused = ::posix_fallocate(file, 0, size);
+    int error_number = 0;
+    if (may_write) {
+        error_number = ::posix_fallocate(file, 0, size);
     } else if (::fallocate(file, 0, 0, size) != 0) {
-        refused = errno;
+        error_number = errno;
     }
     ::close(file);
-    return refused;
+    return error_number;
 }
 
 }  // namespace
@@ -49,31 +51,31 @@ WriteReserve::WriteReserve(std::string directory, Sizes sizes)
 
 void WriteReserve::start() {
     const std::lock_guard lock(mutex_);
-    struct stat found {};
-    const bool is_there = ::stat(file_.c_str(), &found) == 0;
-    held_ = is_there && static_cast<std::uint64_t>(found.st_size) == sizes_.reserve;
-    // Left by a start that ended while it was taken.
-    if (is_there && !held_) ignore_result(remove_file(file_), "it is replaced");
-    ignore_result(remove_file(probe_), "it is tried again");
+    struct stat info {};
+    const bool exists = ::stat(file_.c_str(), &info) == 0;
+    held_ = exists && static_cast<std::uint64_t>(info.st_size) == sizes_.reserve;
+    // The previous process stopped while it was allocating the file.
+    if (exists && !held_) ignore_result(remove_file(file_), "it is replaced");
+    ignore_result(remove_file(probe_), "acquire() retries");
     released_.store(!held_ && file_exists(released_marker_));
     if (held_ || released_.load()) return;
-    // There it would be memory.
-    if (is_on(directory_, TMPFS_MAGIC)) return;
+    // On tmpfs the reserve would waste RAM.
+    if (has_file_system_type(directory_, TMPFS_MAGIC)) return;
     held_ = acquire(sizes_.initial_headroom);
 }
 
-bool WriteReserve::acquire(std::uint64_t beside) {
-    if (free_bytes(directory_) < sizes_.reserve + beside) return false;
-    int refused = take_file(file_, sizes_.reserve, true);
-    if (refused == 0) {
-        // A quota shows in no other way how much it leaves. In a file of its own, for Btrfs would
-        // keep whole extents of one that is cut short.
-        refused = take_file(probe_, beside, false);
-        if (refused == EOPNOTSUPP) refused = 0;
+bool WriteReserve::acquire(std::uint64_t headroom) {
+    if (free_bytes(directory_) < sizes_.reserve + headroom) return false;
+    int error_number = allocate_file(file_, sizes_.reserve, true);
+    if (error_number == 0) {
+        // Only an allocation reveals how much a quota leaves. The probe is a separate file, because
+        // Btrfs would keep whole extents of a truncated one.
+        error_number = allocate_file(probe_, headroom, false);
+        if (error_number == EOPNOTSUPP) error_number = 0;
         ignore_result(remove_file(probe_), "the next start removes it");
     }
-    if (refused == 0) return true;
-    ignore_result(remove_file(file_), "it is no reserve, and is taken again later");
+    if (error_number == 0) return true;
+    ignore_result(remove_file(file_), "the file is incomplete and is allocated again later");
     return false;
 }
 
@@ -90,7 +92,7 @@ void WriteReserve::maintain() {
 
 bool WriteReserve::release_space(std::uint64_t release_count) {
     const std::lock_guard lock(mutex_);
-    // Somebody else did, since.
+    // Another thread has released space meanwhile.
     if (release_count_.load() != release_count) return true;
     if (held_) {
         if (!remove_file(file_).ok()) return false;
@@ -98,9 +100,12 @@ bool WriteReserve::release_space(std::uint64_t release_count) {
         replicated_bytes_.store(0);
         set_released(true);
     } else {
-        // What was removed counts as free there once it is committed; newer kernels see to that.
+        // Btrfs frees the space of deleted files only at the next commit, which older kernels do
+        // not trigger by themselves.
         const auto now = SystemClock::instance().now();
-        if (!is_released() || now < next_commit_ || !is_on(directory_, BTRFS_SUPER_MAGIC)) return false;
+        if (!is_released() || now < next_commit_ ||
+            !has_file_system_type(directory_, BTRFS_SUPER_MAGIC))
+            return false;
         const int directory = ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
         if (directory < 0) return false;
         const bool committed = ::syncfs(directory) == 0;
@@ -113,22 +118,25 @@ bool WriteReserve::release_space(std::uint64_t release_count) {
 }
 
 /// REQUIRES: the lock is held.
-void WriteReserve::set_released(bool given) {
-    released_.store(given);
+void WriteReserve::set_released(bool released) {
+    released_.store(released);
     next_check_.store(SystemClock::instance().now() + kPause);
-    log_warn("store", given ? "write_reserve_given" : "write_reserve_taken", "folder={} bytes={}",
-             directory_, sizes_.reserve);
-    // The next start needs to know.
-    const int mark = given ? ::open(released_marker_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
-    if (mark >= 0) ::close(mark);
-    if (!given) ignore_result(remove_file(released_marker_), "it counts only where there is no reserve");
+    log_warn("store", released ? "write_reserve_released" : "write_reserve_restored",
+             "directory={} bytes={}", directory_, sizes_.reserve);
+    // The marker preserves the state across a restart.
+    const int marker =
+        released ? ::open(released_marker_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644) : -1;
+    if (marker >= 0) ::close(marker);
+    if (!released)
+        ignore_result(remove_file(released_marker_),
+                      "the marker is ignored while the reserve exists");
 }
 
 bool WriteReserve::admit_replicated(std::uint64_t bytes) {
     const auto half = sizes_.reserve / 2;
-    auto taken = replicated_bytes_.load();
-    while (taken <= half && bytes <= half - taken) {
-        if (replicated_bytes_.compare_exchange_weak(taken, taken + bytes)) return true;
+    auto admitted = replicated_bytes_.load();
+    while (admitted <= half && bytes <= half - admitted) {
+        if (replicated_bytes_.compare_exchange_weak(admitted, admitted + bytes)) return true;
     }
     return false;
 }

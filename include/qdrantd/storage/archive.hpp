@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tar files with bounded memory, and the SHA-256 that is told of them; libarchive and OpenSSL
-// behind it (archive.cpp). How to use: ArchiveWriter::create(), add…(), finish(); destroyed before
-// that it removes what it wrote. extract_archive() takes what came from anybody: only regular files
-// and folders, never outside of the target, never more bytes than the archive has.
-// Thread safety: a writer belongs to one thread; free functions. Ownership: owns its descriptor.
-// Errors: kIo, kInsufficientStorage; kBadInput for what is no such archive; those of `check_cancelled`,
-// which is asked between parts.
+// Writes and extracts tar files in bounded memory, and computes their SHA-256, using libarchive and
+// OpenSSL.
+// Usage: call ArchiveWriter::create(), add entries, and finish(). A writer that is destroyed
+// unfinished removes its file. extract_archive() is safe for untrusted input: it creates only
+// regular files and directories, never outside the target, and never more bytes than the archive
+// contains.
+// Thread safety: a writer belongs to one thread. The free functions are thread-safe.
+// Errors: kIo, kInsufficientStorage, kBadInput for a malformed archive, and any error of
+// `check_cancelled`, which is called between blocks.
 #pragma once
 
 #include <cstdint>
@@ -27,15 +29,15 @@ struct ArchiveSummary {
 
 class ArchiveWriter {
   public:
-    /// REQUIRES: nothing is at `path`.
+    /// REQUIRES: `path` does not exist.
     static Result<std::unique_ptr<ArchiveWriter>> create(const std::string& path,
                                                          CancellationCheck check_cancelled = {});
     virtual ~ArchiveWriter() = default;
     virtual Status add_bytes(const std::string& name, std::string_view bytes) = 0;
-    /// The first `bytes` of the file at `path`; kChecksum where it has fewer.
+    /// Adds the first `bytes` of the file at `path`. Returns kChecksum if the file is shorter.
     virtual Status add_file(const std::string& name, const std::string& path,
                             std::uint64_t bytes) = 0;
-    /// The file is durable then; its name is so after sync_directory().
+    /// Syncs the file. The caller makes its directory entry durable with sync_directory().
     virtual Result<ArchiveSummary> finish() = 0;
 };
 
@@ -43,11 +45,12 @@ struct ExtractLimits {
     std::uint64_t entries_max = 1'000'000;
 };
 
-/// Everything in the archive, durable, in the new folder. Removes the folder after an error.
+/// Durably extracts the archive into a new directory, which is removed again on error.
 Status extract_archive(const std::string& path, const std::string& directory,
                        const ExtractLimits& limits, const CancellationCheck& check_cancelled = {});
-/// 64 lower-case hex digits.
+/// Both return 64 lower-case hex digits.
 std::string sha256_of(std::string_view bytes);
-Result<std::string> sha256_of_file(const std::string& path, const CancellationCheck& check_cancelled = {});
+Result<std::string> sha256_of_file(const std::string& path,
+                                   const CancellationCheck& check_cancelled = {});
 
 }  // namespace qdrantd::storage

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// An ordered key-value store with column families and atomic batches; RocksDB behind it
-// (rocksdb_store.cpp). How to use: open with the list of families, build a WriteBatch, write() it;
-// read with get() or an Iterator. Thread safety: all methods of KvStore; a WriteBatch or Iterator
-// belongs to one thread. Ownership: iterators and snapshots must be destroyed before their store.
-// Errors: kIo, kInsufficientStorage (no space left), kChecksum (damaged data), kInternal.
-// Durability: write(batch, kSync) returns after the log is on disk (fdatasync); kNoSync hands it to
-// the operating system; sync_wal() makes everything written before durable.
+// An ordered key-value store with column families and atomic batches, implemented on RocksDB.
+// Usage: open the store with its list of column families, build a WriteBatch and write() it. Read
+// with get() or an Iterator.
+// Thread safety: KvStore is thread-safe. A WriteBatch or Iterator belongs to one thread.
+// Ownership: iterators must be destroyed before their store.
+// Errors: kIo, kInsufficientStorage (disk full), kChecksum (corruption) and kInternal.
+// Durability: a write with kSync returns after fdatasync of the write-ahead log (WAL). With kNoSync
+// it only reaches the operating system, until sync_wal() makes it durable.
 #pragma once
 
 #include <atomic>
@@ -22,7 +23,7 @@
 
 namespace qdrantd::storage {
 
-/// Index into the list of families the store was opened with.
+/// An index into the list of column families with which the store was opened.
 using ColumnFamily = std::uint32_t;
 
 class WriteBatch {
@@ -55,18 +56,18 @@ class Iterator {
     virtual void next() = 0;
     virtual void prev() = 0;
     [[nodiscard]] virtual bool valid() const = 0;
-    /// Views live until the next move.
+    /// The views are valid until the iterator moves.
     [[nodiscard]] virtual std::string_view key() const = 0;
     [[nodiscard]] virtual std::string_view value() const = 0;
-    /// Why valid() is false: ok at the end, an error for damage.
+    /// Once valid() is false, distinguishes the end of the range (ok) from an error.
     [[nodiscard]] virtual Status status() const = 0;
 };
 
-/// What the rows of one family take, in bytes.
+/// The space that one column family uses, in bytes.
 struct ColumnFamilyUsage {
     std::uint64_t disk = 0;
-    std::uint64_t memory = 0;  // rows that are in no file of theirs yet
-    std::uint64_t cached = 0;  // of the files, in the system's cache
+    std::uint64_t memory = 0;  // in memtables
+    std::uint64_t cached = 0;  // the part of `disk` that is in the page cache
 };
 
 enum class Sync : std::uint8_t { kSync, kNoSync };
@@ -76,45 +77,46 @@ class KvStore {
     virtual ~KvStore() = default;
     [[nodiscard]] virtual Result<std::optional<std::string>> get(ColumnFamily family,
                                                                  std::string_view key) const = 0;
-    /// Values in the order of the keys.
+    /// Returns the values in the order of `keys`.
     [[nodiscard]] virtual Result<std::vector<std::optional<std::string>>> get_many(
         ColumnFamily family, const std::vector<std::string>& keys) const = 0;
     virtual Status write(WriteBatch& batch, Sync sync) = 0;
     /// Makes all earlier writes durable.
     virtual Status sync_wal() = 0;
-    /// Writes memory tables out, so that a reopening replays nothing.
+    /// Flushes the memtables, so that reopening has no WAL to replay.
     virtual Status flush() = 0;
-    /// What flush() would write, roughly.
+    /// Estimates how much flush() would write.
     [[nodiscard]] virtual std::uint64_t unflushed_bytes() const = 0;
-    /// Bounds are [lower, upper); an empty upper means none. Sees the state of its making.
-    [[nodiscard]] virtual std::unique_ptr<Iterator> iterate(ColumnFamily family, std::string lower = {},
+    /// Iterates over a snapshot of [lower, upper). An empty `upper` means no upper bound.
+    [[nodiscard]] virtual std::unique_ptr<Iterator> iterate(ColumnFamily family,
+                                                            std::string lower = {},
                                                             std::string upper = {}) const = 0;
-    /// iterate() for many rows that are read once, in order: reads ahead, and leaves cached rows of
-    /// others where they are.
+    /// Like iterate(), for one sequential pass over many rows. It reads ahead and does not fill the
+    /// block cache.
     [[nodiscard]] virtual std::unique_ptr<Iterator> scan(ColumnFamily family, std::string lower,
                                                          std::string upper) const {
         return iterate(family, std::move(lower), std::move(upper));
     }
-    /// Gives the disk space of an erased range back sooner than compaction would. The range must be
-    /// erased already, and durably so: files in it vanish at once.
+    /// Frees the disk space of an erased range sooner than compaction would. REQUIRES: the range is
+    /// durably erased, because files inside it are deleted immediately.
     virtual Status reclaim(ColumnFamily family, std::string_view begin, std::string_view end) = 0;
-    /// Rewrites files that hold much of what was reclaimed beside other rows, so that nothing of it
-    /// stays on the disk. Takes a while: for times of rest. Ends early once `stopping` is set.
+    /// Compacts files in which reclaimed ranges take up much space next to live rows. This is slow,
+    /// so call it while the store is idle. Returns early once `stopping` is set.
     virtual Status compact_reclaimed(std::atomic<bool>& /*stopping*/) { return {}; }
     /// Rewrites all files, so that nothing that was erased or overwritten before stays on the disk.
     /// Needs free space for the live rows. Returns kCancelled once `stopping` is set. A store
     /// without files has nothing to do.
     virtual Status purge(std::atomic<bool>& /*stopping*/) { return {}; }
-    /// A copy of the store as of one moment in the new folder `path`, durable, while writes go on.
-    /// Shares what is on the disk already (hard links), so `path` is on the same file system.
+    /// Creates a durable point-in-time copy of the store in the new directory `path`, without
+    /// blocking writes. It uses hard links, so `path` must be on the same file system.
     virtual Status create_checkpoint(const std::string& path) = 0;
     [[nodiscard]] virtual std::uint64_t disk_bytes() const = 0;
-    /// Descriptors that it holds, roughly. Reads no file.
+    /// Estimates the number of open file descriptors, without I/O.
     [[nodiscard]] virtual std::size_t open_files() const = 0;
-    /// What the rows of one family take, roughly. Reads no file.
+    /// Estimates the size of a column family, without I/O.
     [[nodiscard]] virtual std::uint64_t estimated_bytes(ColumnFamily family) const = 0;
-    /// Looks at every file of the family. Blocks that RocksDB keeps are left out: all stores share
-    /// their room.
+    /// Inspects every file of the column family. The block cache is not included, because all
+    /// stores share it.
     [[nodiscard]] virtual ColumnFamilyUsage family_usage(ColumnFamily family) const = 0;
 };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A KvStore in memory, for tests of what stands on one: same contract, and writes that fail when
-// told to. Thread safety: all methods. Ownership: owns its data; iterators are copies of their
-// range. Errors: those told by fail_writes().
+// An in-memory KvStore for tests, with injectable write failures.
+// Thread safety: all methods are thread-safe.
+// Ownership: an iterator holds a copy of its range.
+// Errors: those injected with fail_writes().
 #pragma once
 
 #include <map>
@@ -27,7 +28,7 @@ class MemoryStore final : public KvStore {
                                                     std::string upper) const override;
     Status reclaim(ColumnFamily, std::string_view, std::string_view) override { return {}; }
     Status create_checkpoint(const std::string&) override {
-        return Error{ErrorCode::kUnsupported, "a store in memory has no files"};
+        return Error{ErrorCode::kUnsupported, "an in-memory store has no files"};
     }
     [[nodiscard]] std::uint64_t disk_bytes() const override;
     [[nodiscard]] std::size_t open_files() const override;
@@ -36,7 +37,7 @@ class MemoryStore final : public KvStore {
         return {0, estimated_bytes(family), 0};
     }
 
-    /// The next `count` writes and syncs give `error` and change nothing.
+    /// Makes the next `count` writes and syncs return `error` without changing anything.
     void fail_writes(std::size_t count, Error error);
     [[nodiscard]] std::uint64_t syncs() const;
 

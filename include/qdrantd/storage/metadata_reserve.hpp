@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Room on the disk that is taken while there is plenty, for the moment when there is none: to open
-// the metadata and to write a change of it, such as the deletion of a collection, which makes room
-// again. Files `spare-0`, `spare-1` in the storage folder; anybody may remove them. How to use:
-// maintain() before each such write; release_one() where one was refused, which shows quotas that the disk
-// does not tell of, and try again. Thread safety: one thread at a time. Ownership: the files stay
-// when the process ends. Errors: none; where the files cannot be made there is no spare room.
+// Disk space that is set aside while plenty is free, so that a peer with a full disk can still open
+// its metadata and commit a change, such as deleting a collection. The reserve consists of the
+// files `spare-0` and `spare-1` in the storage directory, which are safe to delete.
+// Usage: call maintain() before each metadata write. If a write still fails for lack of space, as
+// it does under a quota that the file system does not report, call release_one() and retry.
+// Thread safety: not thread-safe.
+// Ownership: the files outlive the process.
+// Errors: none. If the files cannot be created, there is no reserve.
 #pragma once
 
 #include <cstdint>
@@ -18,20 +20,20 @@ class MetadataReserve {
   public:
     static constexpr int kFileCount = 2;
     static constexpr std::uint64_t kFileBytes = std::uint64_t{8} << 20U;
-    /// A part is given back when less is free than the one, and taken while more is than the other.
+    /// The free space below which a file is released, and above which the files are created.
     static constexpr std::uint64_t kReleaseBelowBytes = std::uint64_t{4} << 20U;
     static constexpr std::uint64_t kAcquireAboveBytes = std::uint64_t{128} << 20U;
 
-    /// `free_bytes`: of the disk below the folder; given by tests.
+    /// Tests override `free_bytes`, which reports the free space of the directory's file system.
     explicit MetadataReserve(std::string directory, std::function<std::uint64_t()> free_bytes = {});
 
-    /// Takes or gives back as the free room on the disk asks for.
+    /// Acquires or releases the reserve according to the free space.
     void maintain();
-    /// Gives one part back. False: there is none.
+    /// Deletes one file of the reserve. Returns false if none is left.
     bool release_one();
 
   private:
-    [[nodiscard]] std::string path(int part) const;
+    [[nodiscard]] std::string path(int index) const;
     void acquire();
 
     const std::string directory_;

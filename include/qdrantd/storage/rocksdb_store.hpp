@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opens KvStores on RocksDB. All options are set explicitly (design notes:
-// docs/formats/shard-store.md), and all stores of a process share one block cache, one write-buffer
-// manager and one Env, held by SharedResources. Thread safety: all.
+// Opens KvStores on RocksDB. All options are set explicitly (see docs/formats/shard-store.md). All
+// stores of a process share one block cache, write buffer manager and Env through SharedResources.
+// Thread safety: thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@ class Env;
 
 namespace qdrantd::storage {
 
-/// What a family is for; decides compression, buffers and compaction.
+/// The purpose of a column family, which determines its compression, buffers and compaction.
 enum class ColumnFamilyKind { kLog, kPoints, kSmall, kPayload };
 
 struct ColumnFamilySpec {
@@ -30,8 +30,8 @@ class SharedResources {
   public:
     struct Options {
         std::size_t block_cache_bytes = 64UL << 20;
-        std::size_t write_buffer_bytes = 128UL << 20;  // over all stores
-        /// For tests: an Env that fails or forgets. Borrowed; nullptr = the operating system's.
+        std::size_t write_buffer_bytes = 128UL << 20;  // for all stores together
+        /// A borrowed Env with which tests inject faults. Null selects the default Env.
         rocksdb::Env* env = nullptr;
     };
     explicit SharedResources(Options options);
@@ -43,13 +43,13 @@ class SharedResources {
     std::unique_ptr<Rep> rep_;
 };
 
-/// kReadOnly: nothing in the folder changes; every write is refused.
+/// kReadOnly leaves the directory untouched and rejects all writes.
 enum class OpenMode { kOpenOrCreate, kMustExist, kReadOnly };
 
-/// Opens or makes the store in folder `path`. Families are numbered as listed; a store with other
-/// families is refused (kFormat). A missing or damaged store is kChecksum unless it may be made.
-/// After the disk was full, writing resumes by itself once there is space; where that is not
-/// possible, it gives kIo, and the store must be opened anew.
+/// Opens or creates the store in the directory `path`. Column families are numbered in the order of
+/// `families`. Returns kFormat if the store has different ones, and kChecksum if it is corrupt, or
+/// is missing and may not be created. After a full disk, writes resume automatically once there is
+/// space. If RocksDB cannot resume, they return kIo and the store must be reopened.
 Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
                                               const std::vector<ColumnFamilySpec>& families,
                                               SharedResources& shared,

@@ -9,19 +9,19 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-class OnDemandFolder final : public rocksdb::FSDirectory {
+class LazyDirectory final : public rocksdb::FSDirectory {
   public:
-    OnDemandFolder(rocksdb::FileSystem& files, std::string path)
+    LazyDirectory(rocksdb::FileSystem& files, std::string path)
         : files_(files), path_(std::move(path)) {}
 
     IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
-        return with_folder(options, debug,
-                           [&](auto& directory) { return directory.Fsync(options, debug); });
+        return with_directory(options, debug,
+                              [&](auto& directory) { return directory.Fsync(options, debug); });
     }
     IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
-                                 const rocksdb::DirFsyncOptions& why) override {
-        return with_folder(options, debug, [&](auto& directory) {
-            return directory.FsyncWithDirOptions(options, debug, why);
+                                 const rocksdb::DirFsyncOptions& sync_options) override {
+        return with_directory(options, debug, [&](auto& directory) {
+            return directory.FsyncWithDirOptions(options, debug, sync_options);
         });
     }
     IOStatus Close(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
@@ -29,13 +29,13 @@ class OnDemandFolder final : public rocksdb::FSDirectory {
     }
 
   private:
-    template <typename Act>
-    IOStatus with_folder(const IOOptions& options, IODebugContext* debug, Act act) {
+    template <typename Action>
+    IOStatus with_directory(const IOOptions& options, IODebugContext* debug, Action action) {
         std::unique_ptr<rocksdb::FSDirectory> directory;
         auto status = files_.NewDirectory(path_, options, &directory, debug);
         if (!status.ok()) return status;
-        status = act(*directory);
-        // What was synchronised stays so, whatever closing says.
+        status = action(*directory);
+        // A failure to close does not undo the sync.
         directory->Close(options, debug).PermitUncheckedError();
         return status;
     }
@@ -46,11 +46,10 @@ class OnDemandFolder final : public rocksdb::FSDirectory {
 
 }  // namespace
 
-rocksdb::IOStatus LazyDirectoryFileSystem::NewDirectory(const std::string& path,
-                                                const IOOptions& /*options*/,
-                                                std::unique_ptr<rocksdb::FSDirectory>* result,
-                                                IODebugContext* /*debug*/) {
-    *result = std::make_unique<OnDemandFolder>(*target(), path);
+rocksdb::IOStatus LazyDirectoryFileSystem::NewDirectory(
+    const std::string& path, const IOOptions& /*options*/,
+    std::unique_ptr<rocksdb::FSDirectory>* result, IODebugContext* /*debug*/) {
+    *result = std::make_unique<LazyDirectory>(*target(), path);
     return IOStatus::OK();
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file system for RocksDB that opens a folder only while it synchronises it: RocksDB would keep
-// one descriptor for each column family it made, in each of thousands of small stores. Private to
-// store. Thread safety: as the file system below. Ownership: shares that; folders borrow it.
-// Errors: of the synchronising; a folder that is not there shows then.
+// A RocksDB file system that opens a directory only while syncing it. RocksDB would otherwise hold
+// one descriptor per column family, in each of thousands of small stores.
+// Thread safety: the same as the wrapped file system.
+// Ownership: shares the wrapped file system, which its directory objects borrow.
+// Errors: a missing directory is reported by the sync instead of NewDirectory().
 #pragma once
 
 #include <memory>
@@ -15,7 +16,7 @@ class LazyDirectoryFileSystem final : public rocksdb::FileSystemWrapper {
   public:
     using FileSystemWrapper::FileSystemWrapper;
 
-    [[nodiscard]] const char* Name() const override { return "OnDemandFolders"; }
+    [[nodiscard]] const char* Name() const override { return "LazyDirectoryFileSystem"; }
     rocksdb::IOStatus NewDirectory(const std::string& path, const rocksdb::IOOptions& options,
                                    std::unique_ptr<rocksdb::FSDirectory>* result,
                                    rocksdb::IODebugContext* debug) override;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file system for RocksDB that says "no space" where a quota is used up, too: RocksDB 7.8 knows
-// the one errno, ENOSPC (env/io_posix.cc), and takes EDQUOT for a disk that fails, after which it
-// does not even read. Private to store. Thread safety: as the file system below. Ownership: shares
-// that. Errors: those of below, with that change.
+// A RocksDB file system that reports an exceeded quota as "no space". RocksDB 7.8 recognizes only
+// ENOSPC (env/io_posix.cc). It treats EDQUOT as a disk failure, after which even reads fail.
+// Thread safety: the same as the wrapped file system.
+// Ownership: shares the wrapped file system.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ class QuotaErrorFileSystem final : public rocksdb::FileSystemWrapper {
     using Debug = rocksdb::IODebugContext;
     using NewFile = std::unique_ptr<rocksdb::FSWritableFile>;
 
-    [[nodiscard]] const char* Name() const override { return "QuotaErrors"; }
+    [[nodiscard]] const char* Name() const override { return "QuotaErrorFileSystem"; }
     rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                       NewFile* result, Debug* debug) override;
     rocksdb::IOStatus ReopenWritableFile(const std::string& path,

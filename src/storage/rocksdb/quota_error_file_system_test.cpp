@@ -16,7 +16,7 @@ namespace {
 
 using rocksdb::IOStatus;
 
-/// A disk whose quota is used up now and then, as RocksDB tells of it.
+/// A disk whose quota can be exhausted on demand. It returns the status that RocksDB would.
 class QuotaDisk final : public rocksdb::FileSystemWrapper {
   public:
     using FileSystemWrapper::FileSystemWrapper;
@@ -24,13 +24,13 @@ class QuotaDisk final : public rocksdb::FileSystemWrapper {
     IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* result,
                              rocksdb::IODebugContext* debug) override {
-        if (is_used_up) return rejection();
-        auto made = target()->NewWritableFile(path, options, result, debug);
-        if (made.ok()) *result = std::make_unique<File>(std::move(*result), is_used_up);
-        return made;
+        if (is_exhausted) return rejection();
+        auto status = target()->NewWritableFile(path, options, result, debug);
+        if (status.ok()) *result = std::make_unique<File>(std::move(*result), is_exhausted);
+        return status;
     }
 
-    std::atomic<bool> is_used_up{false};
+    std::atomic<bool> is_exhausted{false};
 
   private:
     static IOStatus rejection() {
@@ -38,21 +38,21 @@ class QuotaDisk final : public rocksdb::FileSystemWrapper {
     }
     class File final : public rocksdb::FSWritableFileOwnerWrapper {
       public:
-        File(std::unique_ptr<rocksdb::FSWritableFile> file, const std::atomic<bool>& is_used_up)
-            : FSWritableFileOwnerWrapper(std::move(file)), is_used_up_(is_used_up) {}
+        File(std::unique_ptr<rocksdb::FSWritableFile> file, const std::atomic<bool>& is_exhausted)
+            : FSWritableFileOwnerWrapper(std::move(file)), is_exhausted_(is_exhausted) {}
         using FSWritableFileWrapper::Append;
         IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                         rocksdb::IODebugContext* debug) override {
-            if (is_used_up_) return rejection();
+            if (is_exhausted_) return rejection();
             return target()->Append(data, options, debug);
         }
 
       private:
-        const std::atomic<bool>& is_used_up_;
+        const std::atomic<bool>& is_exhausted_;
     };
 };
 
-TEST(QuotaErrorsTest, AStoreReadsOnAndWritesAgainOnceThereIsRoom) {
+TEST(QuotaErrorFileSystemTest, StoreStaysReadableAndResumesWrites) {
     const auto directory = ::testing::TempDir() + "/quota_errors_test";
     ASSERT_TRUE(remove_tree(directory).ok());
     const auto disk = std::make_shared<QuotaDisk>(rocksdb::FileSystem::Default());
@@ -68,14 +68,14 @@ TEST(QuotaErrorsTest, AStoreReadsOnAndWritesAgainOnceThereIsRoom) {
         return store->write(batch, Sync::kSync);
     };
     ASSERT_TRUE(put("before").ok());
-    disk->is_used_up = true;
-    EXPECT_EQ(put("refused").error().code, ErrorCode::kInsufficientStorage);
+    disk->is_exhausted = true;
+    EXPECT_EQ(put("rejected").error().code, ErrorCode::kInsufficientStorage);
     EXPECT_EQ(store->get(0, "before").value(), "value");
-    disk->is_used_up = false;
+    disk->is_exhausted = false;
     const auto until = Deadline::after(std::chrono::seconds(20));
     auto written = put("after");
     while (!written.ok() && !until.passed()) {
-        // From some states it cannot resume: then whoever has the store opens it anew.
+        // RocksDB cannot resume from some states, and the owner must then reopen the store.
         if (written.error().code == ErrorCode::kIo) {
             store.reset();
             store = open();
@@ -83,7 +83,7 @@ TEST(QuotaErrorsTest, AStoreReadsOnAndWritesAgainOnceThereIsRoom) {
         written = put("after");
     }
     EXPECT_TRUE(written.ok());
-    EXPECT_EQ(store->get(0, "refused").value(), std::nullopt);
+    EXPECT_EQ(store->get(0, "rejected").value(), std::nullopt);
     store.reset();
     ASSERT_TRUE(remove_tree(directory).ok());
 }

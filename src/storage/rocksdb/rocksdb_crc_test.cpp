@@ -17,8 +17,8 @@ namespace {
 using Extend = std::uint32_t (*)(std::uint32_t, const char*, std::size_t);
 constexpr const char* kSymbol = "_ZN7rocksdb6crc32c6ExtendEjPKcm";
 
-// RFC 3720, B.4.
-TEST(RocksdbCrc, GivesTheSumsOfTheStandard) {
+// The test vectors are from RFC 3720, appendix B.4.
+TEST(RocksdbCrc, MatchesStandardTestVectors) {
     const std::string zeros(32, '\0');
     const std::string ones(32, '\xff');
     EXPECT_EQ(rocksdb::crc32c::Extend(0, zeros.data(), zeros.size()), 0x8a9136aaU);
@@ -28,21 +28,21 @@ TEST(RocksdbCrc, GivesTheSumsOfTheStandard) {
               0xe3069283U);
 }
 
-TEST(RocksdbCrc, IsWhatTheLibraryCallsAndTheSameAsItsOwn) {
+TEST(RocksdbCrc, OverridesAndMatchesTheLibraryFunction) {
     EXPECT_EQ(&rocksdb::crc32c::Extend, &qdrantd_rocksdb_crc);
     if (dlsym(RTLD_NEXT, kSymbol) != nullptr) {
-        // The shared library asks the dynamic linker.
+        // The shared library resolves the symbol through the dynamic linker.
         EXPECT_EQ(dlsym(RTLD_DEFAULT, kSymbol), reinterpret_cast<void*>(&qdrantd_rocksdb_crc));
     }
     void* library = dlopen("librocksdb.so", RTLD_NOW | RTLD_LOCAL);
     ASSERT_NE(library, nullptr) << dlerror();
-    void* own = dlsym(library, kSymbol);
-    ASSERT_NE(own, nullptr) << "the library has renamed it";
-    ASSERT_NE(own, reinterpret_cast<void*>(&qdrantd_rocksdb_crc));
+    void* original = dlsym(library, kSymbol);
+    ASSERT_NE(original, nullptr) << "RocksDB has renamed the function";
+    ASSERT_NE(original, reinterpret_cast<void*>(&qdrantd_rocksdb_crc));
     std::string text;
     for (int i = 0; i < 300; ++i) {
         EXPECT_EQ(rocksdb::crc32c::Extend(7, text.data(), text.size()),
-                  reinterpret_cast<Extend>(own)(7, text.data(), text.size()));
+                  reinterpret_cast<Extend>(original)(7, text.data(), text.size()));
         text.push_back(static_cast<char>(i * 37));
     }
 }

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kKiB = 1024;
 constexpr std::size_t kMiB = 1024 * kKiB;
 
-/// Sends RocksDB's own log to ours: no file and no descriptor per shard.
+/// Forwards RocksDB's log to ours, which saves a file and a descriptor per shard.
 class ForwardingLogger final : public rocksdb::Logger {
   public:
     ForwardingLogger() : rocksdb::Logger(rocksdb::InfoLogLevel::WARN_LEVEL) {}
@@ -34,12 +34,12 @@ class ForwardingLogger final : public rocksdb::Logger {
 
   private:
     static void forward(rocksdb::InfoLogLevel level, const char* format, va_list arguments) {
-        const auto ours =
+        const auto our_level =
             level >= rocksdb::InfoLogLevel::ERROR_LEVEL ? LogLevel::kWarn : LogLevel::kDebug;
-        if (!log_enabled(ours)) return;
+        if (!log_enabled(our_level)) return;
         char line[1024];
         std::vsnprintf(line, sizeof line, format, arguments);
-        log_at(ours, "rocksdb", "message", "text={:?}", std::string_view(line));
+        log_at(our_level, "rocksdb", "rocksdb_message", "text={:?}", std::string_view(line));
     }
 };
 
@@ -57,12 +57,13 @@ std::size_t write_buffer_bytes(ColumnFamilyKind kind) {
     return 2 * kMiB;
 }
 
-rocksdb::BlockBasedTableOptions table_options(ColumnFamilyKind kind, const SharedResources::Rep& shared) {
+rocksdb::BlockBasedTableOptions table_options(ColumnFamilyKind kind,
+                                              const SharedResources::Rep& shared) {
     rocksdb::BlockBasedTableOptions table;
     table.checksum = rocksdb::kXXH3;
     table.format_version = 5;
     table.block_cache = shared.block_cache;
-    // Index and filter blocks live in the shared cache: memory stays bounded over many shards.
+    // Index and filter blocks live in the shared cache, so memory stays bounded with many shards.
     table.cache_index_and_filter_blocks = true;
     table.cache_index_and_filter_blocks_with_high_priority = true;
     table.pin_l0_filter_and_index_blocks_in_cache = false;
@@ -83,7 +84,7 @@ rocksdb::DBOptions database_options(const SharedResources::Rep& shared) {
     options.info_log_level = rocksdb::InfoLogLevel::WARN_LEVEL;
     options.write_buffer_manager = shared.write_buffers;
     options.create_missing_column_families = false;
-    // Damage is found, not worked around.
+    // Report corruption instead of working around it.
     options.paranoid_checks = true;
     options.flush_verify_memtable_count = true;
     options.fail_if_options_file_error = true;
@@ -91,41 +92,42 @@ rocksdb::DBOptions database_options(const SharedResources::Rep& shared) {
     options.verify_sst_unique_id_in_manifest = true;
     options.skip_checking_sst_file_sizes_on_db_open = false;
     options.best_efforts_recovery = false;
-    // A power loss may leave anything behind the last sync, so recovery must stop at the first bad
-    // record instead of refusing. It would also stop at damage before the last sync: the durable
-    // mark outside the WAL tells the two apart (shard/durable_mark.hpp).
+    // A power loss may leave garbage after the last sync, so recovery must stop at the first bad
+    // record instead of failing. It also stops at corruption before the last sync; the durable
+    // watermark outside the WAL distinguishes the two (shard/log/durable_watermark.hpp).
     options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     options.recycle_log_file_num = 0;
-    // All families are flushed together, so that tables never disagree about how far they reach.
+    // Flush all column families together, so that their tables always reach the same position.
     options.atomic_flush = true;
     options.manual_wal_flush = false;
     options.use_fsync = false;
-    options.allow_fallocate =
-        false;  // thousands of small stores would reserve space they never use
+    // Thousands of small stores would preallocate space that they never use.
+    options.allow_fallocate = false;
     options.avoid_flush_during_recovery = false;
     options.max_total_wal_size = 96 * kMiB;
     options.bytes_per_sync = 1 * kMiB;
     options.wal_bytes_per_sync = 0;
     options.max_open_files = kOpenTablesMax;
-    options.table_cache_numshardbits = 1;               // of that cache, which few threads share
-    options.writable_file_max_buffer_size = 16 * kKiB;  // taken by each WAL and manifest at once
+    options.table_cache_numshardbits = 1;               // few threads share the table cache
+    options.writable_file_max_buffer_size = 16 * kKiB;  // allocated up front per WAL and manifest
     options.max_file_opening_threads = 1;
     options.max_background_jobs = 2;
     options.max_subcompactions = 1;
-    // Version 7.8 may name a WAL that it deletes when it changes to a new manifest (upstream's
-    // #10892, mended in 7.10), and such a store would not open though nothing is lost. Each opening
-    // begins a new one, and until then some TB fit into this.
+    // When RocksDB 7.8 switches to a new manifest, it may list a WAL that it then deletes (upstream
+    // issue 10892, fixed in 7.10), and the store no longer opens although nothing is lost. This
+    // size avoids a switch for several TB of writes, and every open starts a new manifest.
     options.max_manifest_file_size = 512 * kMiB;
     options.stats_dump_period_sec = 0;
     options.stats_persist_period_sec = 0;
     options.skip_stats_update_on_db_open = true;
     options.allow_concurrent_memtable_write = false;  // one writer per shard
     options.enable_write_thread_adaptive_yield = false;
-    options.max_bgerror_resume_count = 0;  // write() resumes, when a write comes
+    options.max_bgerror_resume_count = 0;  // the next write() resumes instead
     return options;
 }
 
-rocksdb::ColumnFamilyOptions family_options(ColumnFamilyKind kind, const SharedResources::Rep& shared) {
+rocksdb::ColumnFamilyOptions family_options(ColumnFamilyKind kind,
+                                            const SharedResources::Rep& shared) {
     rocksdb::ColumnFamilyOptions options;
     options.write_buffer_size = write_buffer_bytes(kind);
     options.arena_block_size = kind == ColumnFamilyKind::kSmall ? 8 * kKiB : 32 * kKiB;
@@ -158,8 +160,8 @@ rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& s
 }
 
 SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()) {
-    auto* below = options.env != nullptr ? options.env : rocksdb::Env::Default();
-    rep_->files = std::make_shared<QuotaErrorFileSystem>(below->GetFileSystem());
+    auto* base_env = options.env != nullptr ? options.env : rocksdb::Env::Default();
+    rep_->files = std::make_shared<QuotaErrorFileSystem>(base_env->GetFileSystem());
     rep_->env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(rep_->files));
     rocksdb::LRUCacheOptions cache;
     cache.capacity = options.block_cache_bytes;
@@ -182,9 +184,9 @@ SharedResources::~SharedResources() = default;
 
 void set_write_reserve(SharedResources& shared, std::shared_ptr<WriteReserve> reserve) {
     auto& rep = shared.rep();
-    // Threads are of the system's environment below, and stay.
-    rep.env = rocksdb::NewCompositeEnv(
-        std::make_shared<LazyDirectoryFileSystem>(std::make_shared<WriteReserveFileSystem>(rep.files, reserve)));
+    // The background threads belong to the default Env, so replacing the wrapper keeps them.
+    rep.env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(
+        std::make_shared<WriteReserveFileSystem>(rep.files, reserve)));
     rep.reserve = std::move(reserve);
 }
 

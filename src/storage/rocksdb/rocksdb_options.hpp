@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every RocksDB option that matters, set on purpose (reasons: docs/formats/shard-store.md).
-// Private to store. Thread safety: free functions.
+// The RocksDB options, all set explicitly. docs/formats/shard-store.md gives the reasons.
 #pragma once
 
 #include <memory>
@@ -18,22 +17,23 @@
 namespace qdrantd::storage {
 
 struct SharedResources::Rep {
-    std::shared_ptr<rocksdb::FileSystem> files;  // below `env`
+    std::shared_ptr<rocksdb::FileSystem> files;  // wrapped by `env`
     std::unique_ptr<rocksdb::Env> env;
-    std::shared_ptr<WriteReserve> reserve;  // null: none
+    std::shared_ptr<WriteReserve> reserve;  // may be null
     std::shared_ptr<rocksdb::Cache> block_cache;
     std::shared_ptr<rocksdb::WriteBufferManager> write_buffers;
     std::shared_ptr<rocksdb::Logger> logger;
-    /// What the two take, for GET /metrics.
+    /// The memory usage of the block cache and the write buffers, for GET /metrics.
     std::optional<MemoryGauge> cached, buffered;
 };
 
-/// Table files that one store keeps open.
+/// The number of table files that one store may keep open.
 inline constexpr int kOpenTablesMax = 128;
 
 rocksdb::DBOptions database_options(const SharedResources::Rep& shared);
-rocksdb::ColumnFamilyOptions family_options(ColumnFamilyKind kind, const SharedResources::Rep& shared);
-/// For the family RocksDB insists on; nothing is kept in it.
+rocksdb::ColumnFamilyOptions family_options(ColumnFamilyKind kind,
+                                            const SharedResources::Rep& shared);
+/// For RocksDB's mandatory default column family, which stays empty.
 rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& shared);
 
 }  // namespace qdrantd::storage

@@ -29,9 +29,10 @@ namespace {
 constexpr Duration kResumePause = std::chrono::milliseconds(200);
 constexpr int kBusyResumesMax = 10;
 constexpr std::size_t kProbeBytes = 256UL << 10;
-/// Less that is erased is left to the compaction that writes bring.
-constexpr std::uint64_t kRewrittenLeast = 1UL << 20;
-constexpr std::uint64_t kRewrittenShare = 4;  // of the files of a family, at least one in so many
+/// An erased range that is smaller than this is left to regular compaction.
+constexpr std::uint64_t kCompactionBytesMin = 1UL << 20;
+// So is one that takes up less than 1/n of its column family's files.
+constexpr std::uint64_t kCompactionDeadShareDivisor = 4;
 
 constexpr std::size_t kReadAhead = 256UL << 10;
 
@@ -113,21 +114,23 @@ class RocksdbStore final : public KvStore {
     ~RocksdbStore() override {
         for (auto* handle : handles_) {
             const auto status = db_->DestroyColumnFamilyHandle(handle);
-            if (!status.ok()) log_warn("store", "close", "error={:?}", status.ToString());
+            if (!status.ok())
+                log_warn("store", "store_close_failed", "error={:?}", status.ToString());
         }
         const auto status = db_->Close();
-        if (!status.ok()) log_warn("store", "close", "error={:?}", status.ToString());
+        if (!status.ok()) log_warn("store", "store_close_failed", "error={:?}", status.ToString());
     }
 
-    /// All at once, for RocksDB writes its options, with two synchronisations, after each call.
+    /// Creates them in one call, because RocksDB rewrites its options file, with two syncs, per
+    /// call.
     Status add_families(const std::vector<rocksdb::ColumnFamilyDescriptor>& families) {
-        std::vector<rocksdb::ColumnFamilyHandle*> made;
-        const auto status = db_->CreateColumnFamilies(families, &made);
-        // Some may have been made even so, or all, when only writing the options failed.
-        handles_.insert(handles_.end(), made.begin(), made.end());
+        std::vector<rocksdb::ColumnFamilyHandle*> created;
+        const auto status = db_->CreateColumnFamilies(families, &created);
+        // Even on failure some may exist, or all if only the options file could not be written.
+        handles_.insert(handles_.end(), created.begin(), created.end());
         return to_result(status);
     }
-    /// Family i of ours is RocksDB's number i + 1.
+    /// Checks that our column family i has RocksDB's id i + 1.
     [[nodiscard]] bool is_numbered() const {
         for (std::size_t i = 0; i < handles_.size(); ++i) {
             if (handles_[i]->GetID() != i) return false;
@@ -160,19 +163,19 @@ class RocksdbStore final : public KvStore {
         return out;
     }
 
-    // noexcept: RocksDB holds its locks and queues without owners that unwinding would release, so
-    // a failed allocation inside its writing ends the process.
+    // This is noexcept because RocksDB does not release its locks and queues during unwinding, so a
+    // failed allocation inside a write must terminate the process.
     Status write(WriteBatch& batch, Sync sync) noexcept override {
         QD_TRY(resume_if_needed());
         rocksdb::WriteOptions options;
         options.sync = sync == Sync::kSync;
         options.disableWAL = false;
-        return note(db_->Write(options, &batch.rep().batch));
+        return handle_write_status(db_->Write(options, &batch.rep().batch));
     }
 
     Status sync_wal() noexcept override {
         QD_TRY(resume_if_needed());
-        return note(db_->SyncWAL());
+        return handle_write_status(db_->SyncWAL());
     }
 
     Status flush() noexcept override {
@@ -180,12 +183,12 @@ class RocksdbStore final : public KvStore {
         rocksdb::FlushOptions options;
         options.wait = true;
         options.allow_write_stall = true;
-        return note(db_->Flush(options, handles_));
+        return handle_write_status(db_->Flush(options, handles_));
     }
 
     [[nodiscard]] std::uint64_t unflushed_bytes() const override {
         std::uint64_t bytes = 0;
-        // Of all families at once; a store that is closing has none worth counting.
+        // The property may be unavailable while the store closes, and then counts as 0.
         db_->GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
         return bytes;
     }
@@ -205,7 +208,8 @@ class RocksdbStore final : public KvStore {
                                                std::move(lower), std::move(upper));
     }
 
-    Status reclaim(ColumnFamily family, std::string_view begin, std::string_view end) noexcept override {
+    Status reclaim(ColumnFamily family, std::string_view begin,
+                   std::string_view end) noexcept override {
         const auto first = slice(begin);
         const auto last = slice(end);
         const rocksdb::RangePtr range(&first, &last);
@@ -221,7 +225,7 @@ class RocksdbStore final : public KvStore {
         return to_result(db_->SuggestCompactRange(handle(family), &first, &last));
     }
 
-    /// Tables that nothing was merged with yet are neither deleted nor compacted by the above.
+    /// reclaim() neither deletes nor compacts tables that have not been merged with others yet.
     Status compact_reclaimed(std::atomic<bool>& stopping) noexcept override {
         const auto ranges = *reclaimed_.lock();
         for (const auto& [family, range] : ranges) {
@@ -234,11 +238,11 @@ class RocksdbStore final : public KvStore {
             options.canceled = &stopping;
             const auto status = db_->CompactRange(options, handle(family), &begin, &end);
             if (stopping) return {};
-            if (!status.ok()) return note(status);
+            if (!status.ok()) return handle_write_status(status);
             const auto reclaimed = reclaimed_.lock();
-            // Not what was reclaimed meanwhile.
-            const auto known = reclaimed->find(family);
-            if (known->second == range) reclaimed->erase(known);
+            // Keep the entry if more has been reclaimed meanwhile.
+            const auto entry = reclaimed->find(family);
+            if (entry->second == range) reclaimed->erase(entry);
         }
         return {};
     }
@@ -253,7 +257,7 @@ class RocksdbStore final : public KvStore {
         for (auto* family : handles_) {
             const auto status = db_->CompactRange(options, family, nullptr, nullptr);
             if (stopping) return Error{ErrorCode::kCancelled, "the store is closing"};
-            QD_TRY(note(status));
+            QD_TRY(handle_write_status(status));
         }
         return {};
     }
@@ -261,17 +265,17 @@ class RocksdbStore final : public KvStore {
     Status create_checkpoint(const std::string& path) noexcept override {
         QD_TRY(resume_if_needed());
         rocksdb::Checkpoint* raw = nullptr;
-        const auto made = rocksdb::Checkpoint::Create(db_.get(), &raw);
-        if (!made.ok()) return to_error(made);
-        const std::unique_ptr<rocksdb::Checkpoint> copier(raw);
-        // Tables are written out first, so that little of the WAL has to be copied.
-        return note(copier->CreateCheckpoint(path, 0));
+        const auto status = rocksdb::Checkpoint::Create(db_.get(), &raw);
+        if (!status.ok()) return to_error(status);
+        const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
+        // Flush first, so that little of the WAL has to be copied.
+        return handle_write_status(checkpoint->CreateCheckpoint(path, 0));
     }
 
     [[nodiscard]] std::optional<std::string> missing_file() const {
-        const auto first = look_for_missing_file();
-        // A flush or a compaction may have replaced the file during the first look.
-        return first && first == look_for_missing_file() ? first : std::nullopt;
+        const auto first = scan_for_missing_file();
+        // A flush or a compaction may have replaced the file during the first scan.
+        return first && first == scan_for_missing_file() ? first : std::nullopt;
     }
 
     [[nodiscard]] std::uint64_t disk_bytes() const override { return directory_bytes(path_); }
@@ -290,29 +294,29 @@ class RocksdbStore final : public KvStore {
     [[nodiscard]] std::uint64_t estimated_bytes(ColumnFamily family) const override {
         std::uint64_t files = 0;
         std::uint64_t memory = 0;
-        // Either may be missing from a store that is closing; then it holds nothing worth counting.
+        // The properties may be unavailable while the store closes, and then count as 0.
         db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kEstimateLiveDataSize, &files);
         db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kCurSizeAllMemTables, &memory);
         return files + memory;
     }
 
     [[nodiscard]] ColumnFamilyUsage family_usage(ColumnFamily family) const override {
-        ColumnFamilyUsage use;
+        ColumnFamilyUsage usage;
         db_->GetIntProperty(handle(family), rocksdb::DB::Properties::kCurSizeAllMemTables,
-                            &use.memory);
+                            &usage.memory);
         rocksdb::ColumnFamilyMetaData tables;
         db_->GetColumnFamilyMetaData(handle(family), &tables);
         for (const auto& level : tables.levels) {
             for (const auto& file : level.files) {
-                use.disk += file.size;
-                use.cached += cached_file_bytes(file.directory + "/" + file.relative_filename);
+                usage.disk += file.size;
+                usage.cached += cached_file_bytes(file.directory + "/" + file.relative_filename);
             }
         }
-        return use;
+        return usage;
     }
 
   private:
-    [[nodiscard]] std::optional<std::string> look_for_missing_file() const {
+    [[nodiscard]] std::optional<std::string> scan_for_missing_file() const {
         std::vector<rocksdb::LiveFileMetaData> tables;
         db_->GetLiveFilesMetaData(&tables);
         std::vector<std::string> listed;
@@ -335,7 +339,7 @@ class RocksdbStore final : public KvStore {
         return std::nullopt;
     }
 
-    /// All keys of `range` are erased.
+    /// REQUIRES: all keys in `range` are erased.
     [[nodiscard]] bool is_worth_rewriting(ColumnFamily family, const rocksdb::Range& range) const {
         rocksdb::SizeApproximationOptions options;
         options.include_memtables = true;
@@ -344,14 +348,15 @@ class RocksdbStore final : public KvStore {
         const auto status = db_->GetApproximateSizes(options, handle(family), &range, 1, &dead);
         rocksdb::ColumnFamilyMetaData files;
         db_->GetColumnFamilyMetaData(handle(family), &files);
-        return status.ok() && dead >= kRewrittenLeast && dead >= files.size / kRewrittenShare;
+        return status.ok() && dead >= kCompactionBytesMin &&
+               dead >= files.size / kCompactionDeadShareDivisor;
     }
     [[nodiscard]] rocksdb::ColumnFamilyHandle* handle(ColumnFamily family) const {
         QD_ASSERT(family + kFirstFamilyId < handles_.size());
         return handles_[family + kFirstFamilyId];
     }
 
-    Status note(const rocksdb::Status& status) {
+    Status handle_write_status(const rocksdb::Status& status) {
         if (status.ok()) return {};
         if (no_space(status)) {
             stopped_.store(true);
@@ -360,7 +365,7 @@ class RocksdbStore final : public KvStore {
         return to_error(status);
     }
 
-    /// After "no space left" RocksDB refuses writes until it is told to go on.
+    /// After running out of space, RocksDB rejects writes until Resume() is called.
     Status resume_if_needed() {
         if (!stopped_.load(std::memory_order_relaxed)) return {};
         const Error full{ErrorCode::kInsufficientStorage,
@@ -369,51 +374,52 @@ class RocksdbStore final : public KvStore {
         resume_after_.store(SystemClock::instance().now() + kResumePause);
         const auto status = db_->Resume();
         if (!status.ok()) {
-            // Some states it cannot resume from; with space at hand only opening it anew helps.
+            // RocksDB cannot resume from some states. If there is space, only reopening helps.
             if (!has_space()) return full;
-            // Its own recovery is under way; give it a while before the store is opened anew.
+            // RocksDB's own recovery is running. Give it some time before reopening the store.
             if (status.IsBusy() && ++busy_resumes_ < kBusyResumesMax) return full;
-            log_warn("store", "not_resumed", "path={} error={:?}", path_, status.ToString());
+            log_warn("store", "store_resume_failed", "path={} error={:?}", path_,
+                     status.ToString());
             return Error{
                 ErrorCode::kIo,
-                fmt::format("No space left on device: {} does not resume and is opened anew: {}",
+                fmt::format("No space left on device: {} cannot resume and will be reopened: {}",
                             path_, status.ToString())};
         }
         busy_resumes_.store(0);
         stopped_.store(false);
-        log_info("store", "resumed", "path={}", path_);
+        log_info("store", "store_resumed", "path={}", path_);
         return {};
     }
 
-    /// Can what is held in memory be written out? Opening the store anew begins with that, and
-    /// without room for it reads would end, too. Asked of the disk: quotas show no other way.
+    /// Returns whether the memtables can be flushed. Reopening starts with a flush, and if that
+    /// failed, reads would stop too. It allocates a probe file, because only that reveals a quota.
     [[nodiscard]] bool has_space() const {
-        const auto made = reserve_ ? reserve_->release_count() : 0;
-        return takes_probe() || (reserve_ && reserve_->release_space(made) && takes_probe());
+        const auto releases = reserve_ ? reserve_->release_count() : 0;
+        return probe_fits() || (reserve_ && reserve_->release_space(releases) && probe_fits());
     }
-    [[nodiscard]] bool takes_probe() const {
+    [[nodiscard]] bool probe_fits() const {
         const auto probe = path_ + ".probe";
         const int file = ::open(probe.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
         if (file < 0) return false;
         const auto bytes = static_cast<off_t>(kProbeBytes + unflushed_bytes());
-        const int refused = ::posix_fallocate(file, 0, bytes);
+        const int error_number = ::posix_fallocate(file, 0, bytes);
         ::close(file);
         const auto removed = remove_file(probe);
-        return refused == 0 && removed.ok();
+        return error_number == 0 && removed.ok();
     }
 
     const std::string path_;
-    const std::shared_ptr<WriteReserve> reserve_;  // null: none
+    const std::shared_ptr<WriteReserve> reserve_;  // may be null
     const std::unique_ptr<rocksdb::DB> db_;
     std::vector<rocksdb::ColumnFamilyHandle*> handles_;  // constant once open
-    /// Of each family, from the first erased key to behind the last one.
+    /// For each column family, the smallest key range that covers everything reclaimed.
     Guarded<std::map<ColumnFamily, std::pair<std::string, std::string>>> reclaimed_;
     std::atomic<bool> stopped_{false};
     std::atomic<TimePoint> resume_after_{TimePoint{}};
-    std::atomic<int> busy_resumes_{0};  // in a row
+    std::atomic<int> busy_resumes_{0};  // consecutive attempts
 };
 
-/// The first families of those wanted, in the same order, or a store of something else.
+/// Checks that the existing column families are a prefix of the expected ones.
 Status check_families(const std::string& path, const std::vector<ColumnFamilySpec>& families,
                       const std::vector<std::string>& present) {
     bool same = !present.empty() && present.size() <= families.size() + 1;
@@ -421,13 +427,13 @@ Status check_families(const std::string& path, const std::vector<ColumnFamilySpe
         same = present[i] == families[i - 1].name;
     }
     if (same) return {};
-    return Error{ErrorCode::kFormat, fmt::format("{}: other column families than expected", path)};
+    return Error{ErrorCode::kFormat, fmt::format("{}: unexpected column families", path)};
 }
 
-/// Of the one RocksDB insists on and the first `count` of ours.
-std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(const std::vector<ColumnFamilySpec>& families,
-                                                         std::size_t count,
-                                                         const SharedResources::Rep& shared) {
+/// Returns descriptors for the default column family and the first `count` of ours.
+std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(
+    const std::vector<ColumnFamilySpec>& families, std::size_t count,
+    const SharedResources::Rep& shared) {
     std::vector<rocksdb::ColumnFamilyDescriptor> out;
     out.emplace_back(rocksdb::kDefaultColumnFamilyName, unused_family_options(shared));
     for (std::size_t i = 0; i < count; ++i) {
@@ -436,10 +442,10 @@ std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(const std::vector<Colum
     return out;
 }
 
-/// RocksDB makes a WAL at each opening, and keeps it until something is flushed, so that a store
-/// which is only read would gather them. Those without a record say nothing when it recovers.
+/// RocksDB creates a WAL on every open and keeps it until the next flush, so a store that is only
+/// read would accumulate them. Empty ones are irrelevant to recovery.
 void remove_empty_logs(rocksdb::Env& env, const std::string& path) {
-    // The empty log of a store that is open is the one that it writes next.
+    // If the store is open elsewhere, its empty WAL is the active one and must stay.
     rocksdb::FileLock* lock = nullptr;
     if (!env.LockFile(path + "/LOCK", &lock).ok()) return;
     std::vector<std::string> names;
@@ -449,13 +455,14 @@ void remove_empty_logs(rocksdb::Env& env, const std::string& path) {
         const auto file = fmt::format("{}/{}", path, name);
         if (!name.ends_with(".log") || !env.GetFileSize(file, &bytes).ok() || bytes > 0) continue;
         const auto removed = env.DeleteFile(file);
-        if (!removed.ok()) log_warn("store", "log_kept", "error={:?}", removed.ToString());
+        if (!removed.ok())
+            log_warn("store", "empty_wal_not_removed", "error={:?}", removed.ToString());
     }
     env.UnlockFile(lock).PermitUncheckedError();
 }
 
-/// A damaged, missing or half-made store. Opening reports some damage by other statuses than
-/// corruption.
+/// Classifies a failure to open a corrupt, missing or incomplete store. RocksDB reports some
+/// corruption with other statuses than Corruption.
 Error opening_error(const rocksdb::Status& status) {
     if (status.IsIOError() && status.subcode() != rocksdb::Status::SubCode::kPathNotFound) {
         return to_error(status);
@@ -470,10 +477,10 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
                                               SharedResources& shared, OpenMode mode) {
     QD_ASSERT(families.size() < kColumnFamiliesMax);
     auto options = database_options(shared.rep());
-    // CURRENT is made last, so without it the making was interrupted, or somebody took it away.
-    const bool made = shared.rep().env->FileExists(path + "/CURRENT").ok();
+    // CURRENT is written last, so without it either creation was interrupted or it was deleted.
+    const bool exists = shared.rep().env->FileExists(path + "/CURRENT").ok();
     std::size_t present = 0;
-    if (made) {
+    if (exists) {
         std::vector<std::string> names;
         const auto status = rocksdb::DB::ListColumnFamilies(options, path, &names);
         if (!status.ok()) return opening_error(status);
@@ -481,23 +488,22 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
         present = names.size() - 1;
     }
     if (present < families.size() && mode != OpenMode::kOpenOrCreate) {
-        return Error{made ? ErrorCode::kFormat : ErrorCode::kChecksum,
-                     fmt::format("{}: no complete store here", path)};
+        return Error{exists ? ErrorCode::kFormat : ErrorCode::kChecksum,
+                     fmt::format("{}: the store is missing or incomplete", path)};
     }
-    if (!made) QD_TRY(create_directories_durably(path));
-    if (made && mode != OpenMode::kReadOnly) remove_empty_logs(*shared.rep().env, path);
-    options.create_if_missing = !made;
+    if (!exists) QD_TRY(create_directories_durably(path));
+    if (exists && mode != OpenMode::kReadOnly) remove_empty_logs(*shared.rep().env, path);
+    options.create_if_missing = !exists;
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     rocksdb::DB* raw = nullptr;
-    const auto wanted = descriptors(families, present, shared.rep());
+    const auto existing = descriptors(families, present, shared.rep());
     const auto status = mode == OpenMode::kReadOnly
-                            ? rocksdb::DB::OpenForReadOnly(options, path, wanted, &handles, &raw)
-                            : rocksdb::DB::Open(options, path, wanted, &handles, &raw);
-    if (!status.ok()) return made ? opening_error(status) : to_error(status);
+                            ? rocksdb::DB::OpenForReadOnly(options, path, existing, &handles, &raw)
+                            : rocksdb::DB::Open(options, path, existing, &handles, &raw);
+    if (!status.ok()) return exists ? opening_error(status) : to_error(status);
     auto store = std::make_unique<RocksdbStore>(path, std::unique_ptr<rocksdb::DB>(raw),
                                                 std::move(handles), write_reserve_of(shared));
-    // Not made by Open: where RocksDB fails while it makes them there, it forgets a handle and
-    // asserts.
+    // Do not let Open() create them: if it fails halfway, RocksDB leaks a handle and asserts.
     std::vector<rocksdb::ColumnFamilyDescriptor> missing;
     for (std::size_t i = present; i < families.size(); ++i) {
         missing.emplace_back(families[i].name, family_options(families[i].kind, shared.rep()));
@@ -505,7 +511,7 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
     if (!missing.empty()) QD_TRY(store->add_families(missing));
     if (!store->is_numbered()) {
         return Error{ErrorCode::kFormat,
-                     fmt::format("{}: column families are numbered in another order", path)};
+                     fmt::format("{}: column families are in an unexpected order", path)};
     }
     return std::unique_ptr<KvStore>(std::move(store));
 }

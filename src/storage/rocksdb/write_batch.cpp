@@ -10,14 +10,14 @@ namespace qdrantd::storage {
 
 namespace {
 
-/// All a batch needs of a column family: its number and its order.
+/// A stand-alone handle with all that a batch needs: the id and the comparator.
 class NumberedFamily final : public rocksdb::ColumnFamilyHandle {
   public:
     explicit NumberedFamily(std::uint32_t id) : id_(id) {}
     const std::string& GetName() const override { return name_; }
     std::uint32_t GetID() const override { return id_; }
     rocksdb::Status GetDescriptor(rocksdb::ColumnFamilyDescriptor* /*out*/) override {
-        return rocksdb::Status::NotSupported("a number, not a family");
+        return rocksdb::Status::NotSupported("this handle has only an id");
     }
     const rocksdb::Comparator* GetComparator() const override {
         return rocksdb::BytewiseComparator();
@@ -30,11 +30,11 @@ class NumberedFamily final : public rocksdb::ColumnFamilyHandle {
 
 rocksdb::ColumnFamilyHandle* handle_of(ColumnFamily family) {
     static std::array<std::unique_ptr<NumberedFamily>, kColumnFamiliesMax> handles = [] {
-        std::array<std::unique_ptr<NumberedFamily>, kColumnFamiliesMax> made;
+        std::array<std::unique_ptr<NumberedFamily>, kColumnFamiliesMax> created;
         for (ColumnFamily i = 0; i < kColumnFamiliesMax; ++i) {
-            made[i] = std::make_unique<NumberedFamily>(i + kFirstFamilyId);
+            created[i] = std::make_unique<NumberedFamily>(i + kFirstFamilyId);
         }
-        return made;
+        return created;
     }();
     QD_ASSERT(family < kColumnFamiliesMax);
     return handles[family].get();
@@ -42,7 +42,7 @@ rocksdb::ColumnFamilyHandle* handle_of(ColumnFamily family) {
 
 rocksdb::Slice to_slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
-/// RocksDB's batch reports only misuse, which is our own bug.
+/// A RocksDB batch fails only on misuse, which would be our own bug.
 void check(const rocksdb::Status& status) { QD_ASSERT(status.ok()); }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The inside of a WriteBatch: RocksDB's own batch, so that bytes are copied once. A batch is made
-// without a store, so families are named by their number: family i is RocksDB's column family i + 1
-// (0 is the one RocksDB insists on), which opening verifies.
+// A WriteBatch wraps RocksDB's own batch, so that data is copied only once. A batch is built
+// without a store and therefore refers to column families by number. Our column family i has
+// RocksDB's id i + 1, because 0 is the default column family. open_rocksdb() verifies this.
 #pragma once
 
 #include <rocksdb/write_batch.h>

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file system for RocksDB that makes room where a write finds none, and goes on with it: RocksDB
-// does not hear of it, and so has nothing to recover from. Private to store. Thread safety: as the
-// file system below. Ownership: shares that and the reserve. Errors: those of below, where no room
-// can be made; also each failed synchronisation, for what it was to write may be lost.
+// A RocksDB file system that releases the write reserve and retries when a write runs out of space.
+// RocksDB never sees the error, so it has nothing to recover from.
+// Thread safety: the same as the wrapped file system.
+// Ownership: shares the wrapped file system and the reserve.
+// Errors: those of the wrapped file system if no space can be released. A failed sync is never
+// retried, because its data may be lost.
 #pragma once
 
 #include <memory>
@@ -16,14 +18,14 @@ namespace qdrantd::storage {
 
 class WriteReserveFileSystem final : public rocksdb::FileSystemWrapper {
   public:
-    WriteReserveFileSystem(const std::shared_ptr<rocksdb::FileSystem>& below,
-                  std::shared_ptr<WriteReserve> reserve)
-        : FileSystemWrapper(below), reserve_(std::move(reserve)) {}
+    WriteReserveFileSystem(const std::shared_ptr<rocksdb::FileSystem>& wrapped,
+                           std::shared_ptr<WriteReserve> reserve)
+        : FileSystemWrapper(wrapped), reserve_(std::move(reserve)) {}
     using Options = rocksdb::IOOptions;
     using Debug = rocksdb::IODebugContext;
     using NewFile = std::unique_ptr<rocksdb::FSWritableFile>;
 
-    [[nodiscard]] const char* Name() const override { return "ReservedFiles"; }
+    [[nodiscard]] const char* Name() const override { return "WriteReserveFileSystem"; }
     rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                       NewFile* result, Debug* debug) override;
     rocksdb::IOStatus CreateDir(const std::string& path, const Options& options,

@@ -13,19 +13,19 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-/// A disk without room until the reserve is gone. It takes a part of what it refuses, and does not
-/// count it, as write(2) and RocksDB's files do.
+/// A disk that is full until the reserve file is deleted. Like write(2) under a RocksDB file, a
+/// failed append writes a prefix without counting it.
 class FullDisk final : public rocksdb::FileSystemWrapper {
   public:
-    FullDisk(const std::shared_ptr<rocksdb::FileSystem>& below, std::string reserve)
-        : FileSystemWrapper(below), reserve_(std::move(reserve)) {}
+    FullDisk(const std::shared_ptr<rocksdb::FileSystem>& wrapped, std::string reserve)
+        : FileSystemWrapper(wrapped), reserve_(std::move(reserve)) {}
     [[nodiscard]] const char* Name() const override { return "FullDisk"; }
     IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* result,
                              IODebugContext* debug) override {
-        auto made = target()->NewWritableFile(path, options, result, debug);
-        if (made.ok()) *result = std::make_unique<File>(std::move(*result), reserve_);
-        return made;
+        auto status = target()->NewWritableFile(path, options, result, debug);
+        if (status.ok()) *result = std::make_unique<File>(std::move(*result), reserve_);
+        return status;
     }
 
   private:
@@ -37,10 +37,10 @@ class FullDisk final : public rocksdb::FileSystemWrapper {
         IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                         IODebugContext* debug) override {
             const bool full = file_exists(reserve_);
-            const rocksdb::Slice taken(data.data(), full ? data.size() / 3 : data.size());
-            auto status = target()->Append(taken, options, debug);
+            const rocksdb::Slice written(data.data(), full ? data.size() / 3 : data.size());
+            auto status = target()->Append(written, options, debug);
             if (full) return IOStatus::NoSpace("full");
-            size_ += taken.size();
+            size_ += written.size();
             return status;
         }
         std::uint64_t GetFileSize(const IOOptions& /*options*/,
@@ -60,14 +60,15 @@ class FullDisk final : public rocksdb::FileSystemWrapper {
     const std::string reserve_;
 };
 
-TEST(ReservedFilesTest, AWriteThatFindsNoRoomGoesOnInTheReserve) {
+TEST(WriteReserveFileSystemTest, CompletesWriteByReleasingTheReserve) {
     const auto directory = ::testing::TempDir() + "/reserved_files_test";
     ASSERT_TRUE(remove_tree(directory).ok());
     ASSERT_TRUE(create_directories_durably(directory).ok());
     const auto reserve = std::make_shared<WriteReserve>(
-        directory, WriteReserve::Sizes{.reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
+        directory,
+        WriteReserve::Sizes{.reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
     reserve->start();
-    if (directory_bytes(directory) == 0) GTEST_SKIP() << "the folder is in memory";
+    if (directory_bytes(directory) == 0) GTEST_SKIP() << "the directory is on tmpfs";
     WriteReserveFileSystem files(
         std::make_shared<FullDisk>(rocksdb::FileSystem::Default(), directory + "/write-reserve"),
         reserve);

@@ -40,7 +40,7 @@ std::string content_of(const std::string& path) {
     return {std::istreambuf_iterator<char>(in), {}};
 }
 
-/// As RocksDB's own file system reports them.
+/// Builds the status that RocksDB's own file system would return.
 IOStatus io_error(int error_number) {
     if (error_number != ENOSPC) return IOStatus::IOError("simulated: input/output error");
     auto status = IOStatus::NoSpace("simulated: no space left");
@@ -54,31 +54,31 @@ IOStatus io_error(int error_number) {
 struct FaultInjectionDisk::Impl final : public FileObserver {
     enum class Kind { kWrite, kSync, kOther };
 
-    explicit Impl(const std::string& given) : root(given), kept(given + ".kept") {}
+    explicit Impl(const std::string& path) : root(path), kept(path + ".kept") {}
 
-    // --- faults ---
+    // Fault injection.
     int step(Kind kind) {
         const std::lock_guard lock(mutex);
         return decide(kind);
     }
-    /// A sync whose power is still there has happened: what it makes durable is noted in the same
-    /// moment, since another thread may be the one that finds the power gone next.
+    /// Decides the outcome of a sync and records its effect under one lock, because another thread
+    /// may hit the power loss immediately afterwards.
     int sync_step(const std::string& path, bool in_place) {
         const std::lock_guard lock(mutex);
         const int failed = decide(Kind::kSync);
         if (failed == 0) {
-            note_synced(path, in_place);
-            note_name(path);
+            record_file_sync(path, in_place);
+            record_entry(path);
         }
         return failed;
     }
-    int folder_step(const std::string& path) {
+    int directory_step(const std::string& path) {
         const std::lock_guard lock(mutex);
         const int failed = decide(Kind::kSync);
-        if (failed == 0) note_folder_synced(path);
+        if (failed == 0) record_directory_sync(path);
         return failed;
     }
-    /// REQUIRES: the lock.
+    /// REQUIRES: `mutex` is held.
     int decide(Kind kind) {
         ++steps;
         if (off_after && (*off_after)-- == 0) {
@@ -95,14 +95,14 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
         return 0;
     }
 
-    // --- what is durable ---
+    // Tracking of durable state.
     struct File {
         std::uint64_t synced_bytes = 0;
-        std::optional<std::string> snapshot;  // of files written in place
+        std::optional<std::string> snapshot;  // for files that are written in place
     };
     using Names = std::map<std::string, Inode>;
 
-    /// Keeps the bytes of a file reachable whatever happens to its name. REQUIRES: the lock.
+    /// Preserves a file's content by a hard link, in case it is removed. REQUIRES: `mutex` is held.
     std::optional<Inode> keep(const std::string& path) {
         const auto found = stat_of(path);
         if (!found) return std::nullopt;
@@ -114,8 +114,8 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
     [[nodiscard]] std::string kept_path(Inode inode) const {
         return kept + "/" + std::to_string(inode);
     }
-    /// REQUIRES: the lock.
-    void note_synced(const std::string& path, bool in_place) {
+    /// REQUIRES: `mutex` is held.
+    void record_file_sync(const std::string& path, bool in_place) {
         const auto inode = keep(path);
         if (!inode) return;
         auto& file = files[*inode];
@@ -126,16 +126,16 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
             file.synced_bytes = fs::file_size(path);
         }
     }
-    /// As ext4, XFS and btrfs do it: syncing a new file brings its name along. RocksDB counts on
-    /// it. REQUIRES: the lock.
-    void note_name(const std::string& path) {
+    /// On ext4, XFS and Btrfs, syncing a new file also makes its directory entry durable, and
+    /// RocksDB relies on that. REQUIRES: `mutex` is held.
+    void record_entry(const std::string& path) {
         const fs::path name(path);
         if (const auto inode = keep(path)) {
             directories[name.parent_path().string()][name.filename().string()] = *inode;
         }
     }
-    /// REQUIRES: the lock.
-    void note_folder_synced(std::string directory) {
+    /// REQUIRES: `mutex` is held.
+    void record_directory_sync(std::string directory) {
         while (directory.size() > 1 && directory.back() == '/')
             directory.pop_back();
         Names names;
@@ -147,32 +147,32 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
         directories[directory] = std::move(names);
     }
 
-    void take_as_durable() {
+    void mark_all_durable() {
         const std::lock_guard lock(mutex);
-        note_folder_synced(root);
+        record_directory_sync(root);
         for (const auto& entry : fs::recursive_directory_iterator(root)) {
             const auto path = entry.path().string();
             if (entry.is_directory()) {
-                note_folder_synced(path);
+                record_directory_sync(path);
             } else {
-                note_synced(path, true);
+                record_file_sync(path, true);
             }
         }
     }
 
-    // --- FileObserver: what file.hpp does ---
-    int before(FileStep what, const std::string& path) override {
-        if (what == FileStep::kRemove) {
+    // FileObserver, for the operations of file.hpp.
+    int before(FileStep operation, const std::string& path) override {
+        if (operation == FileStep::kRemove) {
             const std::lock_guard lock(mutex);
             keep(path);
         }
-        switch (what) {
+        switch (operation) {
             case FileStep::kWrite:
                 return step(Kind::kWrite);
             case FileStep::kSyncFile:
                 return sync_step(path, true);
             case FileStep::kSyncDirectory:
-                return folder_step(path);
+                return directory_step(path);
             case FileStep::kRename:
             case FileStep::kRemove:
                 break;
@@ -181,7 +181,7 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
     }
     void after(FileStep, const std::string&) override {}
 
-    // --- the image ---
+    // The image after a power loss.
     [[nodiscard]] std::string torn_content(Inode inode, bool garbled, Random& random) const {
         const auto now = content_of(kept_path(inode));
         const auto known = files.find(inode);
@@ -193,10 +193,10 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
     static std::string torn_append(std::uint64_t synced, const std::string& now, bool garbled,
                                    Random& random) {
         auto bytes = now.substr(0, synced + random.below(now.size() - synced + 1));
-        const auto loose = bytes.size() - synced;
-        if (garbled && loose > 0 && random.chance(0.3)) {
-            // The file grew, but some of its blocks never came.
-            const auto from = synced + random.below(loose);
+        const auto unsynced = bytes.size() - synced;
+        if (garbled && unsynced > 0 && random.chance(0.3)) {
+            // The file size was updated, but some of the blocks were never written.
+            const auto from = synced + random.below(unsynced);
             const auto size = std::min<std::size_t>(bytes.size() - from, 1 + random.below(4096));
             for (std::size_t i = 0; i < size; ++i) {
                 bytes[from + i] = random.chance(0.5) ? '\0' : static_cast<char>(random.next());
@@ -232,24 +232,25 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
         for (const auto& [name, inode] : durable)
             all.insert(name);
         for (const auto& name : all) {
-            const auto was = durable.find(name);
-            const auto is = now.find(name);
+            const auto durable_entry = durable.find(name);
+            const auto current_entry = now.find(name);
             const bool old = random.chance(0.5);
             const auto& names = old ? durable : now;
-            const auto chosen = old ? was : is;
-            const bool same = was != durable.end() && is != now.end() && was->second == is->second;
+            const auto chosen = old ? durable_entry : current_entry;
+            const bool same = durable_entry != durable.end() && current_entry != now.end() &&
+                              durable_entry->second == current_entry->second;
             if (!same && chosen == names.end()) continue;
-            const auto inode = same ? was->second : chosen->second;
+            const auto inode = same ? durable_entry->second : chosen->second;
             const auto path = fmt::format("{}/{}", directory, name);
             const auto copy = fmt::format("{}/{}", target, name);
             if (!files.contains(inode)) {
-                // A folder; one that was removed is gone with what was in it.
+                // This is a directory. A removed one is lost with all its content.
                 if (fs::is_directory(path)) build(path, copy, random);
                 continue;
             }
             std::ofstream out(copy, std::ios::binary);
-            // RocksDB recovers from a MANIFEST that is cut short, but takes garbage in its unsynced
-            // tail for corruption.
+            // RocksDB recovers from a truncated MANIFEST, but treats garbage in its unsynced tail
+            // as corruption.
             const auto bytes = torn_content(inode, !name.starts_with("MANIFEST-"), random);
             out.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
         }
@@ -272,11 +273,11 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
 
 namespace {
 
-/// What RocksDB does.
-class WatchedFile final : public rocksdb::FSWritableFileOwnerWrapper {
+/// The wrappers below observe the operations of RocksDB.
+class ObservedFile final : public rocksdb::FSWritableFileOwnerWrapper {
   public:
     using Step = std::function<int()>;
-    WatchedFile(std::unique_ptr<rocksdb::FSWritableFile> file, Step write, Step sync)
+    ObservedFile(std::unique_ptr<rocksdb::FSWritableFile> file, Step write, Step sync)
         : FSWritableFileOwnerWrapper(std::move(file)),
           write_(std::move(write)),
           sync_(std::move(sync)) {}
@@ -305,9 +306,9 @@ class WatchedFile final : public rocksdb::FSWritableFileOwnerWrapper {
     const Step sync_;
 };
 
-class WatchedFolder final : public rocksdb::FSDirectoryWrapper {
+class ObservedDirectory final : public rocksdb::FSDirectoryWrapper {
   public:
-    WatchedFolder(std::unique_ptr<rocksdb::FSDirectory> directory, WatchedFile::Step sync)
+    ObservedDirectory(std::unique_ptr<rocksdb::FSDirectory> directory, ObservedFile::Step sync)
         : FSDirectoryWrapper(std::move(directory)), sync_(std::move(sync)) {}
 
     IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
@@ -315,27 +316,27 @@ class WatchedFolder final : public rocksdb::FSDirectoryWrapper {
         return FSDirectoryWrapper::Fsync(options, debug);
     }
     IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
-                                 const rocksdb::DirFsyncOptions& how) override {
+                                 const rocksdb::DirFsyncOptions& sync_options) override {
         if (const int failed = sync_()) return io_error(failed);
-        return FSDirectoryWrapper::FsyncWithDirOptions(options, debug, how);
+        return FSDirectoryWrapper::FsyncWithDirOptions(options, debug, sync_options);
     }
 
   private:
-    const WatchedFile::Step sync_;
+    const ObservedFile::Step sync_;
 };
 
 template <typename Impl>
-class WatchedFileSystem final : public rocksdb::FileSystemWrapper {
+class ObservedFileSystem final : public rocksdb::FileSystemWrapper {
   public:
-    explicit WatchedFileSystem(Impl& impl)
+    explicit ObservedFileSystem(Impl& impl)
         : FileSystemWrapper(rocksdb::FileSystem::Default()), impl_(impl) {}
-    const char* Name() const override { return "UnreliableDisk"; }
+    const char* Name() const override { return "FaultInjectionDisk"; }
 
     IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                              std::unique_ptr<rocksdb::FSWritableFile>* out,
                              IODebugContext* debug) override {
         if (const int failed = impl_.step(Impl::Kind::kWrite)) return io_error(failed);
-        // A file that is made anew under an old name is another file; the old one may come back.
+        // Give a recreated file a new inode, because the old file may reappear after a power loss.
         {
             const std::lock_guard lock(impl_.mutex);
             if (impl_.keep(path)) ::unlink(path.c_str());
@@ -347,7 +348,7 @@ class WatchedFileSystem final : public rocksdb::FileSystemWrapper {
             const std::lock_guard lock(impl_.mutex);
             impl_.keep(path);
         }
-        *out = std::make_unique<WatchedFile>(
+        *out = std::make_unique<ObservedFile>(
             std::move(file), [this] { return impl_.step(Impl::Kind::kWrite); },
             [this, path] { return impl_.sync_step(path, false); });
         return status;
@@ -358,8 +359,8 @@ class WatchedFileSystem final : public rocksdb::FileSystemWrapper {
         std::unique_ptr<rocksdb::FSDirectory> directory;
         auto status = FileSystemWrapper::NewDirectory(path, options, &directory, debug);
         if (!status.ok()) return status;
-        *out = std::make_unique<WatchedFolder>(std::move(directory),
-                                               [this, path] { return impl_.folder_step(path); });
+        *out = std::make_unique<ObservedDirectory>(
+            std::move(directory), [this, path] { return impl_.directory_step(path); });
         return status;
     }
     IOStatus RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
@@ -394,8 +395,8 @@ FaultInjectionDisk::FaultInjectionDisk(const std::string& directory, Content con
     fs::remove_all(impl_->kept);
     fs::create_directories(directory);
     fs::create_directories(impl_->kept);
-    impl_->take_as_durable();
-    impl_->env = rocksdb::NewCompositeEnv(std::make_shared<WatchedFileSystem<Impl>>(*impl_));
+    impl_->mark_all_durable();
+    impl_->env = rocksdb::NewCompositeEnv(std::make_shared<ObservedFileSystem<Impl>>(*impl_));
     install_file_observer(impl_.get());
 }
 

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// A disk for tests that loses power, fills up and fails: everything RocksDB and file.hpp do below
-// one folder is watched; what was not synced may be missing, torn or garbage in the image that a
-// power loss leaves. How to use: make it for an empty folder, give env() to SharedResources, work;
-// power_off() makes every later step fail; when all that uses the folder is closed, write_image()
-// builds what a restarted machine would find. One at a time in a process (it observes file.hpp).
+// A simulated disk for tests, which can lose power, fill up and fail. It observes all operations of
+// RocksDB and file.hpp below one directory. After a power loss, unsynced data may be missing, torn
+// or garbled.
+// Usage: create the disk, pass env() to SharedResources, and run the workload. power_off() makes
+// every later step fail. Once everything is closed, write_image() builds the directory that a
+// restarted machine would find. Only one disk may exist at a time, because it installs the
+// process-wide FileObserver.
 //
-// Model: bytes of a file are durable up to its last sync; names up to the last sync of their
-// folder, or of the new file itself (as ext4, XFS and btrfs do). Of the rest any part may be there:
-// a prefix with a torn end for appended files, any 512-byte sectors for files written in place,
-// either state of each name. RocksDB's MANIFEST is only cut short, never garbled. Thread safety:
-// all methods, except write_image() (nothing may run). Ownership: owns the env. Only for tests.
+// Model: the content of a file is durable up to its last sync. A directory entry is durable once
+// the directory or the new file itself is synced, as on ext4, XFS and Btrfs. Any part of the rest
+// may survive: a prefix with a torn end for an appended file, any 512-byte sectors for a file that
+// is written in place, and either state of each directory entry. RocksDB's MANIFEST is only
+// truncated, never garbled.
+//
+// Thread safety: thread-safe, except that nothing may run concurrently with write_image().
+// Ownership: owns the Env.
 #pragma once
 
 #include <memory>
@@ -28,8 +33,8 @@ class FaultInjectionDisk {
   public:
     enum class Content { kNone, kKeep };
 
-    /// `directory` is made anew, or kept with what it holds, which is durable then. Beside it
-    /// `<folder>.kept` holds links to files that were removed.
+    /// Empties `directory`, or with kKeep treats its existing content as durable. The sibling
+    /// directory `<directory>.kept` holds hard links that preserve removed files.
     explicit FaultInjectionDisk(const std::string& directory, Content content = Content::kNone);
     ~FaultInjectionDisk();
     FaultInjectionDisk(const FaultInjectionDisk&) = delete;
@@ -38,17 +43,17 @@ class FaultInjectionDisk {
     [[nodiscard]] rocksdb::Env* env() const;
 
     void power_off();
-    /// The n-th step from now on (0 = the next) finds the power gone.
+    /// Cuts the power at the n-th step from now, where 0 is the next step.
     void power_off_at(std::uint64_t n);
     [[nodiscard]] bool is_off() const;
-    /// What is left after the power loss. REQUIRES: power_off(), and everything is closed.
+    /// Writes the state after the power loss. REQUIRES: the power is off and all files are closed.
     void write_image(const std::string& target, Random& random) const;
 
-    /// Steps that may fail (writes, syncs, renames, removals, new files), counted since the start.
+    /// Returns the number of fallible steps so far: writes, syncs, renames, removals and creations.
     [[nodiscard]] std::uint64_t steps() const;
-    /// The n-th step from now on (0 = the next) fails with this errno, and `more` after it.
+    /// Fails the n-th step from now (0 is the next one) and the `more` steps after it.
     void fail_step(std::uint64_t n, int error_number, std::uint64_t more = 0);
-    /// Writes fail with "no space left", syncs and removals go on.
+    /// While the disk is full, writes fail with ENOSPC, but syncs and removals succeed.
     void set_full(bool full);
 
   private:
