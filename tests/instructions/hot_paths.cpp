@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Work that most requests do, on fixed data in one thread, for count_instructions.py to count its
-// instructions: the names of the paths on standard output are in the order of the calls of
-// counted_path(). Its argument is a folder for its files.
+// Runs the hot paths of typical requests on fixed data in one thread, so that count_instructions.py
+// can count their instructions. It prints the name of each path, in the order of the calls to
+// counted_path(). The only argument is a directory for temporary files.
 #include <cstdlib>
 #include <functional>
 #include <memory>
@@ -12,16 +12,16 @@
 #include <fmt/format.h>
 
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/model/validate.hpp>
+#include <qdrantd/segment/segment.hpp>
 #include <qdrantd/storage/memory_store.hpp>
 
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
-/// By this name the counts are told apart.
+/// The profiler separates the counts by the name of this function.
 extern "C" __attribute__((noinline)) void counted_path(const std::function<void()>& path) {
     path();
 }
@@ -31,22 +31,22 @@ namespace {
 
 constexpr std::uint32_t kDimension = 384;
 constexpr std::uint64_t kPoints = 4000;
-constexpr std::uint64_t kLinked = 100;  // counted
-constexpr std::uint64_t kLinkedTogether = 12'300;
+constexpr std::uint64_t kInsertedPoints = 100;
+constexpr std::uint64_t kBulkBuildPoints = 12'300;
 constexpr std::size_t kQueries = 20;
 constexpr std::size_t kTerms = 30;
 
-void need(bool fine) {
-    if (!fine) std::abort();
+void require(bool condition) {
+    if (!condition) std::abort();
 }
 
 template <typename T>
-T taken(Result<T> result) {
-    need(result.ok());
+T value_of(Result<T> result) {
+    require(result.ok());
     return std::move(result).value();
 }
 
-model::JsonPath number_path() { return taken(model::JsonPath::parse("n")); }
+model::JsonPath number_path() { return value_of(model::JsonPath::parse("n")); }
 
 class HotPaths {
   public:
@@ -56,24 +56,24 @@ class HotPaths {
         config.params.sparse_vectors["sparse"] = {};
         config.hnsw.full_scan_threshold = 0;
         config.optimizers.indexing_threshold = 1;
-        segment_ = taken(segment::Segment::create(
+        segment_ = value_of(segment::Segment::create(
             {directory, 1, &store_, config, {{number_path(), {model::FieldType::kInteger}}}}));
     }
 
     void count() {
         put(kPoints);
-        link();
-        put(kLinked);
+        index_all();
+        put(kInsertedPoints);
         run(
-            "insertion into the graph", [this] { link(); }, false);
+            "insertion into the graph", [this] { index_all(); }, false);
         for (std::size_t i = 0; i < kQueries; ++i) {
             dense_.emplace_back(dense());
             sparse_.emplace_back(sparse());
         }
         model::QueryRequest request;
         request.limit = 10;
-        request.params.hnsw_ef = 10;  // a wider walk costs more than a scan of so few points
-        run("walk of the graph by codes", [&] { search(request, "dense", dense_); });
+        request.params.hnsw_ef = 10;  // a larger ef would cost more than scanning so few points
+        run("quantized graph search", [&] { search(request, "dense", dense_); });
         request.params.exact = true;
         run("exact scan", [&] { search(request, "dense", dense_); });
         request.params.exact = false;
@@ -81,11 +81,11 @@ class HotPaths {
         model::Range range;
         range.lt = kPoints / 10.0;
         request.filter.emplace().must.emplace_back(model::FieldCondition{number_path(), range});
-        run("scan of what a filter keeps", [&] { search(request, "dense", dense_); });
+        run("filtered scan", [&] { search(request, "dense", dense_); });
         count_json();
-        put(kLinkedTogether);
+        put(kBulkBuildPoints);
         run(
-            "many points linked together", [this] { link(); }, false);
+            "bulk graph build", [this] { index_all(); }, false);
         request.filter.reset();
         run("sparse search by bounds", [&] { search(request, "sparse", sparse_); });
     }
@@ -124,11 +124,11 @@ class HotPaths {
             ++points_;
         }
         storage::WriteBatch batch;
-        need(segment_->stage(OpSeq(++seq_), put, batch).ok());
-        need(store_.write(batch, storage::Sync::kNoSync).ok());
+        require(segment_->stage(OpSeq(++seq_), put, batch).ok());
+        require(store_.write(batch, storage::Sync::kNoSync).ok());
         segment_->publish(OpSeq(seq_));
     }
-    void link() {
+    void index_all() {
         while (segment_->index_some(1000) > 0) {
         }
     }
@@ -137,7 +137,7 @@ class HotPaths {
         request.using_vector = name;
         for (const auto& query : queries) {
             request.nearest = model::NearestQuery{query};
-            need(taken(segment_->query(request, Deadline::never())).size() == request.limit);
+            require(value_of(segment_->query(request, Deadline::never())).size() == request.limit);
         }
     }
 
@@ -155,7 +155,7 @@ class HotPaths {
             request.parser = &parser;
             request.body.reserve(body.size() + rest::kJsonPadding);
             request.body = body;
-            need(rest::decode_body(request, rest::decode_upsert).ok());
+            require(rest::decode_body(request, rest::decode_upsert).ok());
         });
         std::vector<model::ScoredPoint> hits(100);
         for (std::size_t i = 0; i < hits.size(); ++i) {
@@ -164,10 +164,10 @@ class HotPaths {
             hits[i].payload_json = R"({"title":"some title","price":17.5,"tags":["a","b"]})";
             hits[i].vectors = model::NamedVectors{{"", dense()}};
         }
-        run("JSON of an answer", [&] {
+        run("JSON of a response", [&] {
             std::string out;
             rest::append_scored_points(out, hits);
-            need(!out.empty());
+            require(!out.empty());
         });
     }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A fuzz target: what must hold for any bytes that come from outside. How to use, in x_fuzz.cpp,
-// with some inputs in x_fuzz.corpus beside it:
+// Defines a fuzz target: properties that must hold for any external input. Write the target in
+// x_fuzz.cpp, with seed inputs in x_fuzz.corpus next to it:
 //
 //     QD_FUZZ_TARGET(x_fuzz) { … input … QD_HOLDS(decode(encode(value)) == value); }
 //
-// The preset `fuzz` makes a program of libFuzzer from it; every other build has a unit test that
-// replays the inputs, and others like them. An input is a line; in it `\n`, `\r`, `\t`, `\\` and
-// `\xff` are single bytes, `\z512;` are 512 zeros. Thread safety: none.
+// The `fuzz` preset builds it as a libFuzzer program. Every other build makes it a unit test that
+// replays the corpus and mutations of it. Each line of the corpus is one input, in which `\n`,
+// `\r`, `\t`, `\\` and `\xff` are single bytes and `\z512;` is 512 zero bytes.
 #pragma once
 
 #include <algorithm>
@@ -45,25 +45,29 @@
 
 namespace qdrantd::fuzzing {
 
-/// The bytes that a line of a corpus stands for.
+/// Decodes the escape sequences in a line of a corpus.
 inline std::string unescaped(std::string_view line) {
     std::string bytes;
     while (!line.empty()) {
-        const char sign = line.size() > 1 && line.front() == '\\' ? line[1] : '\0';
-        const char* const behind = line.data() + std::min<std::size_t>(line.size(), 2);
+        const char escape = line.size() > 1 && line.front() == '\\' ? line[1] : '\0';
+        const char* const digits = line.data() + std::min<std::size_t>(line.size(), 2);
         const char* const end = line.data() + line.size();
-        if (sign == '\0') {
+        if (escape == '\0') {
             bytes.push_back(line.front());
             line.remove_prefix(1);
-        } else if (sign == 'x' || sign == 'z') {
+        } else if (escape == 'x' || escape == 'z') {
             std::size_t number = 0;
-            const auto* stop = sign == 'x' ? std::min(behind + 2, end) : end;
-            const auto read = std::from_chars(behind, stop, number, sign == 'x' ? 16 : 10);
-            bytes.append(sign == 'x' ? 1 : number, static_cast<char>(sign == 'x' ? number : 0));
-            // A semicolon ends the number of zeros.
-            line.remove_prefix(static_cast<std::size_t>(read.ptr - line.data()) + (sign == 'z'));
+            const auto* stop = escape == 'x' ? std::min(digits + 2, end) : end;
+            const auto parsed = std::from_chars(digits, stop, number, escape == 'x' ? 16 : 10);
+            bytes.append(escape == 'x' ? 1 : number, static_cast<char>(escape == 'x' ? number : 0));
+            // A semicolon terminates the count of zero bytes.
+            line.remove_prefix(static_cast<std::size_t>(parsed.ptr - line.data()) +
+                               (escape == 'z'));
         } else {
-            bytes.push_back(sign == 'n' ? '\n' : sign == 'r' ? '\r' : sign == 't' ? '\t' : sign);
+            bytes.push_back(escape == 'n'   ? '\n'
+                            : escape == 'r' ? '\r'
+                            : escape == 't' ? '\t'
+                                            : escape);
             line.remove_prefix(2);
         }
     }
@@ -77,13 +81,13 @@ inline void run(Target target, const std::string& input) {
     target(input);
 }
 
-/// The input and, unless it is a long one, some dozens like it: cut short, and with a byte changed.
+/// Runs the input and, unless it is long, truncated and bit-flipped variants of it.
 inline void run_around(Target target, const std::string& input) {
-    constexpr std::size_t kPlaces = 48;
-    constexpr std::size_t kLong = 1024;
+    constexpr std::size_t kPositions = 48;
+    constexpr std::size_t kMutatedBytesMax = 1024;
     run(target, input);
-    if (input.size() > kLong) return;
-    const auto step = input.size() / kPlaces + 1;
+    if (input.size() > kMutatedBytesMax) return;
+    const auto step = input.size() / kPositions + 1;
     for (std::size_t at = 0; at < input.size(); at += step) {
         run(target, input.substr(0, at));
         auto changed = input;
