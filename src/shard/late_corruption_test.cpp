@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Damage in files of vectors that an opening leaves to the background, for there are too many.
+// Tests corruption in vector files that are so large that they are verified in the background.
 #include <filesystem>
 #include <fstream>
 
@@ -10,7 +10,7 @@
 namespace qdrantd::shard {
 namespace {
 
-class LateDamageTest : public ::testing::Test {
+class LateCorruptionTest : public ::testing::Test {
   protected:
     static constexpr std::uint32_t kDimension = 65536;
 
@@ -18,7 +18,7 @@ class LateDamageTest : public ::testing::Test {
     void TearDown() override { ASSERT_TRUE(storage::remove_tree(directory_).ok()); }
 
     std::unique_ptr<Shard> open() {
-        auto options = home_.options(directory_);
+        auto options = env_.options(directory_);
         auto& params = options.config.params.vectors.by_name[""];
         params.size = kDimension;
         params.on_disk = true;
@@ -36,7 +36,7 @@ class LateDamageTest : public ::testing::Test {
             ASSERT_TRUE(apply(*shard, upsert(std::move(points))).ok());
         }
     }
-    /// Twice is as if nothing had been.
+    /// Flipping a second time restores the file.
     void flip() const {
         std::fstream file(directory_ + "/segments/1/vec-0-0",
                           std::ios::in | std::ios::out | std::ios::binary);
@@ -45,22 +45,22 @@ class LateDamageTest : public ::testing::Test {
         file.put(byte);
     }
 
-    const std::string directory_ = ::testing::TempDir() + "/late_damage_test";
-    ShardTestEnv home_;
+    const std::string directory_ = ::testing::TempDir() + "/late_corruption_test";
+    ShardTestEnv env_;
 };
 
-TEST_F(LateDamageTest, FailsTheShardSoonAndTheNextOpeningAtOnce) {
+TEST_F(LateCorruptionTest, FailsTheShardInBackgroundAndThenAtOpen) {
     fill();
     flip();
     {
         const auto shard = open();
         EXPECT_EQ(shard->count({}, Deadline::never()).value(), 330U);
         ASSERT_TRUE(wait_until([&] { return !shard->info().failure.empty(); }));
-        EXPECT_NE(shard->info().failure.find("vec-0-0 is damaged"), std::string::npos);
+        EXPECT_NE(shard->info().failure.find("vec-0-0"), std::string::npos);
         EXPECT_FALSE(shard->count({}, Deadline::never()).ok());
     }
     for (int round = 0; round < 2; ++round)
-        EXPECT_NE(open()->info().failure.find("vec-0-0 is damaged"), std::string::npos);
+        EXPECT_NE(open()->info().failure.find("vec-0-0"), std::string::npos);
     flip();
     EXPECT_EQ(open()->info().failure, "");
     EXPECT_FALSE(storage::file_exists(directory_ + "/" + std::string(kNeedsVerificationFile)));

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Failures around an open shard: while it opens, files that vanish under it, a lane that never
-// idles.
+// Tests failures during opening, files that vanish under an open shard, and strand fairness.
 #include <filesystem>
 
 #include <gtest/gtest.h>
@@ -21,20 +20,20 @@ class ShardLifeCycleTest : public ::testing::Test {
         ASSERT_TRUE(storage::remove_tree(directory_).ok());
     }
 
-    std::unique_ptr<Shard> open() { return Shard::open(home_.options(directory_)).value(); }
+    std::unique_ptr<Shard> open() { return Shard::open(env_.options(directory_)).value(); }
     std::shared_ptr<ShardData> open_data() {
         ShardData::Options options;
         options.directory = directory_;
-        options.shared = &home_.shared;
+        options.shared = &env_.shared;
         options.schema.config = test_config();
         return ShardData::open(std::move(options)).value();
     }
 
     const std::string directory_ = ::testing::TempDir() + "/shard_life_cycle_test";
-    ShardTestEnv home_;
+    ShardTestEnv env_;
 };
 
-TEST_F(ShardLifeCycleTest, AShardThatFailsWhileItOpensIsReopened) {
+TEST_F(ShardLifeCycleTest, ReopensAfterFailureDuringOpen) {
     std::atomic<int> attempts = 0;
     install_fault_handler(
         [&](std::string_view name) { return name == "shard.config" && attempts++ == 0; });
@@ -44,7 +43,7 @@ TEST_F(ShardLifeCycleTest, AShardThatFailsWhileItOpensIsReopened) {
     EXPECT_TRUE(wait_until([&] { return apply(*shard, upsert({test_point(1, 1)})).ok(); }));
 }
 
-TEST_F(ShardLifeCycleTest, EveryFileThatAnOpeningNeedsIsMissedOnceItIsGone) {
+TEST_F(ShardLifeCycleTest, DetectsEveryMissingRequiredFile) {
     ASSERT_TRUE(apply(*open(), upsert({test_point(1, 1)})).ok());
     const auto data = open_data();
     ASSERT_TRUE(data->store().flush().ok());
@@ -68,7 +67,7 @@ TEST_F(ShardLifeCycleTest, EveryFileThatAnOpeningNeedsIsMissedOnceItIsGone) {
     }
 }
 
-TEST_F(ShardLifeCycleTest, TheOnlyReplicaServesReadsButRejectsWritesWithoutItsFiles) {
+TEST_F(ShardLifeCycleTest, OnlyReplicaServesReadsButRejectsWritesWithoutItsFiles) {
     const auto shard = open();
     ASSERT_TRUE(apply(*shard, upsert({test_point(1, 1)})).ok());
     ASSERT_TRUE(storage::remove_tree(directory_ + "/store").ok());
@@ -79,17 +78,17 @@ TEST_F(ShardLifeCycleTest, TheOnlyReplicaServesReadsButRejectsWritesWithoutItsFi
     EXPECT_EQ(all_points(*shard).value().size(), 1U);
 }
 
-TEST(UpdateQueueFairness, ALaneThatAlwaysHasTasksYieldsItsThread) {
+TEST(UpdateQueueFairness, BusyStrandYieldsItsThread) {
     ManualExecutor executor;
     UpdateQueue queue({.executor = &executor}, [](const std::vector<PendingUpdate>&) {});
     constexpr int kTasks = 100;
     int done = 0;
-    // Like a follower under load, which finds new messages after each turn.
-    std::function<void()> turn = [&] {
+    // This behaves like a follower under load, which finds new messages after each step.
+    std::function<void()> step = [&] {
         if (++done == kTasks) return;
-        EXPECT_TRUE(queue.run_between_batches(turn).ok());
+        EXPECT_TRUE(queue.run_between_batches(step).ok());
     };
-    ASSERT_TRUE(queue.run_between_batches(turn).ok());
+    ASSERT_TRUE(queue.run_between_batches(step).ok());
     int done_before_other_shard = 0;
     EXPECT_TRUE(executor.post([&] { done_before_other_shard = done; }).ok());
     executor.run_all();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rows of a shard's store. Their checksums are put right first, as whoever damages a snapshot on
-// purpose would.
+// Fuzzes the rows of a shard's store. The input gets a valid checksum first, as it would in a
+// maliciously crafted snapshot.
 #include "shard/log/log_record.hpp"
 
 #include <qdrantd/base/checksum.hpp>

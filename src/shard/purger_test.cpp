@@ -5,8 +5,8 @@
 
 #include <qdrantd/base/fault_point.hpp>
 
-#include "shard/testing/shard_fixture.hpp"
 #include "shard/shard_meta.hpp"
+#include "shard/testing/shard_fixture.hpp"
 
 namespace qdrantd::shard {
 namespace {
@@ -16,9 +16,9 @@ constexpr int kPurgeSeconds = 120;
 /// The files of an empty shard with a pending purge.
 class PendingPurge {
   public:
-    PendingPurge(ShardTestEnv& home, const std::string& name)
+    PendingPurge(ShardTestEnv& env, const std::string& name)
         : directory_(::testing::TempDir() + "/purger_test_" + name),
-          background_(std::make_shared<TaskGroup>(home.background)),
+          background_(std::make_shared<TaskGroup>(env.background)),
           purger({.background = background_.get(),
                   .data =
                       [this] {
@@ -30,7 +30,7 @@ class PendingPurge {
         EXPECT_TRUE(storage::remove_tree(directory_).ok());
         ShardData::Options options;
         options.directory = directory_;
-        options.shared = &home.shared;
+        options.shared = &env.shared;
         options.schema.config = test_config();
         data_ = ShardData::open(std::move(options)).value();
         storage::WriteBatch batch;
@@ -65,12 +65,12 @@ class PurgerTest : public ::testing::Test {
   protected:
     void TearDown() override { install_fault_handler({}); }
 
-    ShardTestEnv home_;
+    ShardTestEnv env_;
     std::atomic<int> rewrites_{0};
 };
 
-TEST_F(PurgerTest, ACancelledPurgeEndsAndIsRepeated) {
-    PendingPurge shard(home_, "cancelled");
+TEST_F(PurgerTest, RetriesCancelledPurge) {
+    PendingPurge shard(env_, "cancelled");
     install_fault_handler([&](std::string_view name) {
         if (name == "shard.purge.rewrite" && ++rewrites_ == 1) shard.purger.cancel();
         return false;
@@ -82,8 +82,8 @@ TEST_F(PurgerTest, ACancelledPurgeEndsAndIsRepeated) {
 
 TEST_F(PurgerTest, OnlyOneShardIsPurgedAtATime) {
     std::atomic<bool> released{false};
-    PendingPurge first(home_, "first");
-    PendingPurge second(home_, "second");
+    PendingPurge first(env_, "first");
+    PendingPurge second(env_, "second");
     install_fault_handler([&](std::string_view name) {
         if (name == "shard.purge.rewrite") {
             ++rewrites_;

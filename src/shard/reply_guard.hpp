@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A reply that is called even where the task that was to call it is destroyed unrun.
-// Thread safety: one thread at a time. Errors: kUnavailable when nobody told.
+// Ensures that a reply is called even if the task that owns it is destroyed without running, in
+// which case the result is kUnavailable.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <utility>
@@ -17,7 +18,7 @@ class ReplyGuard {
     ReplyGuard& operator=(ReplyGuard&&) = delete;
     ~ReplyGuard() { complete(Error{ErrorCode::kUnavailable, "the shard is not open"}); }
 
-    /// The first one counts.
+    /// Only the first call has an effect.
     void complete(Result<T> result) {
         if (auto reply = std::exchange(reply_, {})) reply(std::move(result));
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shard's facade.
+// The public interface of Shard, which forwards to Shard::Impl.
 #include <qdrantd/shard/shard.hpp>
 
 #include <future>
@@ -19,15 +19,15 @@ Error not_replicated() {
     return {ErrorCode::kPreconditionFailed, "the shard has no other replicas"};
 }
 
-/// Runs `work(replica)` on the lane and answers with what it returns.
+/// Runs `work(replica)` on the writer's strand and replies with its result.
 template <typename T, typename Work>
 void run_on_replica(ReplicatedWriter* writer, Reply<T> reply, Work work) {
     if (writer == nullptr) return reply(not_replicated());
-    auto task = [told = ReplyGuard<T>(std::move(reply)),
+    auto task = [guard = ReplyGuard<T>(std::move(reply)),
                  work = std::move(work)](replication::Replica* replica) mutable {
-        if (replica != nullptr) told.complete(work(*replica));
+        if (replica != nullptr) guard.complete(work(*replica));
     };
-    ignore_result(writer->inbox().put(std::move(task)), "told by its end");
+    ignore_result(writer->inbox().put(std::move(task)), "a dropped task reports its own failure");
 }
 
 }  // namespace
@@ -53,41 +53,45 @@ void Shard::update(model::UpdateOperation operation, WriteOptions options,
 
 class Shard::Permit final : public UpdatePermit {
   public:
-    Permit(Impl& impl, UpdateQueue::Permit room) : impl_(impl), room_(std::move(room)) {}
+    Permit(Impl& impl, UpdateQueue::Permit permit) : impl_(impl), permit_(std::move(permit)) {}
     void update(model::UpdateOperation operation, WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
-        impl_.submit(std::move(operation), options, std::move(room_), std::move(reply));
+        impl_.submit(std::move(operation), options, std::move(permit_), std::move(reply));
     }
 
   private:
     Impl& impl_;
-    UpdateQueue::Permit room_;
+    UpdateQueue::Permit permit_;
 };
 
 void Shard::reserve(std::size_t bytes, Deadline deadline,
                     Reply<std::unique_ptr<UpdatePermit>> reply) {
     impl_->reserve(
         bytes, deadline,
-        [impl = impl_.get(), reply = std::move(reply)](Result<UpdateQueue::Permit> room) mutable {
-            if (room.ok()) {
-                reply(std::unique_ptr<UpdatePermit>(std::make_unique<Permit>(*impl, std::move(*room))));
+        [impl = impl_.get(), reply = std::move(reply)](Result<UpdateQueue::Permit> permit) mutable {
+            if (permit.ok()) {
+                reply(std::unique_ptr<UpdatePermit>(
+                    std::make_unique<Permit>(*impl, std::move(*permit))));
             } else {
-                reply(std::move(room).error());
+                reply(std::move(permit).error());
             }
         });
 }
 
 Result<std::vector<model::ScoredPoint>> Shard::query(const model::QueryRequest& request,
-                                                     Deadline deadline, ResponseReservation* room,
+                                                     Deadline deadline,
+                                                     ResponseReservation* reservation,
                                                      model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->check_read_result(*segment, segment->query(request, deadline, room, report));
+    return impl_->check_read_result(*segment,
+                                    segment->query(request, deadline, reservation, report));
 }
 
 Result<model::TermStatistics> Shard::term_statistics(const model::QueryRequest& request,
                                                      Deadline deadline) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->check_read_result(*segment, segment->term_statistics(request, std::move(deadline)));
+    return impl_->check_read_result(*segment,
+                                    segment->term_statistics(request, std::move(deadline)));
 }
 
 bool Shard::is_cheap(const model::QueryRequest& request) const {
@@ -96,37 +100,45 @@ bool Shard::is_cheap(const model::QueryRequest& request) const {
 }
 
 Result<std::vector<model::Record>> Shard::retrieve(const model::RetrieveRequest& request,
-                                                   Deadline deadline, ResponseReservation* room,
+                                                   Deadline deadline,
+                                                   ResponseReservation* reservation,
                                                    bool include_deferred,
                                                    model::ReadReport* report) const {
     if (deadline.passed()) return Error{ErrorCode::kTimeout, "the deadline has passed"};
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->check_read_result(*segment, segment->retrieve(request, room, include_deferred, report, deadline));
+    return impl_->check_read_result(
+        *segment, segment->retrieve(request, reservation, include_deferred, report, deadline));
 }
 
 Result<model::ScrollPage> Shard::scroll(const model::ScrollRequest& request, Deadline deadline,
-                                        ResponseReservation* room, bool include_deferred,
+                                        ResponseReservation* reservation, bool include_deferred,
                                         model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->check_read_result(*segment, segment->scroll(request, deadline, room, include_deferred, report));
+    return impl_->check_read_result(
+        *segment, segment->scroll(request, deadline, reservation, include_deferred, report));
 }
 
 Result<std::uint64_t> Shard::count(const model::CountRequest& request, Deadline deadline,
                                    bool include_deferred, model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->check_read_result(*segment, segment->count(request, deadline, include_deferred, report));
+    return impl_->check_read_result(*segment,
+                                    segment->count(request, deadline, include_deferred, report));
 }
 
 void Shard::stop_waiting_for_index() { impl_->stop_waiting_for_index(); }
 
 Result<std::vector<model::FacetHit>> Shard::facet(const model::FacetRequest& request,
-                                                  Deadline deadline, ResponseReservation* room,
+                                                  Deadline deadline,
+                                                  ResponseReservation* reservation,
                                                   model::ReadReport* report) const {
     QD_ASSIGN(const auto segment, impl_->segment());
-    return impl_->check_read_result(*segment, segment->facet(request, deadline, room, report));
+    return impl_->check_read_result(*segment,
+                                    segment->facet(request, deadline, reservation, report));
 }
 
-bool Shard::needs_loading_index(const model::ReferencedFields& asked) const { return impl_->needs_loading_index(asked); }
+bool Shard::needs_loading_index(const model::ReferencedFields& fields) const {
+    return impl_->needs_loading_index(fields);
+}
 
 void Shard::when_loaded(Deadline deadline, Reply<void> reply) {
     impl_->when_loaded(deadline, std::move(reply));
@@ -159,8 +171,8 @@ void Shard::set_replicas(const replication::ReplicaSet& set) {
     if (replicated()) impl_->set_replicas(set);
 }
 
-void Shard::set_quorum_available(bool seen) {
-    if (auto* writer = impl_->replicated()) writer->inbox().put_majority(seen);
+void Shard::set_quorum_available(bool available) {
+    if (auto* writer = impl_->replicated()) writer->inbox().put_quorum(available);
 }
 
 std::optional<replication::ReplicaReport> Shard::report() const {
@@ -196,17 +208,19 @@ bool Shard::has_unapplied_entries() const {
 }
 
 void Shard::transfer_leadership(PeerId target, Reply<void> reply) {
-    run_on_replica<void>(
-        impl_->replicated(), std::move(reply),
-        [target](replication::Replica& replica) -> Status { return replica.transfer_leadership(target); });
+    run_on_replica<void>(impl_->replicated(), std::move(reply),
+                         [target](replication::Replica& replica) -> Status {
+                             return replica.transfer_leadership(target);
+                         });
 }
 
 void Shard::become_degraded_primary(Epoch epoch, Reply<void> reply) {
     if (impl_->corruption())
-        return reply(Error{ErrorCode::kPreconditionFailed, "this copy is damaged"});
-    run_on_replica<void>(
-        impl_->replicated(), std::move(reply),
-        [epoch](replication::Replica& replica) -> Status { return replica.become_degraded_primary(epoch); });
+        return reply(Error{ErrorCode::kPreconditionFailed, "this replica is corrupt"});
+    run_on_replica<void>(impl_->replicated(), std::move(reply),
+                         [epoch](replication::Replica& replica) -> Status {
+                             return replica.become_degraded_primary(epoch);
+                         });
 }
 
 std::optional<DegradedStatus> Shard::degraded_mode() const {
@@ -219,7 +233,8 @@ std::optional<replication::DivergentRange> Shard::divergence() const {
     return writer == nullptr ? std::nullopt : writer->divergence();
 }
 
-Result<DivergentLogPage> Shard::read_divergent_log(DivergentLogCursor from, std::size_t bytes) const {
+Result<DivergentLogPage> Shard::read_divergent_log(DivergentLogCursor from,
+                                                   std::size_t bytes) const {
     // Only the writer may look up the states of points and the operations that wrote them.
     auto promise = std::make_shared<std::promise<Result<DivergentLogPage>>>();
     auto page = promise->get_future();
@@ -254,8 +269,8 @@ void Shard::pin(PeerId target, Reply<replication::SnapshotPosition> reply) {
     run_on_replica<replication::SnapshotPosition>(
         impl_->replicated(), std::move(reply),
         [target](replication::Replica& replica) -> Result<replication::SnapshotPosition> {
-            if (auto mark = replica.pin(target)) return std::move(*mark);
-            return Error{ErrorCode::kUnavailable, "this replica gives no state now"};
+            if (auto position = replica.pin(target)) return std::move(*position);
+            return Error{ErrorCode::kUnavailable, "this replica cannot provide a snapshot now"};
         });
 }
 
@@ -268,9 +283,9 @@ void Shard::unpin(PeerId target) {
         });
 }
 
-void Shard::begin_install(const replication::SnapshotPosition& mark, Reply<void> reply) {
+void Shard::begin_install(const replication::SnapshotPosition& position, Reply<void> reply) {
     if (!replicated()) return reply(not_replicated());
-    impl_->begin_install(mark, std::move(reply));
+    impl_->begin_install(position, std::move(reply));
 }
 
 void Shard::end_install(bool done, Reply<void> reply) {
@@ -287,7 +302,7 @@ Result<ChangedPoints> Shard::changed_since(OpSeq seq) const {
 void Shard::digest(Reply<StateDigest> reply) { impl_->digest(std::move(reply)); }
 
 Result<SnapshotFileList> Shard::snapshot(const std::string& directory,
-                                     const std::function<Status()>& check_cancelled) {
+                                         const std::function<Status()>& check_cancelled) {
     return impl_->snapshot(directory, check_cancelled);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Upload into one shard: 100 points of 384 dimensions per update, a few updates in flight, by
-// durability. Counters: points/s and CPU microseconds per point (all threads of the process; graphs
-// are not built).
+// Ingest into one shard at each durability level, with 100 points of 384 dimensions per update and
+// a few updates in flight. It reports points per second and CPU microseconds per point, counting
+// all threads. No graph is built.
 #include <condition_variable>
 #include <ctime>
 #include <filesystem>
@@ -24,7 +24,7 @@ double cpu_seconds() {
     return static_cast<double>(now.tv_sec) + static_cast<double>(now.tv_nsec) * 1e-9;
 }
 
-/// Lets no more than kInFlight updates be on their way.
+/// Limits the updates in flight to kInFlight.
 class Window {
   public:
     void enter() {
@@ -97,7 +97,7 @@ void upload(benchmark::State& state) {
             std::move(operation), WriteOptions{},
             [&window](const Result<model::UpdateResult>& result) { window.leave(result.ok()); });
     }
-    if (window.drain() > 0) state.SkipWithError("an update was refused");
+    if (window.drain() > 0) state.SkipWithError("an update was rejected");
     const double used = cpu_seconds() - cpu;
     state.SetItemsProcessed(static_cast<std::int64_t>(id));
     state.counters["cpu_us_per_point"] = used * 1e6 / static_cast<double>(id);

@@ -22,7 +22,7 @@ using segment::kMetaFamily;
 constexpr std::uint32_t kFirstSegment = 1;
 constexpr std::size_t kReplayBytes = 8UL << 20;
 
-OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
+using replication::next;
 
 Error missing_row(std::string_view name) {
     return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is missing", name)};
@@ -32,8 +32,10 @@ Error missing_row(std::string_view name) {
 
 const std::vector<storage::ColumnFamilySpec>& store_families() {
     static const std::vector<storage::ColumnFamilySpec> list{
-        {"log", storage::ColumnFamilyKind::kLog},      {"points", storage::ColumnFamilyKind::kPoints},
-        {"slots", storage::ColumnFamilyKind::kPoints}, {"payload", storage::ColumnFamilyKind::kPayload},
+        {"log", storage::ColumnFamilyKind::kLog},
+        {"points", storage::ColumnFamilyKind::kPoints},
+        {"slots", storage::ColumnFamilyKind::kPoints},
+        {"payload", storage::ColumnFamilyKind::kPayload},
         {"meta", storage::ColumnFamilyKind::kSmall},
     };
     return list;
@@ -50,22 +52,22 @@ Result<segment::SegmentManifest> decode_manifest(std::string_view row) {
 
 Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
     std::shared_ptr<ShardData> data(new ShardData(std::move(options)));
-    const auto& made = data->options_.made;
-    bool was_made = false;
-    if (made) {
-        QD_ASSIGN(was_made, made->contains(data->options_.id));
+    const auto& shard_registry = data->options_.made;
+    bool must_exist = false;
+    if (shard_registry) {
+        QD_ASSIGN(must_exist, shard_registry->contains(data->options_.id));
     }
-    was_made = was_made || data->options_.must_exist;
-    QD_ASSIGN(const bool is_new, data->prepare_directory(was_made));
+    must_exist = must_exist || data->options_.must_exist;
+    QD_ASSIGN(const bool is_new, data->prepare_directory(must_exist));
     data->is_new_ = is_new;
-    QD_ASSIGN(
-        data->store_,
-        storage::open_rocksdb(data->path_of(kStoreDirectory), store_families(), *data->options_.shared,
-                            is_new ? storage::OpenMode::kOpenOrCreate : storage::OpenMode::kMustExist));
+    QD_ASSIGN(data->store_,
+              storage::open_rocksdb(
+                  data->path_of(kStoreDirectory), store_families(), *data->options_.shared,
+                  is_new ? storage::OpenMode::kOpenOrCreate : storage::OpenMode::kMustExist));
     QD_TRY(is_new ? data->create() : data->recover());
     QD_ASSIGN(data->times_, WriteTimes::open(*data->store_, *data->log_));
-    // Before it takes its first write.
-    if (made) QD_TRY(made->add(data->options_.id));
+    // Register the shard before it accepts its first write.
+    if (shard_registry) QD_TRY(shard_registry->add(data->options_.id));
     return data;
 }
 
@@ -73,7 +75,7 @@ std::string ShardData::path_of(std::string_view name) const {
     return fmt::format("{}/{}", options_.directory, name);
 }
 
-/// Which shard of which collection this is, as its own store has it.
+/// Returns the collection and shard id in the form in which the store records them.
 std::string ShardData::place() const {
     return options_.made ? options_.made->place_of(options_.id) : std::string();
 }
@@ -84,37 +86,37 @@ Status ShardData::check_place() const {
     QD_ASSIGN(const auto found, unseal_row(*row, kPlaceKey));
     if (found == place()) return {};
     return Error{ErrorCode::kChecksum,
-                 fmt::format("the folder holds shard `{}` in place of `{}`", found, place())};
+                 fmt::format("the directory holds shard `{}` instead of `{}`", found, place())};
 }
 
-Result<bool> ShardData::prepare_directory(bool was_made) {
-    if (was_made && !storage::file_exists(options_.directory)) {
-        return Error{ErrorCode::kChecksum, "the folder of the shard is missing"};
+Result<bool> ShardData::prepare_directory(bool must_exist) {
+    if (must_exist && !storage::file_exists(options_.directory)) {
+        return Error{ErrorCode::kChecksum, "the shard directory is missing"};
     }
     std::error_code error;
     if (std::filesystem::is_regular_file(options_.directory, error))
-        return Error{ErrorCode::kChecksum, "there is a file in place of the shard's folder"};
+        return Error{ErrorCode::kChecksum, "the shard's path is a file, not a directory"};
     QD_TRY(storage::create_directories_durably(options_.directory));
-    auto mark = DurableWatermark::open(path_of(kDurableWatermarkFile));
-    if (mark.ok()) {
-        mark_ = std::move(mark).value();
-    } else if (mark.error().code != ErrorCode::kNotFound) {
-        return std::move(mark).error();
+    auto opened = DurableWatermark::open(path_of(kDurableWatermarkFile));
+    if (opened.ok()) {
+        watermark_ = std::move(opened).value();
+    } else if (opened.error().code != ErrorCode::kNotFound) {
+        return std::move(opened).error();
     }
-    const bool making = storage::file_exists(path_of(kCreatingFile));
-    if (mark_ != nullptr) {
-        if (!making) return false;
-        // Only the last step was missing.
+    const bool creating = storage::file_exists(path_of(kCreatingFile));
+    if (watermark_ != nullptr) {
+        if (!creating) return false;
+        // Creation was interrupted just before its last step.
         QD_TRY(storage::remove_file(path_of(kCreatingFile)));
         QD_TRY(storage::sync_directory(options_.directory));
         return false;
     }
-    const bool found =
-        storage::file_exists(path_of(kStoreDirectory)) || storage::file_exists(path_of(kSegmentsDirectory));
-    if (was_made || (!making && found)) {
-        return Error{ErrorCode::kChecksum, "the durable mark is missing"};
+    const bool found = storage::file_exists(path_of(kStoreDirectory)) ||
+                       storage::file_exists(path_of(kSegmentsDirectory));
+    if (must_exist || (!creating && found)) {
+        return Error{ErrorCode::kChecksum, "the durable watermark is missing"};
     }
-    // A power loss may leave any part of what is made first, in any order.
+    // Write the marker first, because a power loss may leave any subset of the files created next.
     QD_TRY(storage::write_file_durably(path_of(kCreatingFile), ""));
     QD_TRY(storage::remove_tree(path_of(kStoreDirectory)));
     QD_TRY(storage::remove_tree(path_of(kSegmentsDirectory)));
@@ -126,9 +128,9 @@ segment::SegmentOptions ShardData::segment_options(std::uint32_t number) const {
     options.directory = segment_directory(number);
     options.number = number;
     options.store = store_.get();
-    const auto now = schema();
-    options.config = now.config;
-    options.schema = now.fields;
+    const auto current = schema();
+    options.config = current.config;
+    options.schema = current.fields;
     options.defer_payload_load = true;
     return options;
 }
@@ -150,7 +152,7 @@ void ShardData::set_schema(ShardSchema schema) {
 }
 
 Status ShardData::fault_point_step(std::string_view name) const {
-    log_debug("shard", "step", "folder={} name={}", options_.directory, name);
+    log_debug("shard", "step", "directory={} name={}", options_.directory, name);
     if (fault_point(name)) return Error{ErrorCode::kIo, fmt::format("fault: {}", name)};
     return {};
 }
@@ -159,8 +161,9 @@ std::string ShardData::segment_directory(std::uint32_t number) const {
     return fmt::format("{}/{}/{}", options_.directory, kSegmentsDirectory, number);
 }
 
-std::shared_ptr<segment::Segment> ShardData::adopt(std::unique_ptr<segment::Segment> segment) const {
-    // The deleter outlives the segment while somebody watches it, so it lets the store go itself.
+std::shared_ptr<segment::Segment> ShardData::adopt(
+    std::unique_ptr<segment::Segment> segment) const {
+    // The deleter lives as long as any weak pointer, so it must release the store explicitly.
     auto store = store_;
     return {segment.release(), [store](segment::Segment* owned) mutable {
                 std::default_delete<segment::Segment>()(owned);
@@ -181,9 +184,10 @@ Status ShardData::create() {
     if (fault_point("shard.create.batch")) return Error{ErrorCode::kIo, "fault"};
     QD_TRY(store_->write(batch, storage::Sync::kSync));
     if (fault_point("shard.create.mark")) return Error{ErrorCode::kIo, "fault"};
-    QD_ASSIGN(mark_, DurableWatermark::create(fmt::format("{}/{}", options_.directory, kDurableWatermarkFile),
-                                         identity_));
-    // From now on a missing mark is damage.
+    QD_ASSIGN(watermark_,
+              DurableWatermark::create(
+                  fmt::format("{}/{}", options_.directory, kDurableWatermarkFile), identity_));
+    // From now on, a missing watermark is corruption.
     QD_TRY(storage::remove_file(path_of(kCreatingFile)));
     QD_TRY(storage::sync_directory(options_.directory));
     QD_ASSIGN(log_, OperationLog::open(*store_, identity_, OpSeq(0)));
@@ -200,26 +204,26 @@ Status ShardData::recover() {
     QD_ASSIGN(const auto row, store_->get(kMetaFamily, kAppliedKey));
     if (!row) return missing_row(kAppliedKey);
     QD_ASSIGN(current_.applied, decode_applied(*row, identity_));
-    if (mark_->identity() != identity_) {
-        return Error{ErrorCode::kChecksum, "the durable mark is of another shard"};
+    if (watermark_->identity() != identity_) {
+        return Error{ErrorCode::kChecksum, "the durable watermark belongs to another shard"};
     }
     QD_TRY(recover_segment(!options_.verifies_log));
     if (store_->iterate(segment::kSlotsFamily)->valid()) sign_wal();
     auto replayed = replay_log();
     const auto saved = current_.segment->points_file_seq();
     if (!replayed.ok() && saved && *saved < current_.manifest.covered) {
-        // What is wrong may be in the part of the log that only the file of points needs.
-        log_warn("shard", "points_dropped", "folder={} error={:?}", options_.directory,
+        // The corruption may be in an old part of the log that only the saved point table needs.
+        log_warn("shard", "point_table_discarded", "directory={} error={:?}", options_.directory,
                  describe(replayed.error()));
         QD_TRY(recover_segment(false));
         replayed = replay_log();
     }
     QD_TRY(replayed);
     const auto last = log_->last().seq;
-    if (last < mark_->position().seq) {
+    if (last < watermark_->position().seq) {
         return Error{ErrorCode::kChecksum,
                      fmt::format("the store ends at operation {}, but {} was durable", last.value,
-                                 mark_->position().seq.value)};
+                                 watermark_->position().seq.value)};
     }
     if (!options_.replicated) QD_TRY(apply_unapplied());
     QD_TRY(storage::remove_file(path_of(kNeedsVerificationFile)));
@@ -228,7 +232,7 @@ Status ShardData::recover() {
 
 void ShardData::require_verification() const {
     ignore_result(storage::write_file_durably(path_of(kNeedsVerificationFile), ""),
-                  "without it the damage is found again, a little later");
+                  "otherwise the corruption is detected again a little later");
 }
 
 std::optional<std::string> ShardData::find_missing_file() const {
@@ -247,20 +251,21 @@ std::optional<std::string> ShardData::find_missing_file() const {
         std::error_code error;
         if (std::filesystem::exists(path_of(name), error) || error) continue;
         // A checkpoint or a vacuum may have replaced the file since it was listed.
-        const auto still = required();
-        if (std::find(still.begin(), still.end(), name) != still.end()) return name;
+        const auto still_required = required();
+        if (std::find(still_required.begin(), still_required.end(), name) != still_required.end())
+            return name;
     }
     return std::nullopt;
 }
 
-/// To be called before the opening erases anything: that does not say whose it is, and a WAL that
-/// holds nothing else could be taken for that of another shard. The format names its own.
+/// Writes the shard's identity to the WAL. Call it before recovery erases anything, because a WAL
+/// that contains only erasures could not be distinguished from that of another shard.
 void ShardData::sign_wal() {
     const auto format = store_->get(kMetaFamily, kFormatKey);
     if (!format.ok() || !*format) return;
     storage::WriteBatch batch;
     batch.put(kMetaFamily, kFormatKey, **format);
-    ignore_result(store_->write(batch, storage::Sync::kNoSync), "then nothing is erased, either");
+    ignore_result(store_->write(batch, storage::Sync::kNoSync), "the erasure fails too");
 }
 
 Status ShardData::recover_segment(bool with_points_file) {
@@ -272,7 +277,7 @@ Status ShardData::recover_segment(bool with_points_file) {
     }
     if (options_.verifies_vectors || storage::file_exists(path_of(kNeedsVerificationFile))) {
         QD_TRY(segment::Segment::verify(segment_directory(manifest.number), manifest,
-                                       [] { return Status(); }));
+                                        [] { return Status(); }));
     }
     auto options = segment_options(manifest.number);
     options.log_first = OpSeq(UINT64_MAX);
@@ -288,19 +293,18 @@ Status ShardData::recover_segment(bool with_points_file) {
     return {};
 }
 
-/// Opens the log, and enters on the way what was applied after the checkpoint, or after the file of
-/// points.
+/// Opens the log, and replays the operations applied after the checkpoint or the saved point table.
 Status ShardData::replay_log() {
     const auto covered = current_.segment->points_file_seq().value_or(current_.manifest.covered);
     const auto applied = current_.applied.seq;
-    const auto enter = [&](const LogRecordView& record) -> Status {
+    const auto replay = [&](const LogRecordView& record) -> Status {
         const auto seq = record.position.seq;
         if (seq <= covered || seq > applied) return {};
         QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
         return current_.segment->replay(seq, mutation);
     };
     QD_ASSIGN(log_, OperationLog::open(*store_, identity_, applied, SystemClock::instance(),
-                                       {options_.verifies_log ? OpSeq(0) : covered, enter}));
+                                       {options_.verifies_log ? OpSeq(0) : covered, replay}));
     if (covered < applied && log_->first() > next(covered)) {
         return Error{ErrorCode::kChecksum,
                      fmt::format("the operation log starts at {}, but the checkpoint ends at {}",
@@ -309,7 +313,7 @@ Status ShardData::replay_log() {
     return current_.segment->finish_replay(applied);
 }
 
-/// As the only copy, this one confirms what it has logged.
+/// A standalone shard treats every appended entry as committed.
 Status ShardData::apply_unapplied() {
     while (current_.applied.seq < log_->last().seq) {
         QD_ASSIGN(const auto records, log_->read_from(next(current_.applied.seq), kReplayBytes));
@@ -327,7 +331,7 @@ Status ShardData::apply_unapplied() {
     return {};
 }
 
-/// Segments that a rebuilding left behind when it was interrupted, before or after its switch.
+/// Removes the segments that an interrupted vacuum left behind, before or after its switch.
 Status ShardData::remove_leftovers() {
     std::error_code error;
     std::vector<std::uint32_t> numbers;
@@ -346,7 +350,8 @@ Status ShardData::remove_leftovers() {
         segment::Segment::erase_keys(number, batch);
         QD_TRY(store_->write(batch, storage::Sync::kNoSync));
         QD_TRY(storage::remove_tree(segment_directory(number)));
-        log_info("shard", "leftover_removed", "folder={} segment={}", options_.directory, number);
+        log_info("shard", "stale_segment_removed", "directory={} segment={}", options_.directory,
+                 number);
     }
     return {};
 }
@@ -379,13 +384,13 @@ void ShardData::set_applied(LogPosition applied) {
 bool ShardData::is_durable(const segment::SegmentManifest& manifest) const {
     const std::lock_guard lock(mutex_);
     return manifest == current_.manifest && current_.applied.seq == manifest.covered &&
-           mark_->position().seq >= manifest.covered;
+           watermark_->position().seq >= manifest.covered;
 }
 
 void ShardData::set_segment(std::shared_ptr<segment::Segment> segment,
                             const segment::SegmentManifest& manifest) {
     const std::lock_guard lock(mutex_);
-    current_.segment.swap(segment);  // the old one ends outside the lock
+    current_.segment.swap(segment);  // the old one is destroyed outside the lock
     current_.manifest = manifest;
 }
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// An opened shard: its store, durable mark, operation log and current segment, brought to one state
-// by recovery.
+// An open shard: its store, durable watermark, operation log and current segment, which recovery
+// has made consistent.
 //
-// Recovery: the store is opened and must have at least what the durable mark says; the segment is
-// opened from the manifest of the last checkpoint, rows logged after it are written again from the
-// log; what is logged and not applied is applied, unless other copies decide about that.
+// Recovery opens the store, which must reach at least the durable watermark. It opens the segment
+// from the manifest of the last checkpoint and replays the later operations from the log. A
+// standalone shard also applies any entries that were appended but not applied.
 //
-// Files in the shard's folder (docs/formats/shard-store.md): store/, segments/<number>/,
-// durable-mark. Thread safety: accessors from any thread; the log's and segment's writing functions
-// by the shard's writer. Ownership: segments keep the store open as long as somebody holds them.
-// Errors of open(): kChecksum, kFormat for damage or another version; kIo, kInsufficientStorage
-// when the disk refuses for now.
+// The directory contains store/, segments/<number>/ and durable-mark (docs/formats/shard-store.md).
+// Thread safety: the accessors are thread-safe. Only the shard's writer modifies log and segment.
+// Ownership: each segment keeps the store open.
+// Errors: open() returns kChecksum for corruption, kFormat for another version, and kIo or
+// kInsufficientStorage for disk errors that may be temporary.
 #pragma once
 
 #include <atomic>
@@ -23,9 +23,9 @@
 #include <qdrantd/segment/segment.hpp>
 #include <qdrantd/shard/shard.hpp>
 
+#include "shard/degraded/write_times.hpp"
 #include "shard/log/durable_watermark.hpp"
 #include "shard/log/operation_log.hpp"
-#include "shard/degraded/write_times.hpp"
 
 namespace qdrantd::shard {
 
@@ -40,15 +40,15 @@ class ShardData {
     struct Options {
         std::string directory;
         ShardId id;
-        std::shared_ptr<ShardRegistry> made;  // null: the folder alone says whether it was made
-        bool must_exist = false;           // it was made, whatever `made` says
+        std::shared_ptr<ShardRegistry> made;  // if null, only the directory is consulted
+        bool must_exist = false;              // regardless of the registry
         storage::SharedResources* shared = nullptr;
         ShardSchema schema;
-        /// Other copies decide what is confirmed: nothing is applied when it is opened.
+        /// Replication decides what is committed, so opening applies nothing.
         bool replicated = false;
-        /// Reads all of the log, also what a summary is kept of: it comes from elsewhere.
+        /// Verifies the whole log, including its summarized part, because it comes from elsewhere.
         bool verifies_log = false;
-        /// Reads all of the vectors, too, before anybody gets to see them.
+        /// Verifies all vectors before they become readable.
         bool verifies_vectors = false;
         /// The directory was moved on purpose, so its name does not say which shard it holds.
         bool relocated = false;
@@ -56,13 +56,13 @@ class ShardData {
     static Result<std::shared_ptr<ShardData>> open(Options options);
 
     [[nodiscard]] const std::string& directory() const { return options_.directory; }
-    /// It was made by this opening.
+    /// Returns whether open() created the shard.
     [[nodiscard]] bool is_new() const { return is_new_; }
     [[nodiscard]] storage::KvStore& store() const { return *store_; }
     [[nodiscard]] storage::SharedResources& shared() const { return *options_.shared; }
     [[nodiscard]] std::weak_ptr<storage::KvStore> weak_store() const { return store_; }
     [[nodiscard]] OperationLog& log() const { return *log_; }
-    [[nodiscard]] DurableWatermark& mark() const { return *mark_; }
+    [[nodiscard]] DurableWatermark& watermark() const { return *watermark_; }
     [[nodiscard]] WriteTimes& times() const { return *times_; }
     [[nodiscard]] std::shared_ptr<segment::Segment> segment() const;
     [[nodiscard]] std::uint32_t segment_number() const;
@@ -70,44 +70,44 @@ class ShardData {
     [[nodiscard]] LogPosition applied() const;
     void set_applied(LogPosition applied);
 
-    /// Long work has come to the step `name`: told in the log for who debugs or tests. kIo where a
-    /// test wants it to fail there.
+    /// Logs that a long operation has reached step `name`, for debugging and tests. Returns kIo if
+    /// a test injects a fault there.
     [[nodiscard]] Status fault_point_step(std::string_view name) const;
     [[nodiscard]] std::string segment_directory(std::uint32_t number) const;
     [[nodiscard]] segment::SegmentOptions segment_options(std::uint32_t number) const;
     [[nodiscard]] ShardSchema schema() const;
-    /// A file turned out to be damaged: the next opening verifies all of them.
+    /// Makes the next open verify all files, because one was found to be corrupt.
     void require_verification() const;
-    /// The path, relative to the shard's folder, of a file that the next opening needs and that no
-    /// longer exists. Files that can be rebuilt are not checked.
+    /// Returns the relative path of a file that the next open needs and that no longer exists.
+    /// Files that can be rebuilt are not checked.
     [[nodiscard]] std::optional<std::string> find_missing_file() const;
     /// Counts changes of the schema.
     [[nodiscard]] std::uint64_t schema_version() const;
     void set_schema(ShardSchema schema);
-    /// Held while a checkpoint is made and while the current segment is replaced.
+    /// Held during a checkpoint and while the current segment is replaced.
     [[nodiscard]] std::mutex& checkpointing() const { return checkpointing_; }
-    /// The log is not cut in front at or behind this number; OpSeq(UINT64_MAX) = no pin.
+    /// Prevents compaction of the log from `first` on. OpSeq(UINT64_MAX) removes the pin.
     void pin_log(OpSeq first) { log_pin_.store(first); }
     [[nodiscard]] OpSeq log_pin() const { return log_pin_.load(); }
-    /// Other copies may ask for the log from here on; OpSeq(UINT64_MAX): none does.
+    /// Retains the log from `first` on for other replicas. OpSeq(UINT64_MAX) retains nothing.
     void retain_log_from(OpSeq first) { log_retained_from_.store(first); }
     [[nodiscard]] OpSeq log_retained_from() const { return log_retained_from_.load(); }
     [[nodiscard]] std::uint64_t identity() const { return identity_; }
-    /// Keeps the store open as long as the segment.
+    /// Returns a shared segment that keeps the store open.
     [[nodiscard]] std::shared_ptr<segment::Segment> adopt(
         std::unique_ptr<segment::Segment> segment) const;
-    /// Whether the store has exactly this manifest, and all that was applied, for good.
+    /// Returns whether exactly this manifest, and every applied operation, is durable in the store.
     [[nodiscard]] bool is_durable(const segment::SegmentManifest& manifest) const;
-    /// The manifest that is in the store for good now, and the segment it is of.
+    /// Sets the current segment and its manifest, which must already be durable.
     void set_segment(std::shared_ptr<segment::Segment> segment,
                      const segment::SegmentManifest& manifest);
 
   private:
     explicit ShardData(Options options) : options_(std::move(options)), schema_(options_.schema) {}
     [[nodiscard]] std::string path_of(std::string_view name) const;
-    /// Takes away what an interrupted making left. True when the shard must be made. `was_made`:
-    /// never.
-    Result<bool> prepare_directory(bool was_made);
+    /// Cleans up after an interrupted creation. Returns true if the shard must be created, which it
+    /// never does if `must_exist`.
+    Result<bool> prepare_directory(bool must_exist);
     [[nodiscard]] std::string place() const;
     [[nodiscard]] Status check_place() const;
     Status create();
@@ -120,15 +120,15 @@ class ShardData {
 
     struct Current {
         std::shared_ptr<segment::Segment> segment;
-        segment::SegmentManifest manifest;  // that of the store
+        segment::SegmentManifest manifest;  // as stored
         LogPosition applied;
     };
 
-    const Options options_;  // its schema is that of the opening
+    const Options options_;  // with the schema at the time of opening
     bool is_new_ = false;
     std::uint64_t identity_ = 0;
     std::shared_ptr<storage::KvStore> store_;
-    std::unique_ptr<DurableWatermark> mark_;
+    std::unique_ptr<DurableWatermark> watermark_;
     std::unique_ptr<OperationLog> log_;
     std::unique_ptr<WriteTimes> times_;  // borrows the log
     mutable std::mutex checkpointing_;
@@ -143,12 +143,12 @@ class ShardData {
 inline constexpr std::string_view kStoreDirectory = "store";
 inline constexpr std::string_view kSegmentsDirectory = "segments";
 inline constexpr std::string_view kDurableWatermarkFile = "durable-mark";
-/// There while the shard is made; what is found with it and without a durable mark holds nothing.
+/// Exists during creation. With this file and without a watermark, the directory holds no data.
 inline constexpr std::string_view kCreatingFile = "making";
-/// There once files turned out to be damaged, until an opening finds them whole.
+/// Exists from the detection of corruption until an open has verified all files.
 inline constexpr std::string_view kNeedsVerificationFile = "doubted";
 
-/// Column families in the order of segment::k…Family.
+/// Returns the column families in the order of segment::k…Family.
 const std::vector<storage::ColumnFamilySpec>& store_families();
 std::string encode_manifest(const segment::SegmentManifest& manifest);
 Result<segment::SegmentManifest> decode_manifest(std::string_view row);

@@ -17,25 +17,25 @@ namespace qdrantd::shard {
 namespace {
 
 constexpr Duration kReopenPauseMax = std::chrono::seconds(10);
-/// What has just opened has more urgent things to do first.
+/// Background loading starts late, because a shard that has just opened has more urgent work.
 constexpr Duration kLoadPause = std::chrono::seconds(1);
 constexpr Duration kLoadAgainPause = std::chrono::seconds(10);
 constexpr Duration kFileCheckInterval = std::chrono::seconds(3);
 constexpr Duration kClosingPause = std::chrono::milliseconds(20);
-/// So long an operation is waited for after which a digest is to be made.
-constexpr Duration kMomentMax = std::chrono::seconds(5);
-/// Files that the disk refused for so long count as damaged, where there are other copies.
-constexpr Duration kRefusalIsDamage = std::chrono::seconds(60);
+/// How long digest_at() waits for its operation.
+constexpr Duration kDigestWaitMax = std::chrono::seconds(5);
+/// A replica whose files have returned I/O errors for this long counts as corrupt.
+constexpr Duration kIoErrorsAsCorruptionAfter = std::chrono::seconds(60);
 
-/// Damage and foreign files stay; a disk that refuses may recover.
-bool may_pass(const Error& error) {
+/// Corruption and foreign files are permanent, whereas a failing disk may recover.
+bool is_transient(const Error& error) {
     return error.code == ErrorCode::kIo || error.code == ErrorCode::kInsufficientStorage ||
            error.code == ErrorCode::kUnavailable;
 }
 
-Error not_confirmed() {
+Error commit_timed_out() {
     return {ErrorCode::kTimeout,
-            "the replicas did not confirm the write in time; it may still be done"};
+            "the replicas did not acknowledge the write in time; it may still take effect"};
 }
 
 Duration flush_interval(const model::CollectionConfig& config) {
@@ -49,14 +49,14 @@ Shard::Impl::Impl(ShardOptions options)
     : options_(std::move(options)),
       background_(std::make_shared<TaskGroup>(*options_.background)),
       maintenance_(options_.checkpoints == nullptr
-                  ? background_
-                  : std::make_shared<TaskGroup>(*options_.checkpoints)),
-      scrubbing_(options_.scrub_executor == nullptr
                        ? background_
-                       : std::make_shared<TaskGroup>(*options_.scrub_executor)),
+                       : std::make_shared<TaskGroup>(*options_.checkpoints)),
+      scrubbing_(options_.scrub_executor == nullptr
+                     ? background_
+                     : std::make_shared<TaskGroup>(*options_.scrub_executor)),
       loading_(std::make_shared<TaskGroup>(*options_.writers)),
       corruption_(options_.directory, options_.replication ? options_.replication->self : PeerId(),
-              options_.replication ? options_.replication->set : replication::ReplicaSet()),
+                  options_.replication ? options_.replication->set : replication::ReplicaSet()),
       visibility_waiters_(std::make_shared<VisibilityWaiters>([this]() -> std::optional<OpSeq> {
           const auto data = this->data();
           return data ? std::optional(data->segment()->visible_until()) : std::nullopt;
@@ -91,7 +91,8 @@ Shard::Impl::Impl(ShardOptions options)
                .data = [this] { return data(); },
                .run_between_batches =
                    [this](Task task) {
-                       ignore_result(queue_.run_between_batches(std::move(task)), "told by its end");
+                       ignore_result(queue_.run_between_batches(std::move(task)),
+                                     "a dropped task reports its own failure");
                    },
                .on_error = [this](const Error& error) { fail(error); },
                .on_done =
@@ -106,13 +107,14 @@ Shard::Impl::Impl(ShardOptions options)
                  .data = [this] { return data(); },
                  .run_between_batches =
                      [this](Task task) {
-                         ignore_result(queue_.run_between_batches(std::move(task)), "told by its end");
+                         ignore_result(queue_.run_between_batches(std::move(task)),
+                                       "a dropped task reports its own failure");
                      }}),
       scrub_digester_({.background = scrubbing_.get(),
-                  .data = [this] { return data(); },
-                  .run_between_batches = {},
-                  .verifies_files = true,
-                  .on_corruption = [this](const Error& error) { report_corruption(error); }}),
+                       .data = [this] { return data(); },
+                       .run_between_batches = {},
+                       .verifies_files = true,
+                       .on_corruption = [this](const Error& error) { report_corruption(error); }}),
       writer_(make_writer()),
       queue_({.executor = options_.writers,
               .operations_max = options_.queue_operations_max,
@@ -140,16 +142,18 @@ std::unique_ptr<ShardWriter> Shard::Impl::make_writer() {
     auto space = SpaceGuard::of(options_.directory, options_.config.wal, options_.growth,
                                 storage::write_reserve_of(*options_.shared));
     if (!options_.replication) {
-        return std::make_unique<StandaloneWriter>(options_.durability, std::move(space), std::move(hooks),
-                                        limits);
+        return std::make_unique<StandaloneWriter>(options_.durability, std::move(space),
+                                                  std::move(hooks), limits);
     }
-    auto writer = std::make_unique<ReplicatedWriter>(ReplicatedWriter::Options{
-        .replication = *options_.replication,
-        .durability = options_.durability,
-        .space = std::move(space),
-        .hooks = std::move(hooks),
-        .limits = limits,
-        .run_between_batches = [this](Task task) { return queue_.run_between_batches(std::move(task)); }});
+    auto writer = std::make_unique<ReplicatedWriter>(
+        ReplicatedWriter::Options{.replication = *options_.replication,
+                                  .durability = options_.durability,
+                                  .space = std::move(space),
+                                  .hooks = std::move(hooks),
+                                  .limits = limits,
+                                  .run_between_batches = [this](Task task) {
+                                      return queue_.run_between_batches(std::move(task));
+                                  }});
     replicated_ = writer.get();
     return writer;
 }
@@ -165,10 +169,11 @@ Status Shard::Impl::open() {
         const bool lost = options_.predates_process && (*opened)->is_new();
         install(std::move(opened).value());
         if (lost && corruption_.has_in_sync_peer())
-            corruption_.record_bad_content({ErrorCode::kChecksum, "the files of this copy are gone"});
+            corruption_.record_bad_content(
+                {ErrorCode::kChecksum, "the files of this replica are missing"});
         return {};
     }
-    // One of several copies tries again by itself.
+    // A replicated shard retries by itself.
     if (opened.error().code == ErrorCode::kIo && !options_.replication)
         return std::move(opened).error();
     fail(opened.error());
@@ -185,7 +190,7 @@ void Shard::Impl::install(std::shared_ptr<ShardData> data) {
     const auto fields = data->schema().fields;
     {
         const std::lock_guard lock(mutex_);
-        // It may have changed while the shard was opened.
+        // The schema may have changed while the shard was being opened.
         data->set_schema(state_.schema);
         state_.data = data;
         state_.failed = false;
@@ -211,23 +216,24 @@ void Shard::Impl::install(std::shared_ptr<ShardData> data) {
     purger_.wake();
 }
 
-/// Some at a time, so that others of the background get their turn, and a failed shard can close.
+/// Loads in slices, so that other background tasks can run and a failed shard can close.
 void Shard::Impl::load_vectors_later(std::weak_ptr<ShardData> opened, Duration pause) {
     background_->after(pause, [this, opened = std::move(opened)] {
         const auto data = opened.lock();
         if (!data || data != this->data()) return;
         const auto& clock = SystemClock::instance();
-        const auto began = clock.now();
+        const auto started_at = clock.now();
         const auto loaded = catch_out_of_memory([&] { return data->segment()->load_some(); });
         if (loaded.ok()) {
             if (!*loaded) return vacuum_.start_if_needed();
-            // Half of the time the disk is left to others.
-            return load_vectors_later(data, clock.now() - began);
+            // Pause for as long as the slice took, to leave half of the disk's time to others.
+            return load_vectors_later(data, clock.now() - started_at);
         }
         const auto& error = loaded.error();
-        // Whoever opens the files anew finds out what is left of them.
+        // Reopening determines what can be recovered.
         if (error.code == ErrorCode::kChecksum || error.code == ErrorCode::kIo) return fail(error);
-        log_warn("shard", "load", "folder={} error={:?}", options_.directory, describe(error));
+        log_warn("shard", "vector_load_failed", "directory={} error={:?}", options_.directory,
+                 describe(error));
         load_vectors_later(data, kLoadAgainPause);
     });
 }
@@ -248,8 +254,8 @@ void Shard::Impl::check_files(const std::shared_ptr<ShardData>& data) {
         missing = Error{ErrorCode::kChecksum,
                         fmt::format("its file `{}` was deleted while the shard was open", *file)};
     }
-    // The last replica is not marked for good: it is whole again if the file is put back. A replica
-    // with unmerged writes stays open until they have been merged.
+    // The last replica is not marked permanently, because it recovers if the file is restored. A
+    // replica with unmerged writes stays open until they have been merged.
     const auto has_unmerged_writes = [this] {
         const auto report = replicated_->report();
         return report && report->divergence;
@@ -259,7 +265,7 @@ void Shard::Impl::check_files(const std::shared_ptr<ShardData>& data) {
     const std::lock_guard lock(mutex_);
     if (state_.data != data) return;
     if (missing && !state_.missing_file)
-        log_error("shard", "file_missing", "folder={} error={:?}", options_.directory,
+        log_error("shard", "file_missing", "directory={} error={:?}", options_.directory,
                   missing->message);
     has_missing_file_ = missing && !repairable;
     state_.missing_file = std::move(missing);
@@ -282,7 +288,7 @@ void Shard::Impl::fail(const Error& error) {
     std::unique_lock transition(transitions_);
     {
         const std::lock_guard lock(mutex_);
-        // Not open any more: somebody told before, or it is stopping.
+        // The failure has already been reported, or the shard is stopping.
         if (state_.failed) return;
         closing = std::move(state_.data);
         state_.data.reset();
@@ -297,11 +303,13 @@ void Shard::Impl::fail(const Error& error) {
     loader_.reject(failure);
     if (closing && error.code == ErrorCode::kChecksum) closing->require_verification();
     record_rejection(error);
-    if (may_pass(error)) {
-        log_warn("shard", "closed", "folder={} error={:?}", options_.directory, describe(error));
+    if (is_transient(error)) {
+        log_warn("shard", "shard_closed", "directory={} error={:?}", options_.directory,
+                 describe(error));
         reopen_later(closing ? closing->weak_store() : std::weak_ptr<storage::KvStore>());
     } else {
-        log_error("shard", "failed", "folder={} error={:?}", options_.directory, describe(error));
+        log_error("shard", "shard_failed", "directory={} error={:?}", options_.directory,
+                  describe(error));
     }
 }
 
@@ -309,12 +317,13 @@ void Shard::Impl::close_if_corrupt() {
     const auto posted = background_->post([this] {
         const auto data = this->data();
         if (!data) return;
-        if (const auto mapping_status = data->segment()->mapping_status(); !mapping_status.ok()) fail(mapping_status.error());
+        if (const auto mapping_status = data->segment()->mapping_status(); !mapping_status.ok())
+            fail(mapping_status.error());
     });
-    ignore_result(posted, "the next reader finds it again");
+    ignore_result(posted, "the next read detects it again");
 }
 
-/// The old store must be closed before the files can be opened again: reads may still hold it.
+/// Waits until the old store is closed, because reads may still hold it.
 void Shard::Impl::reopen_later(std::weak_ptr<storage::KvStore> closing) {
     Duration pause{};
     {
@@ -336,14 +345,15 @@ void Shard::Impl::reopen_later(std::weak_ptr<storage::KvStore> closing) {
 }
 
 void Shard::Impl::record_rejection(const Error& error) {
-    bool lasts = !may_pass(error);
-    if (!lasts) {
+    bool is_permanent = !is_transient(error);
+    if (!is_permanent) {
         const std::lock_guard lock(mutex_);
         const auto now = SystemClock::instance().now();
         if (!state_.rejected_since) state_.rejected_since = now;
-        lasts = error.code == ErrorCode::kIo && now - *state_.rejected_since >= kRefusalIsDamage;
+        is_permanent = error.code == ErrorCode::kIo &&
+                       now - *state_.rejected_since >= kIoErrorsAsCorruptionAfter;
     }
-    if (lasts) corruption_.record_open_failure(error);
+    if (is_permanent) corruption_.record_open_failure(error);
 }
 
 bool Shard::Impl::may_reopen() {
@@ -357,7 +367,7 @@ bool Shard::Impl::may_reopen() {
 }
 
 void Shard::Impl::reopen() {
-    const std::lock_guard one(reopening_);
+    const std::lock_guard serialized(reopening_);
     if (!may_reopen()) return;
     ShardSchema schema;
     {
@@ -365,15 +375,15 @@ void Shard::Impl::reopen() {
         schema = state_.schema;
     }
     auto options = data_options(std::move(schema));
-    // What made it fail may be in a part that no opening looks at, and would make it fail again.
+    // The cause may be in data that a normal open does not read, and would fail the shard again.
     options.verifies_vectors = true;
     auto opened = ShardData::open(std::move(options));
     if (opened.ok()) {
-        log_info("shard", "reopened", "folder={}", options_.directory);
+        log_info("shard", "shard_reopened", "directory={}", options_.directory);
         install(std::move(opened).value());
         return;
     }
-    const bool again = may_pass(opened.error());
+    const bool again = is_transient(opened.error());
     Error failure;
     {
         const std::lock_guard lock(mutex_);
@@ -386,78 +396,79 @@ void Shard::Impl::reopen() {
     if (again) {
         reopen_later({});
     } else {
-        log_error("shard", "failed", "folder={} error={:?}", options_.directory,
+        log_error("shard", "shard_failed", "directory={} error={:?}", options_.directory,
                   describe(opened.error()));
     }
 }
 
-void Shard::Impl::begin_install(const replication::SnapshotPosition& mark, Reply<void> reply) {
-    auto told = std::make_shared<ReplyGuard<void>>(std::move(reply));
+void Shard::Impl::begin_install(const replication::SnapshotPosition& position, Reply<void> reply) {
+    auto guard = std::make_shared<ReplyGuard<void>>(std::move(reply));
     if (corruption_.released_start()) {
-        // An opening that is under way uses the files.
+        // A concurrent reopen would be using the files.
         const std::lock_guard opening(reopening_);
         std::unique_lock lock(mutex_);
         if (state_.failed && !state_.data && !state_.replacing) {
             state_.replacing = true;
             const auto closing = state_.closing;
             lock.unlock();
-            return notify_when_closed(closing, told);
+            return notify_when_closed(closing, guard);
         }
     }
-    replicated_->begin_install(mark, [this, told](Status begun) {
-        if (!begun.ok()) return told->complete(std::move(begun));
+    replicated_->begin_install(position, [this, guard](Status begun) {
+        if (!begun.ok()) return guard->complete(std::move(begun));
         std::unique_lock lock(mutex_);
         const auto data = std::exchange(state_.data, nullptr);
         if (!data) {
-            // It failed or stops; who said so closes it.
+            // The shard has failed or is stopping, and that code path closes it.
             auto failure = state_.failure;
             lock.unlock();
-            return told->complete(std::move(failure));
+            return guard->complete(std::move(failure));
         }
         state_.failed = state_.replacing = true;
         state_.failure = {ErrorCode::kUnavailable, "the shard is being replaced"};
         lock.unlock();
         purger_.cancel();
-        notify_when_closed(data->weak_store(), told);
+        notify_when_closed(data->weak_store(), guard);
     });
 }
 
 void Shard::Impl::notify_when_closed(const std::weak_ptr<storage::KvStore>& closing,
-                              const std::shared_ptr<ReplyGuard<void>>& told) {
-    background_->after(kClosingPause, [this, closing, told] {
-        if (!closing.expired()) return notify_when_closed(closing, told);
-        told->complete({});
+                                     const std::shared_ptr<ReplyGuard<void>>& guard) {
+    background_->after(kClosingPause, [this, closing, guard] {
+        if (!closing.expired()) return notify_when_closed(closing, guard);
+        guard->complete({});
     });
 }
 
 void Shard::Impl::end_install(bool done, Reply<void> reply) {
-    auto told = std::make_shared<ReplyGuard<void>>(std::move(reply));
+    auto guard = std::make_shared<ReplyGuard<void>>(std::move(reply));
     bool replacing = false;
     {
         const std::lock_guard lock(mutex_);
         replacing = std::exchange(state_.replacing, false);
     }
     if (!replacing)
-        return told->complete(Error{ErrorCode::kPreconditionFailed, "the shard is not being replaced"});
+        return guard->complete(
+            Error{ErrorCode::kPreconditionFailed, "the shard is not being replaced"});
     if (done) {
         replicated_->expect_installed();
         corruption_.forget();
     }
-    background_->after(Duration::zero(), [this, told] {
+    background_->after(Duration::zero(), [this, guard] {
         reopen();
         auto opened = segment();
-        told->complete(opened.ok() ? Status() : Status(std::move(opened).error()));
+        guard->complete(opened.ok() ? Status() : Status(std::move(opened).error()));
     });
 }
 
 void Shard::Impl::set_replicas(const replication::ReplicaSet& set) {
     purger_.set_replicas(set);
     corruption_.on_replica_set_changed(set);
-    // Before the replica begins its next life in the set, with content that is wrong.
+    // Close a corrupt replica before it can start its next incarnation in the set.
     if (const auto reason = corruption_.open_blocker()) {
         fail(*reason);
     } else if (corruption_.is_corrupt_in_sync()) {
-        // Promoted by force: all that is left of the shard.
+        // It was promoted by force, because it is all that remains of the shard.
         background_->after(Duration::zero(), [this] { reopen(); });
     }
     replicated_->inbox().put_set(set);
@@ -467,7 +478,7 @@ std::optional<replication::ReplicaReport> Shard::Impl::report() const {
     if (auto report = replicated_->report()) return report;
     const auto released_start = corruption_.released_start();
     if (!released_start) return std::nullopt;
-    // It is there to be filled.
+    // Report an empty replica, so that the primary resyncs it.
     replication::ReplicaReport report;
     report.start = *released_start;
     return report;
@@ -501,20 +512,21 @@ void Shard::Impl::report_corruption(const Error& reason) {
         corruption_.record_bad_content(reason);
         if (const auto closed = corruption_.open_blocker()) fail(*closed);
     });
-    ignore_result(posted, "found again");
+    ignore_result(posted, "the corruption is detected again");
 }
 
 void Shard::Impl::digest_at(OpSeq seq, Reply<StateDigest> reply) {
-    const auto until = Deadline::after(kMomentMax);
-    auto task = [this, seq, until, moment = scrub_digester_.make_capture_task(std::move(reply))](
+    const auto until = Deadline::after(kDigestWaitMax);
+    auto task = [this, seq, until, capture = scrub_digester_.make_capture_task(std::move(reply))](
                     const replication::Replica* replica) mutable {
-        if (replica != nullptr) replicated_->run_at_seq(seq, until, std::move(moment));
+        if (replica != nullptr) replicated_->run_at_seq(seq, until, std::move(capture));
     };
-    ignore_result(replicated_->inbox().put(std::move(task)), "told by its end");
+    ignore_result(replicated_->inbox().put(std::move(task)),
+                  "a dropped task reports its own failure");
 }
 
-void Shard::Impl::stop(StopMode ending) {
-    const std::lock_guard once(stopping_);
+void Shard::Impl::stop(StopMode mode) {
+    const std::lock_guard serialized(stopping_);
     visibility_waiters_->end();
     purger_.stop();
     if (options_.pause) options_.pause->drain(this);
@@ -535,19 +547,25 @@ void Shard::Impl::stop(StopMode ending) {
         state_.failed = true;
     }
     writer_->install(nullptr, {ErrorCode::kUnavailable, "the shard stopped"});
-    if (!data || ending == StopMode::kDiscard) return;
-    const auto made = make_checkpoint(*data, options_.log_tail_bytes, true);
-    // The log has everything since the last one.
-    if (!made.ok()) log_warn("shard", "checkpoint", "error={:?}", describe(made.error()));
+    if (!data || mode == StopMode::kDiscard) return;
+    const auto checkpointed = make_checkpoint(*data, options_.log_tail_bytes, true);
+    // A failure loses nothing, because the log has everything since the last checkpoint.
+    if (!checkpointed.ok())
+        log_warn("shard", "checkpoint_failed", "directory={} error={:?}", options_.directory,
+                 describe(checkpointed.error()));
     if (replicated_ != nullptr) {
-        auto noted = data->store().sync_wal();
-        if (noted.ok()) noted = replicated_->note_clean_stop(*data);
-        if (!noted.ok()) log_warn("shard", "clean_stop", "error={:?}", describe(noted.error()));
+        auto recorded = data->store().sync_wal();
+        if (recorded.ok()) recorded = replicated_->record_clean_stop(*data);
+        if (!recorded.ok())
+            log_warn("shard", "clean_shutdown_not_recorded", "directory={} error={:?}",
+                     options_.directory, describe(recorded.error()));
     }
-    if (ending != StopMode::kCheckpointAndFlush) return;
+    if (mode != StopMode::kCheckpointAndFlush) return;
     const auto flushed = data->store().flush();
-    // The WAL has it.
-    if (!flushed.ok()) log_warn("shard", "flush", "error={:?}", describe(flushed.error()));
+    // A failure loses nothing, because the data is in the WAL.
+    if (!flushed.ok())
+        log_warn("shard", "flush_failed", "directory={} error={:?}", options_.directory,
+                 describe(flushed.error()));
 }
 
 bool Shard::Impl::can_close_idle() const {
@@ -555,12 +573,13 @@ bool Shard::Impl::can_close_idle() const {
     const bool idle = data && queue_.idle() && indexer_.idle() && field_indexes_.idle() &&
                       !vacuum_.running() && purger_.idle() && background_->idle() &&
                       maintenance_->idle() && scrubbing_->idle() && loading_->idle() &&
-                      !loader_.loading() && data->segment()->is_verified() && !corruption_.found() &&
-                      (replicated_ == nullptr || replicated_->idle(*data));
+                      !loader_.loading() && data->segment()->is_verified() &&
+                      !corruption_.found() && (replicated_ == nullptr || replicated_->idle(*data));
     // Closing a shard whose files were deleted would discard what is left of it.
     if (!idle || data->find_missing_file()) return false;
-    // RocksDB writes some files when it opens.
-    if (const auto& reserve = storage::write_reserve_of(*options_.shared); reserve && reserve->is_released())
+    // Reopening needs disk space, because RocksDB writes files when it opens.
+    if (const auto& reserve = storage::write_reserve_of(*options_.shared);
+        reserve && reserve->is_released())
         return false;
     auto space = SpaceGuard::of(options_.directory, options_.config.wal);
     space.poll();
@@ -569,7 +588,7 @@ bool Shard::Impl::can_close_idle() const {
 
 std::size_t Shard::Impl::open_files() const {
     const auto data = this->data();
-    return data ? data->store().open_files() + 1 : 0;  // the durable mark
+    return data ? data->store().open_files() + 1 : 0;  // plus the durable watermark
 }
 
 void Shard::Impl::update(model::UpdateOperation operation, WriteOptions options,
@@ -577,41 +596,42 @@ void Shard::Impl::update(model::UpdateOperation operation, WriteOptions options,
     const auto bytes = update_bytes(operation);
     queue_.reserve(bytes, options.deadline,
                    [this, operation = std::move(operation), options,
-                    reply = std::move(reply)](Result<UpdateQueue::Permit> room) mutable {
-                       if (room.ok()) {
-                           submit(std::move(operation), options, std::move(*room),
+                    reply = std::move(reply)](Result<UpdateQueue::Permit> permit) mutable {
+                       if (permit.ok()) {
+                           submit(std::move(operation), options, std::move(*permit),
                                   std::move(reply));
                        } else {
-                           reply(std::move(room).error());
+                           reply(std::move(permit).error());
                        }
                    });
 }
 
 void Shard::Impl::submit(model::UpdateOperation operation, WriteOptions options,
-                         UpdateQueue::Permit room, Reply<model::UpdateResult> reply) {
+                         UpdateQueue::Permit permit, Reply<model::UpdateResult> reply) {
     const auto& pause = options_.pause;
-    if (!pause || !pause->lasts())
-        return submit_now(std::move(operation), options, std::move(room), std::move(reply));
-    pause->pass(this, [this, operation = std::move(operation), options, room = std::move(room),
+    if (!pause || !pause->is_active())
+        return submit_now(std::move(operation), options, std::move(permit), std::move(reply));
+    pause->pass(this, [this, operation = std::move(operation), options, permit = std::move(permit),
                        reply = std::move(reply)]() mutable {
-        submit_now(std::move(operation), options, std::move(room), std::move(reply));
+        submit_now(std::move(operation), options, std::move(permit), std::move(reply));
     });
 }
 
 void Shard::Impl::submit_now(model::UpdateOperation operation, WriteOptions options,
-                             UpdateQueue::Permit room, Reply<model::UpdateResult> reply) {
+                             UpdateQueue::Permit permit, Reply<model::UpdateResult> reply) {
     if (auto lost = lost_durability()) {
-        room = {};  // before the reply, after which the shard may be closed
+        permit = {};  // before the reply, after which the shard may be closed
         return reply(std::move(*lost));
     }
-    auto waiter = std::make_shared<UpdateWaiter>(options.wait, std::move(reply), visibility_waiters_);
+    auto waiter =
+        std::make_shared<UpdateWaiter>(options.wait, std::move(reply), visibility_waiters_);
     if (replicated_ != nullptr) {
-        waiter->start_timer(options.deadline, not_confirmed());
+        waiter->start_timer(options.deadline, commit_timed_out());
     } else {
         waiter->start_timer(options.deadline);
     }
-    auto submitted = queue_.submit(std::move(operation), waiter, std::move(room), options.id);
-    if (!submitted.ok()) waiter->answer(std::move(submitted).error());
+    auto submitted = queue_.submit(std::move(operation), waiter, std::move(permit), options.id);
+    if (!submitted.ok()) waiter->respond(std::move(submitted).error());
 }
 
 Result<std::shared_ptr<segment::Segment>> Shard::Impl::segment() const {
@@ -623,7 +643,8 @@ Result<std::shared_ptr<segment::Segment>> Shard::Impl::segment() const {
 void Shard::Impl::set_field_indexes(const FieldIndexBuilder::Fields& fields) {
     {
         const std::lock_guard lock(mutex_);
-        // Known first, so that a segment being rebuilt does not take over with the old ones.
+        // Record the schema first, so that a vacuum does not activate a segment with the old
+        // indexes.
         state_.schema.fields = fields;
         if (state_.data) state_.data->set_schema(state_.schema);
     }
@@ -639,13 +660,13 @@ void Shard::Impl::when_indexed(const model::JsonPath& path, const model::FieldSc
                         });
 }
 
-bool Shard::Impl::needs_loading_index(const model::ReferencedFields& asked) const {
+bool Shard::Impl::needs_loading_index(const model::ReferencedFields& fields) const {
     const auto data = this->data();
-    return data && data->segment()->payload_index_load().is_needed_for(asked);
+    return data && data->segment()->payload_index_load().is_needed_for(fields);
 }
 
 void Shard::Impl::set_config(const model::CollectionConfig& config) {
-    const std::lock_guard one(config_changes_);
+    const std::lock_guard serialized(config_changes_);
     std::shared_ptr<ShardData> data;
     {
         const std::lock_guard lock(mutex_);
@@ -655,7 +676,7 @@ void Shard::Impl::set_config(const model::CollectionConfig& config) {
     }
     writer_->set_params(config.params);
     checkpointer_.set_flush_interval(flush_interval(config));
-    // First, for who writes when points are hidden waits for them.
+    // Activate the waiters before the segment can start to defer points.
     visibility_waiters_->set_active(config.optimizers.prevent_unoptimized.value_or(false));
     if (data) apply_config(data);
     visibility_waiters_->poll();
@@ -668,8 +689,8 @@ void Shard::Impl::apply_config(const std::shared_ptr<ShardData>& data) {
     while (segment != data->segment()) {
         segment = data->segment();
         if (fault_point("shard.config")) return fail({ErrorCode::kIo, "fault: shard.config"});
-        const auto taken = segment->set_config(data->schema().config);
-        if (!taken.ok()) return fail(taken.error());
+        const auto applied = segment->set_config(data->schema().config);
+        if (!applied.ok()) return fail(applied.error());
     }
 }
 
@@ -683,7 +704,7 @@ ShardInfo Shard::Impl::info() const {
         if (!data) info.failure = state_.failure.message;
     }
     if (const auto corruption = corruption_.found(); corruption && data)
-        info.failure = "the shard is damaged: " + corruption->reason.message;
+        info.failure = "the shard is corrupt: " + corruption->reason.message;
     if (auto lost = lost_durability()) info.failure = std::move(lost->message);
     info.failed_indexes = field_indexes_.failures();
     info.disk_bytes = storage::directory_bytes(options_.directory);
@@ -744,7 +765,7 @@ Result<std::shared_ptr<ShardData>> Shard::Impl::open_data() const {
 }
 
 Result<SnapshotFileList> Shard::Impl::snapshot(const std::string& directory,
-                                           const std::function<Status()>& check_cancelled) {
+                                               const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto data, open_data());
     return make_snapshot(*data, directory, options_.log_tail_bytes, check_cancelled);
 }
@@ -758,7 +779,8 @@ Status Shard::Impl::checkpoint_for_snapshot() {
 Status Shard::Impl::link_snapshot(const std::string& directory, Deadline deadline) {
     QD_ASSIGN(const auto data, open_data());
     auto linked = shard::link_snapshot(*data, directory, deadline);
-    if (!linked.ok()) ignore_result(storage::remove_tree(directory), "why it failed says more");
+    if (!linked.ok())
+        ignore_result(storage::remove_tree(directory), "the original error is more useful");
     return linked;
 }
 

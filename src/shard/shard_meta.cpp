@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::uint8_t kRowVersion = 1;
 
-Error corrupt(std::string_view what) {
-    return {ErrorCode::kChecksum, fmt::format("shard metadata: damaged row '{}'", what)};
+Error corrupt_row(std::string_view name) {
+    return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is corrupt", name)};
 }
 
 }  // namespace
@@ -27,18 +27,18 @@ std::string seal_row(std::string_view body) {
     return out;
 }
 
-Result<std::string_view> unseal_row(std::string_view row, std::string_view what) {
+Result<std::string_view> unseal_row(std::string_view row, std::string_view name) {
     ByteReader reader(row);
     const auto version = reader.u8();
     const auto checksum = reader.u64();
-    if (!reader.ok()) return corrupt(what);
+    if (!reader.ok()) return corrupt_row(name);
     if (version != kRowVersion) {
         return Error{ErrorCode::kFormat,
                      fmt::format("shard metadata: row '{}' has version {}, this build reads {}",
-                                 what, version, kRowVersion)};
+                                 name, version, kRowVersion)};
     }
     const auto body = reader.take(reader.left());
-    if (checksum64(body, kRowVersion) != checksum) return corrupt(what);
+    if (checksum64(body, kRowVersion) != checksum) return corrupt_row(name);
     return body;
 }
 
@@ -55,7 +55,7 @@ Result<ShardFormat> decode_format(std::string_view bytes) {
     ByteReader reader(bytes);
     ShardFormat format;
     format.version = reader.u32();
-    // A later version may have another layout behind its number.
+    // Check the version first, because a later one may have a different layout.
     const bool known =
         format.version >= kShardFormatVersion && format.version <= kTimedFormatVersion;
     if (reader.ok() && !known) {
@@ -66,7 +66,7 @@ Result<ShardFormat> decode_format(std::string_view bytes) {
     format.identity = reader.u64();
     const auto checksum = reader.u64();
     if (!reader.ok() || !reader.at_end() || checksum64(bytes.substr(0, 12)) != checksum) {
-        return corrupt(kFormatKey);
+        return corrupt_row(kFormatKey);
     }
     return format;
 }
@@ -95,7 +95,7 @@ Result<ReplicaRow> decode_replica_row(std::string_view bytes) {
         const OpSeq applied(reader.u64());
         row.hard.divergence = replication::DivergenceMarker{applied, reader.u64()};
     }
-    if (!reader.ok() || !reader.at_end()) return corrupt(kReplicaKey);
+    if (!reader.ok() || !reader.at_end()) return corrupt_row(kReplicaKey);
     return row;
 }
 
@@ -117,7 +117,7 @@ Result<LogPosition> decode_applied(std::string_view bytes, std::uint64_t identit
     if (reader.ok() && reader.at_end()) return applied;
     const auto checksum = reader.u64();
     if (!reader.ok() || !reader.at_end() || checksum64(bytes.substr(0, 16), identity) != checksum)
-        return corrupt(kAppliedKey);
+        return corrupt_row(kAppliedKey);
     return applied;
 }
 
@@ -143,7 +143,7 @@ Result<std::vector<EpochStart>> decode_epochs(std::string_view bytes) {
         start.first = OpSeq(reader.u64());
         epochs.push_back(start);
     }
-    if (!reader.ok() || !reader.at_end()) return corrupt(kEpochsKey);
+    if (!reader.ok() || !reader.at_end()) return corrupt_row(kEpochsKey);
     return epochs;
 }
 
@@ -153,9 +153,9 @@ std::string encode_summary(const LogSummary& summary) {
     writer.u64(summary.identity);
     writer.u64(summary.through.value);
     writer.varint(summary.sizes.size());
-    for (const auto& mark : summary.sizes) {
-        writer.u64(mark.seq.value);
-        writer.u64(mark.bytes_until);
+    for (const auto& sample : summary.sizes) {
+        writer.u64(sample.seq.value);
+        writer.u64(sample.bytes_until);
     }
     if (summary.latest != WriteTime()) writer.u64(summary.latest.value);
     return seal_row(body);
@@ -172,9 +172,9 @@ Result<LogSummary> decode_summary(std::string_view bytes) {
         const OpSeq seq(reader.u64());
         summary.sizes.push_back({seq, reader.u64()});
     }
-    // Of a shard whose operations have times.
+    // This field is present only if the shard's operations have write times.
     if (reader.ok() && !reader.at_end()) summary.latest = WriteTime(reader.u64());
-    if (!reader.ok() || !reader.at_end()) return corrupt(kSummaryKey);
+    if (!reader.ok() || !reader.at_end()) return corrupt_row(kSummaryKey);
     return summary;
 }
 
@@ -197,7 +197,7 @@ Result<OperationId> decode_id(std::string_view bytes) {
     OperationId id;
     id.origin = reader.u64();
     id.counter = reader.u64();
-    if (!reader.ok() || !reader.at_end()) return corrupt(kIdKeyPrefix);
+    if (!reader.ok() || !reader.at_end()) return corrupt_row(kIdKeyPrefix);
     return id;
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rows of a shard's meta family: format, place, applied mark, hard state of a replica, manifest of
-// the current segment (sealed), epoch history, summary of the log, ids of its operations. Format:
-// docs/formats/shard-store.md. Thread safety: free functions. Errors: kFormat names both versions
-// for an unknown one; kChecksum for damage.
+// The rows of a shard's metadata column family: format, location, applied position, replica hard
+// state, segment manifest, epoch history, log summary and operation ids.
+// Errors: kFormat, naming both versions, for an unknown version, and kChecksum for corruption.
+// Format: docs/formats/shard-store.md.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +18,10 @@
 namespace qdrantd::shard {
 
 inline constexpr std::uint32_t kShardFormatVersion = 2;
-/// Of a shard that is or was replicated: what is logged behind the applied mark may not be
-/// confirmed, which version 2 did not know.
+/// For a shard that is or was replicated. Entries after the applied position may be uncommitted,
+/// which version 2 does not expect.
 inline constexpr std::uint32_t kReplicatedFormatVersion = 3;
-/// Of one whose operations have times, or that took writes alone.
+/// For a shard whose operations have write times, or that accepted writes without quorum.
 inline constexpr std::uint32_t kTimedFormatVersion = 4;
 
 struct ShardFormat {
@@ -37,13 +37,13 @@ inline constexpr std::string_view kEpochsKey = "epochs";
 inline constexpr std::string_view kReplicaKey = "replica";
 inline constexpr std::string_view kSummaryKey = "summary";  // of the log
 inline constexpr std::string_view kPurgeKey = "purge";      // purger.hpp
-inline constexpr std::string_view kIdKeyPrefix = "id/";     // then the sequence number, big endian
+inline constexpr std::string_view kIdKeyPrefix = "id/";     // + the sequence number, big-endian
 
-/// What this copy must not forget.
+/// The persistent state of a replica.
 struct ReplicaRow {
     replication::HardState hard;
-    /// Of the kernel under which acknowledged writes may be lost with the machine; empty: none can
-    /// be, since each is synced or the shard was closed.
+    /// The kernel boot during which acknowledged writes may be unsynced. Empty if every write is
+    /// synced or the shard was closed cleanly.
     std::string boot_id;
     bool operator==(const ReplicaRow&) const = default;
 };
@@ -52,14 +52,14 @@ std::string encode_replica_row(const ReplicaRow& row);
 Result<ReplicaRow> decode_replica_row(std::string_view bytes);
 std::string encode_format(const ShardFormat& format);
 Result<ShardFormat> decode_format(std::string_view bytes);
-/// `identity` is the shard's: every operation writes this row, so that a WAL of another shard,
-/// whose records the log may have in front of a checkpoint, is found out.
+/// `identity` is the shard's. Every operation writes this row, so its checksum exposes a WAL of
+/// another shard even if that WAL's log records precede the checkpoint.
 std::string encode_applied(LogPosition applied, std::uint64_t identity);
 Result<LogPosition> decode_applied(std::string_view bytes, std::uint64_t identity);
-/// Version byte and checksum in front of a row's bytes.
+/// Prefixes a row's content with a version byte and a checksum.
 std::string seal_row(std::string_view body);
-/// `what` names the row in errors. The view is into `row`.
-Result<std::string_view> unseal_row(std::string_view row, std::string_view what);
+/// Returns a view into `row`. `name` identifies the row in errors.
+Result<std::string_view> unseal_row(std::string_view row, std::string_view name);
 std::string encode_epochs(const std::vector<EpochStart>& epochs);
 Result<std::vector<EpochStart>> decode_epochs(std::string_view bytes);
 std::string encode_summary(const LogSummary& summary);

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint32_t kVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
-std::string encode(const std::string& name, const std::set<ShardId>& ids) {
+std::string encode_registry(const std::string& name, const std::set<ShardId>& ids) {
     std::string out;
     ByteWriter writer(out);
     writer.u32(kVersion);
@@ -27,15 +27,15 @@ std::string encode(const std::string& name, const std::set<ShardId>& ids) {
     return out;
 }
 
-Result<std::set<ShardId>> decode(std::string_view bytes, const std::string& name,
-                                 const std::string& path) {
+Result<std::set<ShardId>> decode_registry(std::string_view bytes, const std::string& name,
+                                          const std::string& path) {
     ByteReader reader(bytes);
     const auto version = reader.u32();
     if (reader.ok() && version != kVersion) {
         return Error{ErrorCode::kFormat, fmt::format("{}: has version {}, this build reads {}",
                                                      path, version, kVersion)};
     }
-    const Error corrupt{ErrorCode::kChecksum, fmt::format("{}: damaged", path)};
+    const Error corrupt{ErrorCode::kChecksum, fmt::format("{}: the file is corrupt", path)};
     if (bytes.size() < kChecksumBytes) return corrupt;
     ByteReader checksum(bytes.substr(bytes.size() - kChecksumBytes));
     if (checksum64(bytes.substr(0, bytes.size() - kChecksumBytes)) != checksum.u64()) {
@@ -49,12 +49,12 @@ Result<std::set<ShardId>> decode(std::string_view bytes, const std::string& name
     if (!reader.ok() || reader.left() != kChecksumBytes) return corrupt;
     if (found != name) {
         return Error{ErrorCode::kChecksum,
-                     fmt::format("{}: belongs to the folder `{}`", path, found)};
+                     fmt::format("{}: belongs to the directory `{}`", path, found)};
     }
     return ids;
 }
 
-std::string without_slash(std::string directory) {
+std::string strip_trailing_slashes(std::string directory) {
     while (directory.size() > 1 && directory.back() == '/')
         directory.pop_back();
     return directory;
@@ -62,15 +62,19 @@ std::string without_slash(std::string directory) {
 
 }  // namespace
 
-ShardRegistry::ShardRegistry(const std::string& collection_folder)
-    : path_(path_of(collection_folder)),
-      name_(std::filesystem::path(without_slash(collection_folder)).filename().string()) {}
-
-std::string ShardRegistry::path_of(const std::string& collection_folder) {
-    return without_slash(collection_folder) + kExtension;
+ShardRegistry::ShardRegistry(const std::string& collection_directory)
+    : path_(path_of(collection_directory)),
+      name_(
+          std::filesystem::path(strip_trailing_slashes(collection_directory)).filename().string()) {
 }
 
-std::string ShardRegistry::place_of(ShardId id) const { return fmt::format("{}/{}", name_, id.value); }
+std::string ShardRegistry::path_of(const std::string& collection_directory) {
+    return strip_trailing_slashes(collection_directory) + kExtension;
+}
+
+std::string ShardRegistry::place_of(ShardId id) const {
+    return fmt::format("{}/{}", name_, id.value);
+}
 
 Status ShardRegistry::load() {
     if (ids_) return {};
@@ -80,9 +84,9 @@ Status ShardRegistry::load() {
         return {};
     }
     if (!bytes.ok()) return bytes.error();
-    auto ids = decode(*bytes, name_, path_);
+    auto ids = decode_registry(*bytes, name_, path_);
     if (!ids.ok() && ids.error().code == ErrorCode::kChecksum && !assumed_.empty()) {
-        log_warn("shard", "record_renewed", "error={:?}", describe(ids.error()));
+        log_warn("shard", "shard_list_rebuilt", "error={:?}", describe(ids.error()));
         return save(assumed_);
     }
     QD_ASSIGN(ids_, std::move(ids));
@@ -95,9 +99,9 @@ void ShardRegistry::assume(std::set<ShardId> ids) {
 }
 
 Status ShardRegistry::save(std::set<ShardId> ids) {
-    // What an error leaves behind is read again.
+    // After an error the file is in an unknown state, so it must be read again.
     ids_.reset();
-    QD_TRY(storage::write_file_durably(path_, encode(name_, ids)));
+    QD_TRY(storage::write_file_durably(path_, encode_registry(name_, ids)));
     ids_ = std::move(ids);
     return {};
 }
@@ -111,7 +115,7 @@ Status ShardRegistry::may_open(ShardId id) const {
     if (!closed_.contains(id)) return {};
     return Error{ErrorCode::kIo,
                  fmt::format("shard {} stays closed until the next start: the disk failed while "
-                             "its folder was replaced",
+                             "its directory was being replaced",
                              id.value)};
 }
 

@@ -10,8 +10,8 @@
 #include <qdrantd/base/memory/out_of_memory.hpp>
 
 #include "shard/shard_data.hpp"
-#include "shard/testing/shard_fixture.hpp"
 #include "shard/shard_meta.hpp"
+#include "shard/testing/shard_fixture.hpp"
 
 namespace qdrantd::shard {
 namespace {
@@ -22,7 +22,7 @@ class ShardTest : public ::testing::Test {
   protected:
     void SetUp() override {
         directory_ = ::testing::TempDir() + "/shard_test_" +
-                  ::testing::UnitTest::GetInstance()->current_test_info()->name();
+                     ::testing::UnitTest::GetInstance()->current_test_info()->name();
         ASSERT_TRUE(Shard::destroy(directory_).ok());
     }
     void TearDown() override {
@@ -31,7 +31,7 @@ class ShardTest : public ::testing::Test {
     }
     void open(const std::function<void(ShardOptions&)>& change = {}) {
         shard_.reset();
-        auto options = home_.options(directory_);
+        auto options = env_.options(directory_);
         if (change) change(options);
         auto opened = Shard::open(std::move(options));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
@@ -55,12 +55,12 @@ class ShardTest : public ::testing::Test {
         ASSERT_TRUE(result.ok()) << describe(result.error());
     }
 
-    ShardTestEnv home_;
+    ShardTestEnv env_;
     std::string directory_;
     std::unique_ptr<Shard> shard_;
 };
 
-TEST_F(ShardTest, AnsweredWritesAreSeenAndNumbered) {
+TEST_F(ShardTest, AcknowledgedWritesAreVisibleAndNumbered) {
     open();
     auto result = apply(*shard_, upsert({test_point(1, 2, R"({"a":1})"), test_point(2, 3)}));
     ASSERT_TRUE(result.ok()) << describe(result.error());
@@ -75,7 +75,7 @@ TEST_F(ShardTest, AnsweredWritesAreSeenAndNumbered) {
     EXPECT_EQ(shard_->info().applied, OpSeq(2));
 }
 
-TEST_F(ShardTest, EverythingIsThereAfterReopening) {
+TEST_F(ShardTest, KeepsPointsAcrossReopening) {
     open();
     put(1, 500, 1);
     put(400, 600, 2);
@@ -110,7 +110,7 @@ TEST_F(ShardTest, SearchFindsTheNearest) {
     EXPECT_EQ(hits->at(0).version, 50U);
 }
 
-TEST_F(ShardTest, MissingIdsAreToldAfterTheOthersChanged) {
+TEST_F(ShardTest, ReportsMissingIdsAfterChangingTheOthers) {
     open();
     put(1, 1);
     const model::SetPayload set{model::Payload::trusted(R"({"k":1})"),
@@ -128,12 +128,12 @@ TEST_F(ShardTest, MissingIdsAreToldAfterTheOthersChanged) {
     EXPECT_EQ(shard_->info().applied, OpSeq(3));
 }
 
-TEST_F(ShardTest, MissingIdsAreToldWhenWhatRemovedThemIsSeen) {
+TEST_F(ShardTest, ReportsMissingIdOnlyOnceItsDeletionIsVisible) {
     open();
     for (int i = 0; i < 50; ++i) {
         put(1, 1);
         std::vector<std::future<Result<model::UpdateResult>>> before;
-        // The first one keeps the writer busy, so that the next come to it together.
+        // The first update keeps the writer busy, so that the next ones form one group.
         before.push_back(send(*shard_, upsert({test_point(2, 1)})));
         before.push_back(send(*shard_, model::DeletePoints{std::vector{PointId(1)}}));
         std::promise<std::string> seen;
@@ -142,33 +142,33 @@ TEST_F(ShardTest, MissingIdsAreToldWhenWhatRemovedThemIsSeen) {
                            seen.set_value(result.ok() ? "it was there" : payload_of(1));
                        });
         EXPECT_EQ(seen.get_future().get(), "none");
-        for (auto& answer : before)
-            EXPECT_TRUE(answer.get().ok());
+        for (auto& response : before)
+            EXPECT_TRUE(response.get().ok());
     }
 }
 
 TEST_F(ShardTest, ConditionsSeeEveryEarlierOperation) {
     open();
-    std::vector<std::future<Result<model::UpdateResult>>> answers;
-    answers.push_back(send(*shard_, upsert({test_point(1, 1, R"({"v":0})")})));
-    const auto version_is = [](std::int64_t wanted) {
+    std::vector<std::future<Result<model::UpdateResult>>> responses;
+    responses.push_back(send(*shard_, upsert({test_point(1, 1, R"({"v":0})")})));
+    const auto version_is = [](std::int64_t expected) {
         model::Filter filter;
         filter.must.emplace_back(model::FieldCondition{model::JsonPath::key("v"),
-                                                       model::Match(model::MatchValue{wanted})});
+                                                       model::Match(model::MatchValue{expected})});
         return filter;
     };
     for (std::int64_t version = 0; version < 20; ++version) {
         auto operation = upsert({test_point(1, static_cast<float>(version),
                                             fmt::format(R"({{"v":{}}})", version + 1))});
         operation.update_filter = version_is(version);
-        answers.push_back(send(*shard_, operation));
+        responses.push_back(send(*shard_, operation));
         operation.update_filter = version_is(-1);
-        answers.push_back(send(*shard_, operation));
+        responses.push_back(send(*shard_, operation));
     }
-    answers.push_back(send(*shard_, model::SetPayload{model::Payload::trusted(R"({"done":true})"),
-                                                      version_is(20), std::nullopt}));
-    for (auto& answer : answers) {
-        const auto result = answer.get();
+    responses.push_back(send(*shard_, model::SetPayload{model::Payload::trusted(R"({"done":true})"),
+                                                        version_is(20), std::nullopt}));
+    for (auto& response : responses) {
+        const auto result = response.get();
         ASSERT_TRUE(result.ok()) << describe(result.error());
     }
     EXPECT_EQ(payload_of(1), R"({"v":20,"done":true})");
@@ -176,7 +176,7 @@ TEST_F(ShardTest, ConditionsSeeEveryEarlierOperation) {
 
 namespace {
 
-/// Counts a fault point, and fails it at one of its passes.
+/// Counts the passes through a fault point, and fails one of them.
 struct Faults {
     explicit Faults(std::string_view name, int fail_at = -1) {
         install_fault_handler([this, name, fail_at](std::string_view passed) {
@@ -189,7 +189,7 @@ struct Faults {
 
 }  // namespace
 
-TEST_F(ShardTest, AFilterOfManyPointsIsAppliedInBoundedRecords) {
+TEST_F(ShardTest, AppliesLargeFilterInBoundedRecords) {
     open([](ShardOptions& options) { options.mutation_points_max = 100; });
     const auto operation = [](std::int64_t from, std::int64_t to) {
         model::Filter filter;
@@ -209,7 +209,7 @@ TEST_F(ShardTest, AFilterOfManyPointsIsAppliedInBoundedRecords) {
         EXPECT_EQ(batches.count, 1);
     }
     EXPECT_EQ(shard_->info().applied.value, before + 11);
-    // Over the atomic limit, in parts; the filter is answered once, before the first of them.
+    // Above the atomic limit it is applied in parts, but the filter is evaluated only once.
     open([](ShardOptions& options) {
         options.mutation_points_max = 100;
         options.atomic_bytes = 1;
@@ -226,11 +226,11 @@ TEST_F(ShardTest, AFilterOfManyPointsIsAppliedInBoundedRecords) {
     EXPECT_EQ(count(), 0U);
 }
 
-TEST_F(ShardTest, AnOperationIsOneBatchUpToItsLimit) {
+TEST_F(ShardTest, OperationIsOneBatchUpToTheAtomicLimit) {
     const auto large = [] {
         model::UpsertPoints operation;
         const auto payload = "{\"a\":\"" + std::string(4096, 'x') + "\"}";
-        for (std::uint64_t n = 1; n <= 3000; ++n)  // some 24 MiB with the log
+        for (std::uint64_t n = 1; n <= 3000; ++n)  // about 24 MiB with the log
             operation.points.push_back(test_point(n, 1, payload));
         return operation;
     };
@@ -251,23 +251,23 @@ TEST_F(ShardTest, AnOperationIsOneBatchUpToItsLimit) {
     EXPECT_EQ(count(), 3000U);
 }
 
-TEST_F(ShardTest, AFailingEffectLeavesNothingOfItsOperation) {
+TEST_F(ShardTest, FailedMutationDiscardsItsWholeOperation) {
     ManualExecutor writers;
     const auto small = [&](ShardOptions& options) {
         options.mutation_points_max = 2;
         options.writers = &writers;
     };
     open(small);
-    auto made = send(*shard_, upsert({test_point(1, 1), test_point(2, 1), test_point(3, 1)}));
+    auto created = send(*shard_, upsert({test_point(1, 1), test_point(2, 1), test_point(3, 1)}));
     writers.run_all();
-    ASSERT_TRUE(made.get().ok());
+    ASSERT_TRUE(created.get().ok());
     auto ahead = send(*shard_, upsert({test_point(4, 1)}));
     auto failing = send(*shard_, model::OverwritePayload{
                                      model::Payload::trusted(R"({"v":1})"),
                                      std::vector{PointId(1), PointId(2), PointId(3), PointId(4)}});
     auto behind = send(*shard_, upsert({test_point(5, 1)}));
     {
-        const Faults mutations("shard.effect", 2);  // the second one of the overwriting
+        const Faults mutations("shard.effect", 2);  // the second mutation of `failing`
         writers.run_all();
     }
     EXPECT_TRUE(ahead.get().ok());
@@ -283,34 +283,34 @@ TEST_F(ShardTest, AFailingEffectLeavesNothingOfItsOperation) {
     shard_.reset();
 }
 
-TEST_F(ShardTest, WhoFindsTheQueueFullWaitsForRoom) {
+TEST_F(ShardTest, WritesWaitWhileTheQueueIsFull) {
     ManualExecutor writers;
     open([&](ShardOptions& options) {
         options.writers = &writers;
         options.queue_operations_max = 2;
         options.queue_waiting_max = 3;
     });
-    std::vector<std::future<Result<model::UpdateResult>>> answers;
+    std::vector<std::future<Result<model::UpdateResult>>> responses;
     for (std::uint64_t id = 1; id <= 5; ++id)
-        answers.push_back(send(*shard_, upsert({test_point(id, 1)}), id % 2 == 0));
+        responses.push_back(send(*shard_, upsert({test_point(id, 1)}), id % 2 == 0));
     EXPECT_EQ(shard_->info().queue_length, 2U);
-    const auto refused = send(*shard_, upsert({test_point(9, 1)})).get();
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
-    EXPECT_EQ(refused.error().message, "the update queue is full");
+    const auto rejected = send(*shard_, upsert({test_point(9, 1)})).get();
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(rejected.error().message, "the update queue is full");
     writers.run_all();
     std::uint64_t last = 0;
-    for (auto& answer : answers) {
-        const auto result = answer.get();
+    for (auto& response : responses) {
+        const auto result = response.get();
         ASSERT_TRUE(result.ok()) << describe(result.error());
-        EXPECT_GT(*result->operation_id, last) << "in the order of asking";
+        EXPECT_GT(*result->operation_id, last) << "permits are granted in FIFO order";
         last = *result->operation_id;
     }
     EXPECT_EQ(count(), 5U);
     shard_.reset();
 }
 
-TEST_F(ShardTest, WhoFindsNoRoomInTimeWritesNothing) {
+TEST_F(ShardTest, QueueTimeoutWritesNothing) {
     ManualExecutor writers;
     open([&](ShardOptions& options) {
         options.writers = &writers;
@@ -324,7 +324,7 @@ TEST_F(ShardTest, WhoFindsNoRoomInTimeWritesNothing) {
         ASSERT_FALSE(late.ok());
         EXPECT_EQ(late.error().code, ErrorCode::kTimeout);
     }
-    // They leave their places to others.
+    // The expired requests no longer count against the limit.
     auto third = send(*shard_, upsert({test_point(3, 1)}));
     auto fourth = send(*shard_, upsert({test_point(4, 1)}));
     writers.run_all();
@@ -336,31 +336,31 @@ TEST_F(ShardTest, WhoFindsNoRoomInTimeWritesNothing) {
     shard_.reset();
 }
 
-TEST_F(ShardTest, RoomThatIsNotUsedGoesToTheNext) {
+TEST_F(ShardTest, UnusedPermitGoesToTheNextWaiter) {
     ManualExecutor writers;
     open([&](ShardOptions& options) {
         options.writers = &writers;
         options.queue_operations_max = 1;
     });
-    std::unique_ptr<UpdatePermit> room;
-    const auto take = [&](Result<std::unique_ptr<UpdatePermit>> got) {
-        ASSERT_TRUE(got.ok());
-        room = std::move(*got);
+    std::unique_ptr<UpdatePermit> permit;
+    const auto take = [&](Result<std::unique_ptr<UpdatePermit>> granted) {
+        ASSERT_TRUE(granted.ok());
+        permit = std::move(*granted);
     };
     shard_->reserve(100, Deadline::never(), take);
-    ASSERT_NE(room, nullptr);
+    ASSERT_NE(permit, nullptr);
     auto waiting = send(*shard_, upsert({test_point(1, 1)}));
     EXPECT_EQ(shard_->info().queue_length, 0U);
-    room.reset();
+    permit.reset();
     EXPECT_EQ(shard_->info().queue_length, 1U);
     writers.run_all();
     EXPECT_TRUE(waiting.get().ok());
     shard_->reserve(100, Deadline::never(), take);
     auto behind = send(*shard_, upsert({test_point(3, 1)}));
     std::promise<Result<model::UpdateResult>> used;
-    room->update(upsert({test_point(2, 1)}), {},
-                 [&](Result<model::UpdateResult> result) { used.set_value(std::move(result)); });
-    room.reset();
+    permit->update(upsert({test_point(2, 1)}), {},
+                   [&](Result<model::UpdateResult> result) { used.set_value(std::move(result)); });
+    permit.reset();
     writers.run_all();
     EXPECT_TRUE(used.get_future().get().ok());
     EXPECT_TRUE(behind.get().ok());
@@ -368,25 +368,25 @@ TEST_F(ShardTest, RoomThatIsNotUsedGoesToTheNext) {
     shard_.reset();
 }
 
-TEST_F(ShardTest, WhoWaitsForRoomIsToldWhenTheShardStops) {
+TEST_F(ShardTest, StopFailsWritesThatWaitForTheQueue) {
     ManualExecutor writers;
     open([&](ShardOptions& options) {
         options.writers = &writers;
         options.queue_operations_max = 1;
     });
-    std::unique_ptr<UpdatePermit> room;
-    shard_->reserve(100, Deadline::never(), [&](Result<std::unique_ptr<UpdatePermit>> got) {
-        ASSERT_TRUE(got.ok());
-        room = std::move(*got);
+    std::unique_ptr<UpdatePermit> permit;
+    shard_->reserve(100, Deadline::never(), [&](Result<std::unique_ptr<UpdatePermit>> granted) {
+        ASSERT_TRUE(granted.ok());
+        permit = std::move(*granted);
     });
     auto waiting = send(*shard_, upsert({test_point(1, 1)}));
     shard_->stop();
     EXPECT_EQ(waiting.get().error().code, ErrorCode::kUnavailable);
     std::promise<Result<model::UpdateResult>> used;
-    room->update(upsert({test_point(2, 1)}), {},
-                 [&](Result<model::UpdateResult> result) { used.set_value(std::move(result)); });
+    permit->update(upsert({test_point(2, 1)}), {},
+                   [&](Result<model::UpdateResult> result) { used.set_value(std::move(result)); });
     EXPECT_EQ(used.get_future().get().error().code, ErrorCode::kUnavailable);
-    room.reset();
+    permit.reset();
     shard_.reset();
 }
 
@@ -398,7 +398,7 @@ TEST_F(ShardTest, TheQueueIsBoundedByBytes) {
         options.queue_waiting_max = 1;
     });
     const auto large = upsert({test_point(1, 1, "{\"a\":\"" + std::string(2000, 'x') + "\"}")});
-    auto first = send(*shard_, large);  // one is taken, however large
+    auto first = send(*shard_, large);  // one oversized update is admitted
     auto second = send(*shard_, large);
     EXPECT_EQ(shard_->info().queue_length, 1U);
     EXPECT_EQ(send(*shard_, large).get().error().code, ErrorCode::kUnavailable);
@@ -415,15 +415,15 @@ TEST_F(ShardTest, WaitingUpdatesOfAllShardsShareABudget) {
         options.writers = &writers;
         options.update_budget = budget;
     });
-    auto neighbour_options = home_.options(directory_ + "_neighbour");
+    auto neighbour_options = env_.options(directory_ + "_neighbour");
     neighbour_options.writers = &writers;
     neighbour_options.update_budget = budget;
     auto neighbour = std::move(Shard::open(std::move(neighbour_options))).value();
     const auto large = upsert({test_point(1, 1, "{\"a\":\"" + std::string(4000, 'x') + "\"}")});
     auto first = send(*shard_, large, false);
-    const auto refused = send(*neighbour, large).get();
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
+    const auto rejected = send(*neighbour, large).get();
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kUnavailable);
     EXPECT_GT(budget->used(), 4000U);
     writers.run_all();
     EXPECT_TRUE(first.get().ok());
@@ -437,7 +437,7 @@ TEST_F(ShardTest, WaitingUpdatesOfAllShardsShareABudget) {
     ASSERT_TRUE(Shard::destroy(directory_ + "_neighbour").ok());
 }
 
-TEST_F(ShardTest, OutOfMemoryRefusesWhatIsStagedAndGoesOn) {
+TEST_F(ShardTest, OutOfMemoryFailsTheStagedBatchAndContinues) {
     ManualExecutor writers;
     open([&](ShardOptions& options) { options.writers = &writers; });
     auto ahead = send(*shard_, upsert({test_point(1, 1)}));
@@ -447,8 +447,8 @@ TEST_F(ShardTest, OutOfMemoryRefusesWhatIsStagedAndGoesOn) {
         const Faults memory("shard.effect.memory", 1);
         writers.run_all();
     }
-    for (auto* answer : {&ahead, &failing}) {
-        const auto result = answer->get();
+    for (auto* response : {&ahead, &failing}) {
+        const auto result = response->get();
         ASSERT_FALSE(result.ok());
         EXPECT_EQ(result.error(), out_of_memory());
     }
@@ -458,14 +458,14 @@ TEST_F(ShardTest, OutOfMemoryRefusesWhatIsStagedAndGoesOn) {
     shard_.reset();
 }
 
-TEST_F(ShardTest, OutOfMemoryBehindTheWriteReadsTheStoreAgain) {
+TEST_F(ShardTest, OutOfMemoryAfterTheWriteReopensTheShard) {
     open();
     put(1, 1);
     {
         const Faults memory("shard.batch.memory", 0);
-        const auto refused = apply(*shard_, upsert({test_point(2, 1)}));
-        ASSERT_FALSE(refused.ok());
-        EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
+        const auto rejected = apply(*shard_, upsert({test_point(2, 1)}));
+        ASSERT_FALSE(rejected.ok());
+        EXPECT_EQ(rejected.error().code, ErrorCode::kUnavailable);
     }
     ASSERT_TRUE(wait_until([&] { return shard_->info().failure.empty(); }));
     EXPECT_EQ(count(), 2U);
@@ -476,9 +476,9 @@ TEST_F(ShardTest, OutOfMemoryBehindTheWriteReadsTheStoreAgain) {
 TEST_F(ShardTest, WaitingEndsAtTheDeadlineAndTheOperationStaysQueued) {
     ManualExecutor writers;
     open([&](ShardOptions& options) { options.writers = &writers; });
-    auto answer = send(*shard_, upsert({test_point(1, 1)}), true,
-                       Deadline::after(std::chrono::milliseconds(5)));
-    const auto result = answer.get();
+    auto response = send(*shard_, upsert({test_point(1, 1)}), true,
+                         Deadline::after(std::chrono::milliseconds(5)));
+    const auto result = response.get();
     ASSERT_TRUE(result.ok());
     EXPECT_EQ(result->status, model::UpdateStatus::kWaitTimeout);
     EXPECT_EQ(count(), 0U);
@@ -487,17 +487,17 @@ TEST_F(ShardTest, WaitingEndsAtTheDeadlineAndTheOperationStaysQueued) {
     shard_.reset();
 }
 
-TEST_F(ShardTest, StoppingAnswersEveryWriterOnce) {
+TEST_F(ShardTest, StopRespondsToEveryWriteOnce) {
     open();
-    std::vector<std::future<Result<model::UpdateResult>>> answers;
+    std::vector<std::future<Result<model::UpdateResult>>> responses;
     for (std::uint64_t id = 1; id <= 150; ++id) {
-        answers.push_back(send(*shard_, upsert({test_point(id, 1)}), id % 2 == 0));
+        responses.push_back(send(*shard_, upsert({test_point(id, 1)}), id % 2 == 0));
     }
     shard_->stop();
     shard_->stop();
     std::uint64_t done = 0;
-    for (auto& answer : answers)
-        done += answer.get().ok() ? 1U : 0U;
+    for (auto& response : responses)
+        done += response.get().ok() ? 1U : 0U;
     EXPECT_EQ(send(*shard_, upsert({test_point(1, 1)})).get().error().code,
               ErrorCode::kUnavailable);
     EXPECT_FALSE(shard_->count({}, Deadline::never()).ok());
@@ -525,7 +525,7 @@ TEST_F(ShardTest, FieldIndexesAreBuiltAndDropped) {
     EXPECT_EQ(create().error().code, ErrorCode::kUnavailable);
 }
 
-TEST_F(ShardTest, TheLastWordOnFieldIndexesCountsAndEveryWaiterIsAnswered) {
+TEST_F(ShardTest, LatestIndexSchemaWinsAndEveryWaiterCompletes) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
@@ -535,7 +535,7 @@ TEST_F(ShardTest, TheLastWordOnFieldIndexesCountsAndEveryWaiterIsAnswered) {
         points.push_back(test_point(id, 1, R"({"a":1,"b":2,"c":3})"));
     ASSERT_TRUE(apply(*shard_, upsert(std::move(points))).ok());
     std::map<model::JsonPath, model::FieldSchema> fields;
-    std::vector<std::future<Result<OpSeq>>> answers;
+    std::vector<std::future<Result<OpSeq>>> responses;
     for (int round = 0; round < 200; ++round) {
         const auto path = model::JsonPath::key(std::string(1, "abc"[random.below(3)]));
         if (random.chance(0.5)) {
@@ -547,13 +547,13 @@ TEST_F(ShardTest, TheLastWordOnFieldIndexesCountsAndEveryWaiterIsAnswered) {
             random.chance(0.5) ? model::FieldType::kInteger : model::FieldType::kKeyword;
         shard_->set_field_indexes(fields);
         auto promise = std::make_shared<std::promise<Result<OpSeq>>>();
-        answers.push_back(promise->get_future());
+        responses.push_back(promise->get_future());
         shard_->when_indexed(path, fields[path],
                              [promise](Result<OpSeq> r) { promise->set_value(std::move(r)); });
     }
-    for (auto& answer : answers) {
-        const auto got = answer.get();
-        EXPECT_TRUE(got.ok()) << describe(got.error());
+    for (auto& response : responses) {
+        const auto result = response.get();
+        EXPECT_TRUE(result.ok()) << describe(result.error());
     }
     EXPECT_TRUE(wait_until([&] {
         const auto info = shard_->info();
@@ -565,7 +565,7 @@ TEST_F(ShardTest, TheLastWordOnFieldIndexesCountsAndEveryWaiterIsAnswered) {
     }
 }
 
-TEST_F(ShardTest, ABuildingEndsWithTheShard) {
+TEST_F(ShardTest, IndexBuildEndsWithTheShard) {
     open();
     std::vector<model::Point> points;
     for (std::uint64_t id = 1; id <= 2000; ++id)
@@ -576,13 +576,13 @@ TEST_F(ShardTest, ABuildingEndsWithTheShard) {
     shard_->set_field_indexes({{path, {}}});
     shard_->when_indexed(path, {}, [&](Result<OpSeq> r) { promise.set_value(std::move(r)); });
     shard_->abandon();
-    const auto answer = promise.get_future().get();
-    EXPECT_TRUE(answer.ok() || answer.error().code == ErrorCode::kUnavailable);
+    const auto response = promise.get_future().get();
+    EXPECT_TRUE(response.ok() || response.error().code == ErrorCode::kUnavailable);
     open();
     EXPECT_EQ(count(), 2000U);
 }
 
-TEST_F(ShardTest, CheckpointsCutTheLog) {
+TEST_F(ShardTest, CheckpointsCompactTheLog) {
     open([](ShardOptions& options) {
         options.checkpoint_log_bytes = 256 << 10;
         options.log_tail_bytes = 0;
@@ -592,7 +592,7 @@ TEST_F(ShardTest, CheckpointsCutTheLog) {
     }
     shard_->stop();
     shard_.reset();
-    auto store = storage::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
+    auto store = storage::open_rocksdb(directory_ + "/store", store_families(), env_.shared);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     std::size_t records = 0;
     for (auto i = store.value()->iterate(0); i->valid(); i->next())
@@ -605,30 +605,30 @@ TEST_F(ShardTest, CheckpointsCutTheLog) {
     EXPECT_EQ(shard_->info().applied, OpSeq(40));
 }
 
-TEST_F(ShardTest, DeadSlotsAreVacuumed) {
+TEST_F(ShardTest, VacuumRemovesTombstonedSlots) {
     const auto frequent = [](ShardOptions& options) {
         options.config.optimizers.vacuum_min_vector_number = 100;
         options.checkpoint_log_bytes = 64 << 10;
         options.log_tail_bytes = 0;
     };
     open(frequent);
-    std::map<PointId, float> wanted;
+    std::map<PointId, float> expected;
     ASSERT_TRUE(wait_until([&] {
-        // Writers that never pause may outrun it on a slow machine.
+        // Continuous writes could outrun the vacuum on a slow machine.
         if (const auto now = shard_->info(); now.applied.value > 200 && now.optimizing)
             return now.slots < 300;
         for (std::uint64_t id = 1; id <= 200; id += 10) {
             put(id, id + 9, static_cast<float>(id));
             for (auto k = id; k < id + 10; ++k)
-                wanted[PointId(k)] = static_cast<float>(id);
+                expected[PointId(k)] = static_cast<float>(id);
         }
         const auto info = shard_->info();
         return info.applied.value > 200 && info.slots < 300;
     }));
     for (int round = 0; round < 2; ++round) {
         const auto points = all_points(*shard_).value();
-        ASSERT_EQ(points.size(), wanted.size());
-        for (const auto& [id, value] : wanted) {
+        ASSERT_EQ(points.size(), expected.size());
+        for (const auto& [id, value] : expected) {
             const auto* vector = model::find_vector(*points.at(id).vectors, "");
             EXPECT_EQ(std::get<model::DenseVector>(*vector)[0], value);
         }
@@ -638,7 +638,7 @@ TEST_F(ShardTest, DeadSlotsAreVacuumed) {
     }
 }
 
-TEST_F(ShardTest, DamageFailsTheShardAndNamesTheReason) {
+TEST_F(ShardTest, CorruptionFailsTheShardAndNamesTheReason) {
     open();
     put(1, 100);
     shard_.reset();
@@ -653,7 +653,7 @@ TEST_F(ShardTest, DamageFailsTheShardAndNamesTheReason) {
     EXPECT_EQ(written.error().code, ErrorCode::kInternal);
 }
 
-TEST_F(ShardTest, ADamagedRecordInFrontOfTheCheckpointCostsOnlyTheFileOfPoints) {
+TEST_F(ShardTest, CorruptRecordBeforeCheckpointOnlyDiscardsThePointTable) {
     open();
     const std::string large(1UL << 20, 'x');
     for (std::uint64_t id = 1; id <= 5; ++id)
@@ -666,7 +666,7 @@ TEST_F(ShardTest, ADamagedRecordInFrontOfTheCheckpointCostsOnlyTheFileOfPoints) 
     const auto before = all_points(*shard_).value();
     shard_.reset();
     ASSERT_TRUE(storage::file_exists(directory_ + "/segments/1/points-1"));
-    corrupt_record(directory_, home_.shared, OpSeq(saved.value + 1));
+    corrupt_record(directory_, env_.shared, OpSeq(saved.value + 1));
     open();
     EXPECT_EQ(shard_->info().failure, "");
     const auto now = all_points(*shard_).value();
@@ -677,15 +677,15 @@ TEST_F(ShardTest, ADamagedRecordInFrontOfTheCheckpointCostsOnlyTheFileOfPoints) 
     EXPECT_EQ(count(), 39U);
 }
 
-TEST_F(ShardTest, AStoreThatLostWhatWasDurableIsRefused) {
+TEST_F(ShardTest, RejectsStoreBelowTheDurableWatermark) {
     open();
     put(1, 10);
     put(11, 20);
     shard_.reset();
     {
-        auto mark = DurableWatermark::open(directory_ + "/durable-mark");
-        ASSERT_TRUE(mark.ok());
-        ASSERT_TRUE(mark.value()->advance({Epoch(1), OpSeq(3)}).ok());
+        auto watermark = DurableWatermark::open(directory_ + "/durable-mark");
+        ASSERT_TRUE(watermark.ok());
+        ASSERT_TRUE(watermark.value()->advance({Epoch(1), OpSeq(3)}).ok());
     }
     open();
     EXPECT_NE(shard_->info().failure.find("ends at operation 2, but 3 was durable"),
@@ -693,12 +693,12 @@ TEST_F(ShardTest, AStoreThatLostWhatWasDurableIsRefused) {
         << shard_->info().failure;
 }
 
-TEST_F(ShardTest, AnotherFormatVersionIsRefusedAndNamed) {
+TEST_F(ShardTest, RejectsUnknownFormatVersion) {
     open();
     put(1, 10);
     shard_.reset();
     {
-        auto store = storage::open_rocksdb(directory_ + "/store", store_families(), home_.shared);
+        auto store = storage::open_rocksdb(directory_ + "/store", store_families(), env_.shared);
         ASSERT_TRUE(store.ok());
         storage::WriteBatch batch;
         batch.put(segment::kMetaFamily, kFormatKey, encode_format({9, 1}));
@@ -711,11 +711,12 @@ TEST_F(ShardTest, AnotherFormatVersionIsRefusedAndNamed) {
         << shard_->info().failure;
 }
 
-/// Refuses every new file of a checkpoint for want of descriptors, while asked to.
+/// While `reject` is set, fails the directory sync of every checkpoint with EMFILE.
 class NoDescriptors final : public storage::FileObserver {
   public:
     int before(storage::FileStep step, const std::string& path) override {
-        if (step != storage::FileStep::kSyncDirectory || path.find("/segments/") == std::string::npos)
+        if (step != storage::FileStep::kSyncDirectory ||
+            path.find("/segments/") == std::string::npos)
             return 0;
         ++seen;
         return reject ? EMFILE : 0;
@@ -726,7 +727,7 @@ class NoDescriptors final : public storage::FileObserver {
     std::atomic<int> seen{0};
 };
 
-TEST_F(ShardTest, ACheckpointWithoutDescriptorsIsMadeLater) {
+TEST_F(ShardTest, RetriesCheckpointWhenOutOfDescriptors) {
     NoDescriptors disk;
     storage::install_file_observer(&disk);
     open([](ShardOptions& options) { options.config.optimizers.flush_interval_sec = 1; });
@@ -746,19 +747,19 @@ TEST_F(ShardTest, ACheckpointWithoutDescriptorsIsMadeLater) {
     storage::install_file_observer(nullptr);
 }
 
-TEST_F(ShardTest, AFolderThatCannotBeUsedIsAnError) {
+TEST_F(ShardTest, FailsToOpenUnusableDirectory) {
     ASSERT_TRUE(storage::write_file_durably(directory_, "a file").ok());
-    const auto opened = Shard::open(home_.options(directory_ + "/x"));
+    const auto opened = Shard::open(env_.options(directory_ + "/x"));
     ASSERT_FALSE(opened.ok());
     EXPECT_EQ(opened.error().code, ErrorCode::kIo);
     ASSERT_TRUE(storage::remove_file(directory_).ok());
 }
 
-TEST_F(ShardTest, ADigestTellsPointsNotSlots) {
+TEST_F(ShardTest, DigestIsIndependentOfSlots) {
     const auto digest = [&] {
-        std::promise<Result<StateDigest>> told;
-        shard_->digest([&](Result<StateDigest> result) { told.set_value(std::move(result)); });
-        return told.get_future().get().value();
+        std::promise<Result<StateDigest>> promise;
+        shard_->digest([&](Result<StateDigest> result) { promise.set_value(std::move(result)); });
+        return promise.get_future().get().value();
     };
     open();
     put(1, 3, 1);
@@ -780,7 +781,7 @@ TEST_F(ShardTest, ADigestTellsPointsNotSlots) {
     });
 }
 
-TEST_F(ShardTest, LinksGraphsInTheBackground) {
+TEST_F(ShardTest, IndexesVectorsInTheBackground) {
     open([](ShardOptions& options) { options.config.optimizers.indexing_threshold = 1; });
     for (std::uint64_t id = 1; id <= 1000; id += 100)
         put(id, id + 99, static_cast<float>(id));

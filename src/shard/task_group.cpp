@@ -7,7 +7,7 @@ namespace {
 
 constexpr Duration kRetryPause = std::chrono::milliseconds(50);
 
-/// A task that can be posted again when the executor refused it, which destroys what it was given.
+/// Keeps a task for a retry, because an executor destroys the tasks that it rejects.
 struct Holder {
     Task task;
 };
@@ -33,10 +33,10 @@ void TaskGroup::after(Duration time, Task task) {
     if (stopping()) return;
     auto holder = std::make_shared<Holder>(Holder{std::move(task)});
     Timer::instance().after(time, [self = weak_from_this(), holder] {
-        const auto background = self.lock();
-        if (!background || background->stopping()) return;
-        if (background->try_post(holder->task).ok() || background->stopping()) return;
-        background->after(kRetryPause, std::move(holder->task));
+        const auto group = self.lock();
+        if (!group || group->stopping()) return;
+        if (group->try_post(holder->task).ok() || group->stopping()) return;
+        group->after(kRetryPause, std::move(holder->task));
     });
 }
 

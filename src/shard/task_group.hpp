@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard's share of the background pool: tasks now or later, and an end that waits for them. After
-// stop() no task runs, so tasks may hold plain pointers to what outlives the stop. Thread safety:
-// all methods; stop() not from a task. Ownership: borrows the executor; timers hold it weakly, so
-// make it shared. Errors: kUnavailable when the pool is full or this is stopped; the task was not
-// taken.
+// A shard's tasks on a shared pool, immediate or delayed. No task runs after stop() returns, so
+// tasks may hold raw pointers to objects that outlive that call.
+// Thread safety: all methods are thread-safe. A task must not call stop().
+// Ownership: borrows the executor. Create it with make_shared, because timers hold weak pointers.
+// Errors: post() returns kUnavailable, and drops the task, if the pool is full or the group
+// stopped.
 #pragma once
 
 #include <memory>
@@ -20,13 +21,13 @@ class TaskGroup : public std::enable_shared_from_this<TaskGroup> {
     ~TaskGroup() { stop(); }
 
     Status post(Task task);
-    /// Posted when the time is over; tried again where the pool is full. Dropped by stop().
+    /// Posts the task after `time`, and retries while the pool is full. stop() drops it.
     void after(Duration time, Task task);
-    /// Running tasks should come to an end.
+    /// Returns whether running tasks should finish early.
     [[nodiscard]] bool stopping() const { return stopping_.load(std::memory_order_relaxed); }
-    /// For what asks by itself.
+    /// The same flag, for libraries that poll it themselves.
     [[nodiscard]] std::atomic<bool>& stop_flag() { return stopping_; }
-    /// No task is waiting or running; one for later does not count.
+    /// Returns whether no task is queued or running. Delayed tasks do not count.
     [[nodiscard]] bool idle() const { return gate_.empty(); }
     void stop();
 

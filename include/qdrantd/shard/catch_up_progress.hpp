@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far another copy has come that follows this one's log and is not in the set yet. A value.
+// The progress of a replica that is catching up from this one's log and is not in sync yet.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@ namespace qdrantd::shard {
 struct CatchUpProgress {
     PeerId peer;
     TimePoint since{};
-    std::uint64_t done = 0;  // operations since then
-    std::uint64_t all = 0;   // with those that it still lacks
+    std::uint64_t done = 0;  // operations that the replica has received since then
+    std::uint64_t all = 0;   // including those that it still lacks
 };
 
 }  // namespace qdrantd::shard

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The points that operations of a shard touched, for who keeps something else equal to them.
-// Thread safety: value.
+// The points that a range of operations changed, for callers that mirror a shard elsewhere.
 #pragma once
 
 #include <vector>
@@ -11,8 +10,8 @@
 namespace qdrantd::shard {
 
 struct ChangedPoints {
-    std::vector<model::PointId> ids;  // sorted, each once; some may be gone
-    OpSeq until;                      // the last operation that was looked at
+    std::vector<model::PointId> ids;  // sorted and unique; may include deleted points
+    OpSeq until;                      // the last operation included
 };
 
 }  // namespace qdrantd::shard

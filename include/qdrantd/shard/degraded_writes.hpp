@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a copy that takes writes alone tells of itself, and what became of those writes where
-// another copy had to merge them. Thread safety: values. Source: docs/replication.md, standing in.
+// The status of a degraded primary, which accepts writes without quorum, and the types with which
+// its divergent log is later merged into another replica. See docs/replication.md.
 #pragma once
 
 #include <cstddef>
@@ -13,15 +13,16 @@
 namespace qdrantd::shard {
 
 struct DegradedStatus {
-    /// Of the first operation that may have one copy; 0: unknown.
+    /// The time of the first operation that may exist on this replica only, or 0 if unknown.
     replication::WriteTime since;
-    std::uint64_t operations = 0;  // that may have one copy, also those of reigns before a restart
+    /// The number of such operations, including those of terms before a restart.
+    std::uint64_t operations = 0;
 };
 
 /// A position in a divergent log suffix.
 struct DivergentLogCursor {
-    OpSeq after;             // the entries up to this one are done
-    std::size_t points = 0;  // and so many points of the next entry
+    OpSeq after;             // the last entry that is complete
+    std::size_t points = 0;  // the completed points of the next entry
     bool operator==(const DivergentLogCursor&) const = default;
 };
 
@@ -32,13 +33,13 @@ struct DivergentLogPage {
     DivergentLogCursor next;
 };
 
-/// Of one call. All 0 where an earlier try with the same id was carried out.
+/// The result of one merge call. It is all zero if an earlier attempt with the same id succeeded.
 struct MergeOutcome {
     static constexpr std::size_t kSampleIdsMax = 100;
-    std::uint64_t operations = 0;  // that changed something here
-    std::uint64_t merged = 0;      // points that got a write of the branch
-    std::uint64_t overruled = 0;   // points that lost one to what was here
-    /// Some of the overruled ones, for the log.
+    std::uint64_t operations = 0;  // that changed this replica
+    std::uint64_t merged = 0;      // points that received a write from the divergent log
+    std::uint64_t overruled = 0;   // points whose write lost to a later one
+    /// A sample of the points that lost, for the log.
     std::vector<model::PointId> named;
 };
 

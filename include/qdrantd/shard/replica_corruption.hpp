@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is wrong with one copy of a replicated shard: its files do not open, a checksum failed, or
-// it differs from the others. It leaves the set and is filled anew from the copy that reigns
-// (docs/replication.md, damage). Thread safety: value.
+// The corruption of one replica: its files do not open, a checksum failed, or it differs from the
+// other replicas. The replica leaves the in-sync set and is resynced from the primary. See
+// docs/replication.md.
 #pragma once
 
 #include <qdrantd/base/result.hpp>
@@ -11,10 +11,10 @@ namespace qdrantd::shard {
 
 struct ReplicaCorruption {
     Error reason;
-    /// Names this damage in the removal by which the copy takes back all it promised
-    /// (SetChange::start).
+    /// Identifies this incident in the self-removal (SetChange::start) by which the replica
+    /// withdraws all its acknowledgements.
     replication::ProcessStart start;
-    bool open = false;  // it still works with what it has
+    bool open = false;  // the replica is still running on the data that it has
 };
 
 }  // namespace qdrantd::shard

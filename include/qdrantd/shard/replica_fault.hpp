@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What keeps a shard here from being well, for who looks after the cluster: unlike ReplicaCorruption it is
-// told of the only copy, too. Thread safety: value.
+// A problem of a local replica, for health reports. Unlike ReplicaCorruption, it is also reported
+// for the only replica of a shard.
 #pragma once
 
 #include <cstdint>
@@ -9,15 +9,15 @@
 namespace qdrantd::shard {
 
 struct ReplicaFault {
-    /// Written to the wire: do not renumber.
+    /// These values are sent between peers, so do not renumber them.
     enum class Kind : std::uint8_t {
-        kCorrupt = 0,    // and to be filled anew from another copy
-        kNotOpened = 1,  // its files do not open, or it failed since
+        kCorrupt = 0,    // it will be resynced from another replica
+        kNotOpened = 1,  // its files do not open, or it has failed since
         kIndex = 2,      // a payload index could not be built
     };
     Kind kind = Kind::kNotOpened;
     std::string reason;
-    bool open = false;  // it answers with what it has
+    bool open = false;  // the replica still serves the data that it has
 };
 
 }  // namespace qdrantd::shard

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a replicated shard asks of its surroundings, and what it is told of them when it opens.
-// How to use: fill ShardOptions::replication; then feed the shard with Shard::receive(),
-// set_replicas() and set_quorum_available(). Thread safety: the port is called on the shard's writer, or
-// by who reads (lease_valid), and must not block; it may be called until Shard::stop() returned.
-// Ownership: the port is borrowed and outlives the shard. Source: docs/replication.md.
+// The interface from a replicated shard to the cluster, and the options with which it opens. See
+// docs/replication.md.
+// Usage: set ShardOptions::replication, then drive the shard with Shard::receive(), set_replicas()
+// and set_quorum_available().
+// Thread safety: the port is called on the shard's writer strand, and lease_valid() also by
+// readers. It must not block, and may be called until Shard::stop() returns.
+// Ownership: the port is borrowed and must outlive the shard.
 #pragma once
 
 #include <string>
@@ -19,17 +21,18 @@ namespace qdrantd::shard {
 class ReplicationPort {
   public:
     virtual ~ReplicationPort() = default;
-    /// To `message.to`; may be lost, doubled, late. Entries share their bytes with the shard's.
+    /// Sends to `message.to`. Messages may be lost, duplicated or delayed. Their entries share
+    /// buffers with the shard.
     virtual void send(replication::Message message) = 0;
-    /// To consensus, whose leader screens it (replication::screen). Repeated by the shard until the
-    /// set has moved.
+    /// Proposes a change to consensus, whose leader validates it (replication::screen). The shard
+    /// repeats the proposal until the replica set changes.
     virtual void propose(const replication::SetChange& change) = 0;
     virtual void transfer_needed(const replication::ResyncRequest& need) = 0;
-    /// Is the serving lease of this peer valid now? Of its own clock, and only where every set
-    /// change up to the lease's commit index was given to set_replicas().
+    /// Returns whether this peer's serving lease is valid by its own clock, and every set change up
+    /// to the lease's commit index has been passed to set_replicas().
     [[nodiscard]] virtual bool lease_valid() = 0;
-    /// The common time of the peers, in microseconds since 1970; never falls. 0 while some member
-    /// of the cluster does not know of times: what is logged here has none then.
+    /// Returns the cluster time in microseconds since the Unix epoch, which never decreases. It is
+    /// 0, and log entries carry no time, while any member lacks support for write times.
     [[nodiscard]] virtual replication::WriteTime now() { return {}; }
     /// False while any peer may hold unmerged writes of this collection, even one that is no longer
     /// a replica of this shard. A merge needs the times of the writes that happened meanwhile.
@@ -41,20 +44,20 @@ class ReplicationPort {
 
 struct ReplicationOptions {
     PeerId self;
-    /// Of the process. The shard reigns by it once; where its files are opened again (a disk that
-    /// failed, a state installed) it draws another one, which report() names.
+    /// Identifies the process. The shard uses it for one primary term. If the shard is reopened,
+    /// after a disk failure or a snapshot installation, it draws a new one, which report() returns.
     replication::ProcessStart start;
-    replication::ReplicaSet set;  // as applied now; newer ones by set_replicas()
+    replication::ReplicaSet set;  // the current set; set_replicas() delivers updates
     ReplicationPort* port = nullptr;
-    /// Of the running kernel (/proc/sys/kernel/random/boot_id): another one after an unclean stop
-    /// under durability `interval` or `os` means that acknowledged writes may be lost.
+    /// The content of /proc/sys/kernel/random/boot_id. If it has changed after an unclean stop
+    /// under durability `interval` or `os`, acknowledged writes may have been lost.
     std::string boot_id;
-    /// What is made empty now takes the place of files that may have answered other copies, which
-    /// count on it: the copy doubts until they do not.
+    /// The new, empty shard replaces files that may have acknowledged writes to other replicas. The
+    /// replica is fenced until those no longer count on it.
     bool replaces_lost_files = false;
-    replication::Config limits = {};  // self and start are filled in
-    /// `start` reigned over this shard until rest() closed it as its only copy, and nothing opened
-    /// it since: it goes on with that reign.
+    replication::Config limits = {};  // the shard fills in `self` and `start`
+    /// `start` was the primary and only replica when close_idle() closed the shard, and nothing has
+    /// opened it since, so the same term continues.
     bool resumes_term = false;
 };
 

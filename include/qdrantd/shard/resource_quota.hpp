@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the whole process may take of its machine, asked by its shards in front of their logs, so
-// that all copies of a shard apply the same. How to use: ShardOptions::growth. Thread safety: all
-// methods, from the lanes of all shards. Errors: kInsufficientStorage with the text for clients.
+// The resource quota of the process, which is passed in ShardOptions::growth. Shards check it
+// before they append to their log, so that all replicas still apply the same operations.
+// Thread safety: all methods are called concurrently by the writers of all shards.
+// Errors: kInsufficientStorage, with a message for clients.
 #pragma once
 
 #include <qdrantd/base/result.hpp>
@@ -12,12 +13,13 @@ class ResourceQuota {
   public:
     virtual ~ResourceQuota() = default;
 
-    /// Of a client's write that takes more.
+    /// Admits or rejects a client write that adds data.
     [[nodiscard]] virtual Status admit() = 0;
-    /// Whether admit() has refused since a moment ago: a copy elsewhere should rather take writes.
+    /// Returns whether admit() has rejected a write recently, in which case a replica on another
+    /// peer should become primary.
     [[nodiscard]] virtual bool reached() = 0;
-    /// Whether what another copy let in is taken. It is for some time after the limit was reached,
-    /// for copies often fill up together.
+    /// Returns whether writes that the primary has accepted are admitted. They still are for a
+    /// while after the limit is reached, because replicas often fill up together.
     [[nodiscard]] virtual bool admits_replicated() = 0;
 };
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which shards of one collection were made on this peer, kept beside the collection's folder
-// (`<folder>.shards`), so that a shard whose files are gone is told from one that was never made.
-// How to use: one object per collection, given to its shards in ShardOptions; they ask before they
-// open and note themselves before they take writes. Remove a shard here before its files are
-// removed, and the whole record before the collection's folder is; folder names are never reused.
-// Thread safety: all methods; they block on the disk. Ownership: owns the file. Errors: kChecksum
-// for a damaged record or that of another folder, kFormat, kIo, kInsufficientStorage.
+// Records which shards of a collection were created on this peer, so that a shard whose files are
+// lost can be distinguished from a new one. The file is `<collection directory>.shards`.
+// Usage: create one registry per collection and pass it in ShardOptions. A shard checks it before
+// opening, and adds itself before accepting writes. Remove a shard from the registry before
+// deleting its files, and clear() before deleting the collection's directory. Directory names are
+// never reused.
+// Thread safety: all methods are thread-safe and block on the disk.
+// Errors: kChecksum if the file is corrupt or belongs to another directory, kFormat, kIo and
+// kInsufficientStorage.
 // Format: docs/formats/shard-store.md.
 #pragma once
 
@@ -23,36 +25,37 @@ class ShardRegistry {
   public:
     static constexpr const char* kExtension = ".shards";
 
-    explicit ShardRegistry(const std::string& collection_folder);
+    explicit ShardRegistry(const std::string& collection_directory);
 
-    /// The record's file, for who removes a collection's folder without having it open.
-    static std::string path_of(const std::string& collection_folder);
-    /// What a shard writes into its own store: "<collection folder's name>/<shard>".
+    /// Returns the registry's file, for callers that remove a collection without opening it.
+    static std::string path_of(const std::string& collection_directory);
+    /// Returns the location that a shard records in its store: "<collection directory>/<shard>".
     [[nodiscard]] std::string place_of(ShardId id) const;
 
-    /// Where the record turns out to be damaged, these count as made, and it is written anew: what
-    /// is missing of them is damage, and no new shard.
+    /// Sets the shards from which a corrupt registry is rebuilt. If the files of one of them are
+    /// missing, it counts as corrupt instead of new.
     void assume(std::set<ShardId> ids);
     Result<bool> contains(ShardId id);
-    /// Durable when it returns.
+    /// add() and remove() are durable when they return.
     Status add(ShardId id);
     Status remove(ShardId id);
-    /// Until the process ends: contains() and add() fail for it, and so does opening it.
+    /// Makes contains() and add(), and therefore opening the shard, fail until the process
+    /// restarts.
     void block_opening(ShardId id);
-    /// Nothing was made. Nothing is left on the disk.
+    /// Empties the registry and deletes its file.
     Status clear();
 
   private:
-    /// REQUIRES: the lock is held, as for the next.
+    /// REQUIRES: `mutex_` is held, for load() and save().
     Status load();
     Status save(std::set<ShardId> ids);
-    /// REQUIRES: the lock is held.
+    /// REQUIRES: `mutex_` is held.
     [[nodiscard]] Status may_open(ShardId id) const;
 
     const std::string path_;
-    const std::string name_;  // of the collection's folder
+    const std::string name_;  // the name of the collection's directory
     std::mutex mutex_;
-    std::optional<std::set<ShardId>> ids_;  // none: not read yet
+    std::optional<std::set<ShardId>> ids_;  // empty until the file is read
     std::set<ShardId> closed_;
     std::set<ShardId> assumed_;
 };

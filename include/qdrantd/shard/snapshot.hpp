@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard as files in a folder: what Shard::snapshot() leaves, what archives and other peers carry,
-// and the way back to a shard. How to use: read_snapshot_list() says what is in the folder;
-// prepare_snapshot() verifies every file and turns the folder into a shard of its new home, trial
-// opening included, without touching the one in use; install_snapshot() lets it take the place,
-// while the shard is closed; several of one collection do so together; undo_installs() on start.
-// Thread safety: free functions; one at a time for a folder. Ownership: the folder belongs to the
-// caller until it is installed; the shard that was replaced is removed then. Errors: kBadInput for
-// a damaged, truncated or foreign snapshot and for one of another collection's vectors; kIo,
-// kInsufficientStorage; kUnsupported where the file system cannot exchange folders. Invariants:
-// whatever fails or crashes, all places hold the old shards or all the new ones.
+// Shard snapshots as directories of files. Shard::snapshot() creates one, archives and snapshot
+// transfers carry it, and these functions turn it back into a shard.
+// Usage: prepare_snapshot() verifies every file, adapts the directory to its target and opens it on
+// trial, without touching the live shard. While that shard is closed, install_snapshots() swaps the
+// directory in. Call undo_installs() at start-up.
+// Thread safety: at most one call at a time per directory.
+// Ownership: the caller owns the directory until it is installed. The replaced shard is removed.
+// Errors: kBadInput if the snapshot is corrupt, truncated or foreign, or has incompatible vectors;
+// kIo; kInsufficientStorage; kUnsupported if the file system cannot exchange directories.
+// Invariants: after any failure or crash, either all targets hold the old shards or all the new.
 // Format: docs/formats/snapshot.md.
 #pragma once
 
@@ -28,16 +28,16 @@
 namespace qdrantd::shard {
 
 struct SnapshotFile {
-    std::string name;  // relative to the folder
+    std::string name;  // relative to the snapshot's directory
     std::uint64_t bytes = 0;
-    std::uint64_t checksum = 0;  // XXH3-64 of blocks of 1 MiB, each seeded with the one before
+    std::uint64_t checksum = 0;  // XXH3-64 of 1 MiB blocks, each seeded with the previous one
     bool operator==(const SnapshotFile&) const = default;
 };
 
-/// What is in a snapshot; kept in it as the file kSnapshotListFile.
+/// The contents of a snapshot, stored in it as kSnapshotListFile.
 struct SnapshotFileList {
     Epoch epoch;
-    OpSeq applied;  // the snapshot is the shard right after this operation
+    OpSeq applied;  // the last operation that the snapshot contains
     std::vector<SnapshotFile> files;
 
     [[nodiscard]] std::uint64_t bytes() const;
@@ -49,7 +49,7 @@ struct SnapshotFileList {
 inline constexpr std::string_view kSnapshotListFile = "snapshot-list";
 inline constexpr std::size_t kSnapshotFilesMax = 100'000;
 
-/// Where a snapshot is to live.
+/// The shard that a snapshot is to become.
 struct SnapshotTarget {
     std::string directory;  // of the shard
     ShardId id;
@@ -57,37 +57,37 @@ struct SnapshotTarget {
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
     storage::SharedResources* shared = nullptr;
-    /// The position it goes on from is of `epoch`, whatever it was where the snapshot was made, and
-    /// nothing of the log is kept: for a shard that starts a new life. Otherwise all stays as it
-    /// was, for a copy that goes on with the others.
+    /// If true, the shard starts a new history in `epoch` and discards the snapshot's log. If
+    /// false, the log and epochs are preserved, for a replica that continues with the others.
     bool new_incarnation = true;
-    /// Of the new life. One that no copy of the shard ever logged: else what they hold might be
-    /// taken for a part of it.
+    /// REQUIRES: no replica has ever logged this epoch, or its entries could be mistaken for a part
+    /// of the new history.
     Epoch epoch{1};
 };
 
 Result<SnapshotFileList> read_snapshot_list(const std::string& directory);
-/// What Shard::link_snapshot() left in the folder, without checksums: each is 0.
-Result<SnapshotFileList> list_snapshot(const std::string& directory, storage::SharedResources& shared);
-/// `check_cancelled` is asked between blocks; its error ends the work.
+/// Lists the files that Shard::link_snapshot() created. All checksums are 0.
+Result<SnapshotFileList> list_snapshot(const std::string& directory,
+                                       storage::SharedResources& shared);
+/// `check_cancelled` is called between blocks, and its error aborts the work.
 Status verify_snapshot(const std::string& directory, const SnapshotFileList& list,
                        const std::function<Status()>& check_cancelled = {});
-/// `staged` is on the file system of the home. After an error it is to be removed.
-Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
+/// REQUIRES: `staged` is on the target's file system. The caller removes it after an error.
+Status prepare_snapshot(const std::string& staged, const SnapshotTarget& target,
                         const std::function<Status()>& check_cancelled = {});
-/// One that is ready for its home.
+/// A staged directory for which prepare_snapshot() has succeeded.
 struct PreparedSnapshot {
     std::string staged;
-    SnapshotTarget home;
+    SnapshotTarget target;
 };
-/// All of them or none. `agree` is asked while all are in place and could still be taken back; its
-/// error does that. REQUIRES: prepare_snapshot() succeeded; the homes are in one folder; no
-/// shard is open there. After it returned an error the old shards may be opened again, except where
-/// the disk refused to put them back: those stay closed until the next start (ShardRegistry).
-Status install_snapshots(const std::vector<PreparedSnapshot>& all,
-                         const std::function<Status()>& agree = {});
-Status install_snapshot(const std::string& staged, const SnapshotTarget& home);
-/// Puts back what a crash left between old and new. REQUIRES: no shard there was opened yet.
-Status undo_installs(const std::string& collection_folder);
+/// Installs all snapshots or none. `confirm` is called once all are in place, and its error rolls
+/// them back. After an error the old shards may be reopened, unless the rollback failed too; the
+/// ShardRegistry then keeps them closed until the next start.
+/// REQUIRES: the targets have the same parent directory, and none of them is open.
+Status install_snapshots(const std::vector<PreparedSnapshot>& snapshots,
+                         const std::function<Status()>& confirm = {});
+Status install_snapshot(const std::string& staged, const SnapshotTarget& target);
+/// Rolls back installations that a crash interrupted. REQUIRES: no shard is open yet.
+Status undo_installs(const std::string& collection_directory);
 
 }  // namespace qdrantd::shard

@@ -3,8 +3,8 @@
 // shard recorded when it wrote them. A checksum computed while copying cannot detect corruption
 // that was already on the disk; this check can. Index files are not checked, because a shard
 // rebuilds them if they are corrupt.
-// Thread safety: any thread; blocks on the disk.
-// Errors: kChecksum for corruption; those of `check_cancelled`, which is called often.
+// Thread safety: thread-safe; blocks on the disk.
+// Errors: kChecksum for corruption, and any error of `check_cancelled`, which is called often.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,7 @@
 
 namespace qdrantd::shard {
 
-Status check_linked_snapshot(const std::string& directory, const std::function<Status()>& check_cancelled);
+Status check_linked_snapshot(const std::string& directory,
+                             const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::shard

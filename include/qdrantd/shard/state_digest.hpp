@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sum over the points of a shard that is equal where ids, vectors and payloads are, in whatever
-// slots they are. How to use: compare the digests of two copies that name the same number.
-// Thread safety: value.
+// An order-independent checksum of the ids, vectors and payloads of a shard's points, for
+// anti-entropy checks. Compare only digests that have the same `applied`.
 #pragma once
 
 #include <array>
@@ -16,7 +15,7 @@ struct StateDigest {
     OpSeq applied;
     std::uint64_t points = 0;
     std::array<std::uint64_t, 2> sum{};
-    std::chrono::microseconds took{0};  // of the walk; not compared
+    std::chrono::microseconds took{0};  // the cost of the scan; not compared
     bool operator==(const StateDigest& other) const {
         return applied == other.applied && points == other.points && sum == other.sum;
     }

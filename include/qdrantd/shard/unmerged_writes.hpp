@@ -2,8 +2,8 @@
 // Protects the files of a replica that acknowledged writes without quorum. A marker file in the
 // shard's directory says that such writes may exist nowhere else. It is readable while the shard is
 // closed or corrupt, so code that removes or replaces a shard directory can quarantine it instead.
-// Thread safety: free functions, which block on the disk; DetachedReplica by one thread at a time.
-// Errors: those of the file system; kChecksum for corrupt files.
+// Thread safety: the free functions block on the disk. A DetachedReplica is not thread-safe.
+// Errors: those of the file system, and kChecksum for corrupt files.
 // Format: docs/formats/shard-store.md, docs/formats/collection-folders.md.
 #pragma once
 
@@ -33,7 +33,7 @@ struct UnmergedMarker {
 };
 
 [[nodiscard]] bool has_unmerged_marker(const std::string& shard_directory);
-/// kNotFound if there is no marker.
+/// Returns kNotFound if there is no marker.
 Result<UnmergedMarker> read_unmerged_marker(const std::string& shard_directory);
 Status write_unmerged_marker(const std::string& shard_directory, const UnmergedMarker& marker);
 Status remove_unmerged_marker(const std::string& shard_directory);
@@ -56,8 +56,9 @@ class DetachedReplica {
     [[nodiscard]] const std::optional<replication::DivergenceMarker>& mark() const { return mark_; }
     /// The end of the log.
     [[nodiscard]] OpSeq last() const;
-    /// As Shard::read_divergent_log().
-    [[nodiscard]] Result<DivergentLogPage> read(DivergentLogCursor from, std::size_t bytes_max) const;
+    /// Works like Shard::read_divergent_log().
+    [[nodiscard]] Result<DivergentLogPage> read(DivergentLogCursor from,
+                                                std::size_t bytes_max) const;
 
   private:
     DetachedReplica() = default;
@@ -69,8 +70,9 @@ class DetachedReplica {
 /// Returns the shard that receives a point, or nothing to leave the point out.
 using PointRouter = std::function<std::optional<ShardId>(const model::PointId&)>;
 
-/// Distributes the entries of a DivergentLogPage of shard `source` by point, keeping their order. Entries
-/// for other shards lose their log position, which means something only in the source's log.
+/// Distributes the entries of a DivergentLogPage of shard `source` by point, keeping their order.
+/// Entries for other shards lose their log position, which means something only in the source's
+/// log.
 Result<std::map<ShardId, std::vector<replication::Entry>>> route_entries(
     const std::vector<replication::Entry>& entries, ShardId source, const PointRouter& router);
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Room for one update in the queue of one shard, so that a write over many shards has it in all of
-// them before it is queued in any. How to use: ask the shard, in the order of the shards' numbers
-// where there are several (who holds room waits for room of higher numbers only, so nobody waits
-// for ever), then update() each; destroyed unused, it gives the room back. Thread safety: one
-// thread at a time. Ownership: borrows the shard. Errors: those of Shard::update().
+// Reserved capacity for one update in a shard's queue, so that a write to several shards has
+// capacity in all of them before it is queued in any.
+// Usage: call Shard::reserve() in ascending order of shard ids, which prevents deadlock, and then
+// update() on each permit. Destroying an unused permit releases the capacity.
+// Thread safety: not thread-safe.
+// Ownership: borrows the shard.
+// Errors: those of Shard::update().
 #pragma once
 
 #include <qdrantd/base/concurrency/reply.hpp>
@@ -15,7 +17,7 @@ namespace qdrantd::shard {
 class UpdatePermit {
   public:
     virtual ~UpdatePermit() = default;
-    /// Queues the update. To be called once.
+    /// Queues the update. Call it at most once.
     virtual void update(model::UpdateOperation operation, WriteOptions options,
                         Reply<model::UpdateResult> reply) = 0;
 };

@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// About how many bytes an update takes in memory; what the bound of the queue counts. Thread
-// safety: free function.
+// Estimates the memory that an update occupies, which is what the update queue limits.
 #pragma once
 
 #include <cstddef>
 
-#include <qdrantd/model/report/read_report.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/report/read_report.hpp>
 
 namespace qdrantd::shard {
 
 std::size_t update_bytes(const model::UpdateOperation& operation);
-/// The same of vectors alone.
+/// These estimate the vectors alone.
 std::size_t vectors_bytes(const model::NamedVectors& vectors);
 std::size_t vector_bytes(const model::VectorValue& vector);
-/// What writing it takes. `indexed`: the collection has payload indexes, which read what is
-/// written.
+/// Returns the hardware usage to report for an update. `indexed` is whether the collection has
+/// payload indexes.
 model::HardwareUsage write_usage(const model::UpdateOperation& operation, bool indexed);
 
 }  // namespace qdrantd::shard

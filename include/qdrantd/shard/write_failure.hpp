@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why a replicated shard did not do a write that is not at fault itself, for the coordinator that
-// tries it again. How to use: WriteFailure::of(error) of the error a write was answered with;
-// nothing means that the error is final (the request's own, or of the whole disk). The kind
-// travels as the ErrorReason of the error. Thread safety: values, pure functions.
+// A retryable failure of a replicated write, for the coordinator. The kind travels as the
+// ErrorReason of the error.
+// Usage: call WriteFailure::of() on the error of a write. If it returns nullopt, the error is
+// final.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +16,28 @@ namespace qdrantd::shard {
 
 struct WriteFailure {
     enum class Kind : std::uint8_t {
-        /// Nothing of it is logged here: not the primary, or too much is under way. Ask who reigns,
-        /// with the same id.
+        /// Nothing was appended, for example because this replica is not the primary. Retry on the
+        /// primary with the same id.
         kRejected,
-        /// It may or may not be done: ask who reigns, with the same id.
+        /// The write may or may not have happened. Retry on the primary with the same id.
         kUnknown,
-        /// As kUnknown; a majority of peers is away, so that nobody else can reign for now.
+        /// Like kUnknown, but the cluster has no quorum, so no failover is possible for now.
         kNoMajority,
-        /// Not logged: the primary's disk does not take it. Another one will reign soon, if it has
-        /// room.
+        /// Nothing was appended, because the primary's disk is full. A replica that has space will
+        /// become primary soon.
         kCannotLog,
-        /// Not logged: too much waits for other copies. One that is gone is not waited for much
-        /// longer than 5 s.
+        /// Nothing was appended, because too many entries await other replicas. An unreachable
+        /// replica delays them for about 5 s at most.
         kBackpressure,
-        /// As kCannotLog; the primary's peer has reached a quota.
+        /// Like kCannotLog, but the primary's peer has reached a quota.
         kOverQuota,
     };
     Kind kind = Kind::kUnknown;
-    PeerId primary;  // who reigns, as far as this copy knows; 0: unknown
+    PeerId primary;  // as far as this replica knows; 0 if unknown
     std::string why;
 
     bool operator==(const WriteFailure&) const = default;
-    /// kUnavailable; kIo for kCannotLog, kInsufficientStorage for kOverQuota.
+    /// The code is kIo for kCannotLog, kInsufficientStorage for kOverQuota, else kUnavailable.
     [[nodiscard]] Error to_error() const;
     static std::optional<WriteFailure> of(const Error& error);
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a write wants to be carried out, beside what it changes. Thread safety: value.
+// The options of a write.
 #pragma once
 
 #include <qdrantd/base/deadline.hpp>
@@ -8,17 +8,17 @@
 namespace qdrantd::shard {
 
 struct WriteOptions {
-    /// Answers once applied; else once logged.
+    /// Whether to reply once the write is applied, instead of once it is logged.
     bool wait = true;
     /// Bounds the wait, not the write.
     Deadline deadline = Deadline::never();
-    /// Equal in all tries of one write; origin 0: none.
+    /// The same in all attempts of one write. Origin 0 means that the write has no id.
     OperationId id = {};
-    /// By which state of the collection's keys and shards the write was sent here. A copy refuses
-    /// what is too old for it. 0: the write is for this shard in any case.
+    /// The version of the collection's shard keys by which the write was routed. A replica rejects
+    /// a version that is too old. 0 disables the check.
     std::uint64_t routing_version = 0;
-    /// The request says itself how long to wait: a write that may be under way when that time ends
-    /// is answered kWaitTimeout, and is no failure.
+    /// The request has an explicit timeout. If it expires while the write may be in progress, the
+    /// reply is kWaitTimeout instead of an error.
     bool timed = false;
 };
 

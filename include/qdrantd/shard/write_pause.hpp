@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Holds the new writes of all shards of a process for a moment, so that their files can be linked
-// as of one moment (docs/backups.md). Writes that were let through before go on, and are answered.
-// How to use: ShardOptions::pause; begin() and end() around the moment. Thread safety: all methods.
-// Ownership: a waiting write belongs to the pause; its shard calls drain() before it goes. Errors:
-// kUnavailable from begin() while another pause lasts. Limits: a pause ends by itself; who waits
-// has its room in the queue of its shard, which bounds them.
+// Briefly pauses new writes on all shards of a process, so that a backup can link their files at
+// one point in time (docs/operations/backups.md). Writes that were admitted earlier complete.
+// Usage: pass it in ShardOptions::pause, and call begin() and end() around the linking.
+// Thread safety: all methods are thread-safe.
+// Ownership: the pause owns the waiting writes, so a shard calls drain() before it stops.
+// Errors: begin() returns kUnavailable while another pause is active.
+// Limits: a pause expires by itself. Waiting writes hold queue permits, which bounds their number.
 #pragma once
 
 #include <atomic>
@@ -28,15 +29,16 @@ class WritePause : public std::enable_shared_from_this<WritePause> {
         return std::shared_ptr<WritePause>(new WritePause());
     }
 
-    /// From its return on no write begins, until end() or for as long as `most`.
-    Result<std::uint64_t> begin(Duration most);
-    /// Whether that pause lasted until now. What waited runs on this thread, and must not block.
+    /// Holds all new writes until end() is called or `duration_max` passes. Returns the pause's id.
+    Result<std::uint64_t> begin(Duration duration_max);
+    /// Returns whether that pause was still active. The waiting writes run on this thread, and must
+    /// not block.
     bool end(std::uint64_t pause);
 
     [[nodiscard]] bool is_active() const { return active_.load(); }
     /// Runs `write` now, or when the pause ends.
     void pass(const void* shard, Task write);
-    /// Runs what waits of that shard, and returns once none of it runs.
+    /// Runs the waiting writes of `shard`, and returns once none of them is running.
     void drain(const void* shard);
 
   private:
@@ -47,7 +49,7 @@ class WritePause : public std::enable_shared_from_this<WritePause> {
     std::atomic<bool> active_{false};
     std::mutex mutex_;
     std::condition_variable ran_;
-    std::uint64_t number_ = 0;  // of the newest pause
+    std::uint64_t number_ = 0;  // the id of the latest pause
     std::deque<std::pair<const void*, Task>> waiting_;
     std::map<const void*, std::size_t> running_;
 };

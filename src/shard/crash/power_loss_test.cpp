@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Power loss, in process: random operations on a disk whose power goes at a random step; unsynced
-// data is dropped or torn; what a restarted machine finds must hold every acknowledged operation,
-// and be the state after a prefix of all operations (`durability: disk`).
+// Simulates power loss in process. Random operations run until the power fails at a random step,
+// which drops or tears unsynced data. With `durability: disk`, the recovered state must match a
+// prefix of the operations that includes every acknowledged one.
 #include <filesystem>
 
 #include <gtest/gtest.h>
@@ -23,8 +23,8 @@ struct Totals {
     std::uint64_t in_recovery = 0;
 };
 
-ShardOptions stressed(ShardTestEnv& home, const std::string& directory, Random& random) {
-    auto options = home.options(directory);
+ShardOptions stress_options(ShardTestEnv& env, const std::string& directory, Random& random) {
+    auto options = env.options(directory);
     options.checkpoint_log_bytes = random.chance(0.7) ? 4096 + random.below(60'000) : 1UL << 30;
     options.log_tail_bytes = random.below(10'000);
     options.config.optimizers.vacuum_min_vector_number = 20;
@@ -41,12 +41,13 @@ class PowerLoss {
     explicit PowerLoss(std::uint64_t seed)
         : random_(seed), directory_(fast_directory("power_loss")), image_(directory_ + ".image") {}
 
-    /// One life after another on the same data, until the power stays on.
+    /// Runs up to three incarnations on the same data, and then verifies it.
     void run(Totals& totals) {
         ShardModel model(30 + random_.below(100));
         auto content = FaultInjectionDisk::Content::kNone;
-        for (int life = 0; life < 3 && !::testing::Test::HasFailure(); ++life) {
-            live(model, content, totals);
+        for (int incarnation = 0; incarnation < 3 && !::testing::Test::HasFailure();
+             ++incarnation) {
+            run_until_power_loss(model, content, totals);
             std::filesystem::remove_all(directory_);
             std::filesystem::rename(image_, directory_);
             content = FaultInjectionDisk::Content::kKeep;
@@ -58,32 +59,33 @@ class PowerLoss {
     }
 
   private:
-    struct Found {
+    struct Recovered {
         std::uint64_t applied = 0;
         ShardModel::State state;
     };
 
-    static Result<Found> read(const Shard& shard) {
+    static Result<Recovered> read(const Shard& shard) {
         const auto info = shard.info();
         if (!info.failure.empty()) return Error{ErrorCode::kInternal, info.failure};
         QD_ASSIGN(auto state, ShardModel::of(shard));
-        return Found{info.applied.value, std::move(state)};
+        return Recovered{info.applied.value, std::move(state)};
     }
 
-    /// Works until the power goes.
-    void live(ShardModel& model, FaultInjectionDisk::Content content, Totals& totals) {
+    void run_until_power_loss(ShardModel& model, FaultInjectionDisk::Content content,
+                              Totals& totals) {
         FaultInjectionDisk disk(directory_, content);
         {
-            ShardTestEnv home(disk.env());
+            ShardTestEnv env(disk.env());
             disk.power_off_at(random_.chance(0.15) ? random_.below(60) : random_.below(1200));
-            auto opened = Shard::open(stressed(home, directory_, random_));
+            auto opened = Shard::open(stress_options(env, directory_, random_));
             // Background work, such as a pending purge, may meet the power loss during this read.
-            const auto found = opened.ok() ? read(*opened.value()) : Result<Found>(opened.error());
+            const auto found =
+                opened.ok() ? read(*opened.value()) : Result<Recovered>(opened.error());
             if (found.ok()) {
                 check(*found, model, totals);
                 work(*opened.value(), disk, model, totals);
             } else {
-                // Only the missing power may stop it from opening.
+                // Only the power loss may prevent the shard from opening.
                 EXPECT_TRUE(disk.is_off()) << describe(found.error());
                 ++totals.in_recovery;
             }
@@ -93,24 +95,23 @@ class PowerLoss {
     }
 
     void work(Shard& shard, FaultInjectionDisk& disk, ShardModel& model, Totals& totals) {
-        std::vector<std::future<Result<model::UpdateResult>>> answers;
-        while (!disk.is_off() && answers.size() < 400) {
+        std::vector<std::future<Result<model::UpdateResult>>> responses;
+        while (!disk.is_off() && responses.size() < 400) {
             const auto burst = 1 + random_.below(5);
             for (std::uint64_t i = 0; i < burst; ++i) {
-                answers.push_back(send(shard, model.next(random_), random_.chance(0.8)));
+                responses.push_back(send(shard, model.next(random_), random_.chance(0.8)));
             }
-            answers.back().wait();
+            responses.back().wait();
         }
-        for (auto& answer : answers) {
-            if (!answer.get().ok()) break;
+        for (auto& response : responses) {
+            if (!response.get().ok()) break;
             ++acknowledged_;
             ++totals.acknowledged;
         }
     }
 
-    /// The state is the one after the operations that are in the log, and all acknowledged ones
-    /// are.
-    void check(const Found& found, ShardModel& model, Totals& totals) {
+    /// Checks that the state matches the logged operations, which include all acknowledged ones.
+    void check(const Recovered& found, ShardModel& model, Totals& totals) {
         const auto applied = found.applied;
         EXPECT_GE(applied, acknowledged_) << "acknowledged operations are lost";
         EXPECT_LE(applied, model.operations());
@@ -120,19 +121,19 @@ class PowerLoss {
         EXPECT_EQ(ShardModel::difference(model.after(applied), found.state), "")
             << "after " << applied
             << " operations: " << model.history(model.after(applied), found.state);
-        // What was in the log stays, acknowledged or not.
+        // Logged operations persist, whether or not they were acknowledged.
         model.forget_after(applied);
         acknowledged_ = applied;
     }
 
     void verify(ShardModel& model, Totals& totals) {
-        ShardTestEnv home;
-        auto opened = Shard::open(stressed(home, directory_, random_));
+        ShardTestEnv env;
+        auto opened = Shard::open(stress_options(env, directory_, random_));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         const auto recovered = read(*opened.value());
         ASSERT_TRUE(recovered.ok()) << describe(recovered.error());
         check(*recovered, model, totals);
-        // It works on.
+        // The recovered shard accepts further writes.
         for (int i = 0; i < 3; ++i) {
             const auto result = apply(*opened.value(), model.next(random_));
             EXPECT_TRUE(result.ok()) << describe(result.error());
@@ -151,8 +152,8 @@ class PowerLoss {
 TEST(PowerLossTest, NothingAcknowledgedIsLost) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
-    const char* wanted = std::getenv("QDRANTD_POWER_LOSS_RUNS");
-    const std::uint64_t runs = wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 200;
+    const char* configured = std::getenv("QDRANTD_POWER_LOSS_RUNS");
+    const std::uint64_t runs = configured != nullptr ? std::strtoull(configured, nullptr, 10) : 200;
     Totals totals;
     Random seeds(seed);
     for (std::uint64_t run = 0; run < runs && !HasFailure(); ++run) {

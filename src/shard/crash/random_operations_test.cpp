@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random operations beside a model in memory, with checkpoints, rebuilding, graph building and
-// reopening at random; and single flips and truncations of every file, which must be found or be
-// harmless.
+// Compares a shard with an in-memory model under random operations, checkpoints, vacuums, indexing
+// and reopening. Also corrupts single files, which must either be detected or be harmless.
 #include <filesystem>
 #include <fstream>
 
@@ -14,8 +13,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-ShardOptions small_steps(ShardTestEnv& home, const std::string& directory, Random& random) {
-    auto options = home.options(directory);
+ShardOptions random_options(ShardTestEnv& env, const std::string& directory, Random& random) {
+    auto options = env.options(directory);
     options.durability = static_cast<Durability>(random.below(3));
     options.sync_interval_ms = 1 + static_cast<std::uint32_t>(random.below(20));
     options.checkpoint_log_bytes = 4096 + random.below(100'000);
@@ -28,23 +27,23 @@ ShardOptions small_steps(ShardTestEnv& home, const std::string& directory, Rando
     return options;
 }
 
-TEST(RandomOperationsTest, TheShardAgreesWithTheModelOverReopenings) {
+TEST(RandomOperationsTest, AgreesWithTheModelAcrossReopening) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
     const std::string directory = fast_directory("random_operations");
     fs::remove_all(directory);
     ShardModel model(150);
-    for (int life = 0; life < 12 && !HasFailure(); ++life) {
-        ShardTestEnv home;
-        auto opened = Shard::open(small_steps(home, directory, random));
+    for (int incarnation = 0; incarnation < 12 && !HasFailure(); ++incarnation) {
+        ShardTestEnv env;
+        auto opened = Shard::open(random_options(env, directory, random));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         ASSERT_EQ(opened.value()->info().failure, "");
         const auto operations = random.below(300);
         for (std::uint64_t i = 0; i < operations; ++i) {
-            auto answer = send(*opened.value(), model.next(random), random.chance(0.5));
+            auto response = send(*opened.value(), model.next(random), random.chance(0.5));
             if (random.chance(0.2)) {
-                ASSERT_TRUE(answer.get().ok());
+                ASSERT_TRUE(response.get().ok());
             }
         }
         ASSERT_TRUE(apply(*opened.value(), model.next(random)).ok());
@@ -55,21 +54,21 @@ TEST(RandomOperationsTest, TheShardAgreesWithTheModelOverReopenings) {
     fs::remove_all(directory);
 }
 
-/// The states of the shard's life, so that a harmless change can be told from a wrong answer.
-TEST(DamageTest, DamagedFilesAreNeverServedAsIfWhole) {
+/// The model distinguishes a harmless change from a wrong result.
+TEST(CorruptionTest, CorruptFilesAreNeverServedAsIntact) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     Random random(seed);
-    const std::string directory = fast_directory("damage");
-    const std::string whole = directory + ".whole";
-    fs::remove_all(whole);
+    const std::string directory = fast_directory("corruption");
+    const std::string intact = directory + ".intact";
+    fs::remove_all(intact);
     ShardModel model(100);
     {
-        ShardTestEnv home;
-        for (int life = 0; life < 2; ++life) {
-            auto options = home.options(whole);
+        ShardTestEnv env;
+        for (int incarnation = 0; incarnation < 2; ++incarnation) {
+            auto options = env.options(intact);
             configure_for_model(options);
-            if (life == 0) options.checkpoint_log_bytes = 10'000;
+            if (incarnation == 0) options.checkpoint_log_bytes = 10'000;
             auto opened = Shard::open(std::move(options));
             ASSERT_TRUE(opened.ok()) << describe(opened.error());
             for (int i = 0; i < 40; ++i) {
@@ -78,53 +77,53 @@ TEST(DamageTest, DamagedFilesAreNeverServedAsIfWhole) {
         }
     }
     std::vector<fs::path> files;
-    for (const auto& entry : fs::recursive_directory_iterator(whole)) {
+    for (const auto& entry : fs::recursive_directory_iterator(intact)) {
         if (entry.is_regular_file() && entry.file_size() > 0) {
-            files.push_back(fs::relative(entry.path(), whole));
+            files.push_back(fs::relative(entry.path(), intact));
         }
     }
-    std::uint64_t found_out = 0;
+    std::uint64_t detected = 0;
     for (int round = 0; round < 120 && !HasFailure(); ++round) {
         fs::remove_all(directory);
-        fs::copy(whole, directory, fs::copy_options::recursive);
+        fs::copy(intact, directory, fs::copy_options::recursive);
         const auto path = fs::path(directory) / files[random.below(files.size())];
         const auto size = fs::file_size(path);
-        std::string what;
+        std::string description;
         if (random.chance(0.2)) {
-            what = fmt::format("{} truncated to {}", path.string(), random.below(size));
+            description = fmt::format("{} truncated to {}", path.string(), random.below(size));
             fs::resize_file(path, random.below(size));
         } else if (random.chance(0.1)) {
-            what = fmt::format("{} removed", path.string());
+            description = fmt::format("{} removed", path.string());
             fs::remove(path);
         } else {
             const auto at = random.below(size);
-            what = fmt::format("{} flipped at {}", path.string(), at);
+            description = fmt::format("{} flipped at {}", path.string(), at);
             std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
             file.seekg(static_cast<std::streamoff>(at));
             const int byte = file.get();
             file.seekp(static_cast<std::streamoff>(at));
             file.put(static_cast<char>(byte ^ (1 << random.below(8))));
         }
-        SCOPED_TRACE(what);
-        ShardTestEnv home;
-        auto options = home.options(directory);
+        SCOPED_TRACE(description);
+        ShardTestEnv env;
+        auto options = env.options(directory);
         configure_for_model(options);
         auto opened = Shard::open(std::move(options));
         if (!opened.ok() || !opened.value()->info().failure.empty()) {
-            ++found_out;
+            ++detected;
             continue;
         }
         const auto state = ShardModel::of(*opened.value());
         if (!state.ok()) {
-            ++found_out;
+            ++detected;
             continue;
         }
-        // Bytes that nothing relies on: past what a checkpoint covers, lock files, old manifests.
+        // Some bytes are unused: those past a checkpoint, lock files and old manifests.
         EXPECT_EQ(ShardModel::difference(model.after(model.operations()), *state), "");
     }
-    EXPECT_GT(found_out, 20U);
+    EXPECT_GT(detected, 20U);
     fs::remove_all(directory);
-    fs::remove_all(whole);
+    fs::remove_all(intact);
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ model::Payload as_json(const Payload& payload) {
     return model::Payload::trusted(out + "}");
 }
 
-/// The top level of a JSON object; its values are numbers and plain strings.
+/// Parses a flat JSON object whose values are numbers and strings without escapes.
 Payload parse(std::string_view json) {
     Payload payload;
     std::size_t at = 1;
@@ -109,8 +109,8 @@ void configure_for_model(ShardOptions& options, bool on_disk) {
 std::string fast_directory(const std::string& name) {
     std::error_code error;
     const auto space = std::filesystem::space("/dev/shm", error);
-    const bool roomy = !error && space.available > (1UL << 30);
-    return fmt::format("{}/qdrantd_{}_{}", roomy ? "/dev/shm" : ::testing::TempDir(), name,
+    const bool has_space = !error && space.available > (1UL << 30);
+    return fmt::format("{}/qdrantd_{}_{}", has_space ? "/dev/shm" : ::testing::TempDir(), name,
                        ::getpid());
 }
 
@@ -152,7 +152,7 @@ model::UpdateOperation ShardModel::change_vectors(Random& random, State& state,
     return operation;
 }
 
-/// Half of the time of points that a filter chooses, in place of `ids`.
+/// In half of the cases, a filter selects the points instead of `ids`.
 model::UpdateOperation ShardModel::change_payload(Random& random, State& state,
                                                   const std::vector<model::PointId>& ids) {
     const auto tag = random.below(kTags);
@@ -213,7 +213,7 @@ Result<ShardModel::State> ShardModel::of(const Shard& shard) {
         value.payload = parse(*record.payload_json);
         state[id] = std::move(value);
     }
-    // Counting takes another way than scrolling, and the indexes take another one than payloads.
+    // Counting and payload indexes use other code paths than scrolling, so check them too.
     QD_ASSIGN(const auto count, shard.count({}, Deadline::never()));
     if (count != state.size()) {
         return Error{ErrorCode::kInternal,
@@ -221,21 +221,21 @@ Result<ShardModel::State> ShardModel::of(const Shard& shard) {
     }
     for (std::uint64_t tag = 0; tag < kTags; ++tag) {
         QD_ASSIGN(const auto tagged, shard.count({with_tag(tag), true}, Deadline::never()));
-        const auto shown = ids_with_tag(state, tag).size();
-        if (tagged != shown) {
+        const auto actual = ids_with_tag(state, tag).size();
+        if (tagged != actual) {
             return Error{ErrorCode::kInternal,
-                         fmt::format("tag t{} counts {}, scrolling shows {}", tag, tagged, shown)};
+                         fmt::format("tag t{} counts {}, scrolling shows {}", tag, tagged, actual)};
         }
     }
     return state;
 }
 
-std::string ShardModel::difference(const State& wanted, const State& found) {
-    for (const auto& [id, value] : wanted) {
+std::string ShardModel::difference(const State& expected, const State& found) {
+    for (const auto& [id, value] : expected) {
         const auto same = found.find(id);
         if (same == found.end()) return fmt::format("point {} is missing", id.to_string());
         if (same->second.vectors != value.vectors) {
-            return fmt::format("point {} has other vectors", id.to_string());
+            return fmt::format("point {} has different vectors", id.to_string());
         }
         if (same->second.payload != value.payload) {
             return fmt::format("point {} has payload {} instead of {}", id.to_string(),
@@ -243,22 +243,22 @@ std::string ShardModel::difference(const State& wanted, const State& found) {
         }
     }
     for (const auto& [id, value] : found) {
-        if (!wanted.contains(id)) return fmt::format("point {} should be gone", id.to_string());
+        if (!expected.contains(id)) return fmt::format("point {} should be gone", id.to_string());
     }
     return "";
 }
 
-std::string ShardModel::history(const State& wanted, const State& found) const {
+std::string ShardModel::history(const State& expected, const State& found) const {
     std::string out;
-    for (const auto& [id, value] : wanted) {
-        const auto shown = found.find(id);
-        if (shown != found.end() && shown->second == value) continue;
-        out += fmt::format("point {} is as after operations", id.to_string());
+    for (const auto& [id, value] : expected) {
+        const auto actual = found.find(id);
+        if (actual != found.end() && actual->second == value) continue;
+        out += fmt::format("point {} matches the state after operations", id.to_string());
         for (std::size_t i = 0; i < states_.size(); ++i) {
             const auto then = states_[i].find(id);
-            const bool same = shown == found.end()
+            const bool same = actual == found.end()
                                   ? then == states_[i].end()
-                                  : then != states_[i].end() && then->second == shown->second;
+                                  : then != states_[i].end() && then->second == actual->second;
             if (same) out += fmt::format(" {}", i);
         }
         out += "; ";

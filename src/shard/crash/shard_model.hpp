@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a shard must hold: random operations, each of which logs exactly one record, and the state
-// after every one of them. Points have one or two vectors, of which one may be on the disk; their
-// payload is indexed in part; operations name points or choose them by a filter. For tests only.
-// Thread safety: none.
+// A reference model of a shard. It generates random operations, each of which logs exactly one
+// record, and keeps the state after each. Points have up to two vectors, one of which may be on
+// disk, and a partly indexed payload. Operations select points by id or by filter.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <map>
@@ -12,10 +12,10 @@
 
 namespace qdrantd::shard {
 
-/// A folder in memory where there is one with room: what these tests lose, they lose by themselves.
+/// Prefers tmpfs, because these tests simulate data loss and need no real durability.
 std::string fast_directory(const std::string& name);
 
-/// Makes `options` those of a shard that the model describes. `on_disk`: of vector "a".
+/// Configures a shard to match the model. `on_disk` applies to the vector "a".
 void configure_for_model(ShardOptions& options, bool on_disk = true);
 
 class ShardModel {
@@ -30,23 +30,23 @@ class ShardModel {
     /// `points` bounds the ids in use.
     explicit ShardModel(std::uint64_t points) : points_(points) { states_.emplace_back(); }
 
-    /// The next operation; the state after it becomes the last one.
+    /// Generates the next operation and appends the resulting state.
     model::UpdateOperation next(Random& random);
-    /// State after the first `operations` operations.
+    /// Returns the state after the first `operations` operations.
     [[nodiscard]] const State& after(std::size_t operations) const {
         return states_.at(operations);
     }
     [[nodiscard]] std::size_t operations() const { return states_.size() - 1; }
-    /// The first `operations` happened, the others did not.
+    /// Drops all operations after the first `operations`.
     void forget_after(std::size_t operations) { states_.resize(operations + 1); }
 
-    /// What a shard shows.
+    /// Reads the state of a real shard.
     static Result<State> of(const Shard& shard);
-    /// Empty when equal, else the first difference in words.
-    static std::string difference(const State& wanted, const State& found);
+    /// Describes the first difference, or returns an empty string if there is none.
+    static std::string difference(const State& expected, const State& found);
 
-    /// For whom it differs: after which operations each differing point was as found.
-    [[nodiscard]] std::string history(const State& wanted, const State& found) const;
+    /// For each differing point, lists the operations after which it had the state that was found.
+    [[nodiscard]] std::string history(const State& expected, const State& found) const;
 
   private:
     model::UpdateOperation put(Random& random, State& state) const;

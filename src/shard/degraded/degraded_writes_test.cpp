@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies that take writes alone, over real stores: what each of them acknowledged is there when
-// they are together again, and the later write of a point wins.
+// Tests degraded primaries on real stores. Every write that either side acknowledged survives the
+// merge, unless a later write to the same point wins.
 #include <gtest/gtest.h>
 
 #include <qdrantd/replication/merge.hpp>
@@ -10,19 +10,20 @@
 
 #include "shard/degraded/divergent_log_merge.hpp"
 #include "shard/degraded/divergent_log_reader.hpp"
+#include "shard/shard_meta.hpp"
 #include "shard/snapshot/directory_exchange.hpp"
 #include "shard/testing/replicated_fixture.hpp"
-#include "shard/shard_meta.hpp"
 
 namespace qdrantd::shard {
 namespace {
 
 using model::PointId;
 
-constexpr Epoch kFirstOwn{1ULL << 33};
-constexpr Epoch kSecondOwn{1ULL << 34};
+constexpr Epoch kFirstDegradedEpoch{1ULL << 33};
+constexpr Epoch kSecondDegradedEpoch{1ULL << 34};
 
-model::UpdateOperation put(std::uint64_t first, std::uint64_t last, const std::string& payload) {
+model::UpdateOperation put_with_payload(std::uint64_t first, std::uint64_t last,
+                                        const std::string& payload) {
     std::vector<model::Point> points;
     for (auto id = first; id <= last; ++id)
         points.push_back(test_point(id, 1, payload));
@@ -46,19 +47,11 @@ model::UpdateOperation change_vector(std::uint64_t id, float value) {
     return update;
 }
 
-/// Waits for the answer that `ask` is given a reply for.
-template <typename T, typename Ask>
-Result<T> answered(Ask ask) {
-    std::promise<Result<T>> told;
-    ask([&](Result<T> result) { told.set_value(std::move(result)); });
-    return told.get_future().get();
-}
-
-struct StandInTest : testing::Test {
-    StandInTest() {
+struct DegradedWritesTest : testing::Test {
+    DegradedWritesTest() {
         replicas.start(1);
         replicas.start(2);
-        EXPECT_TRUE(replicas.write(put(1, 10, R"({"a":1})")).ok());
+        EXPECT_TRUE(replicas.write(put_with_payload(1, 10, R"({"a":1})")).ok());
     }
 
     std::string payload_of(std::size_t i, std::uint64_t id) {
@@ -80,26 +73,27 @@ struct StandInTest : testing::Test {
     }
     /// Both replicas accept writes without quorum.
     void split() {
-        replicas.cut(2, true);
-        lose_majority();
-        ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
-        ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
+        replicas.set_partitioned(2, true);
+        lose_quorum();
+        ASSERT_TRUE(become_degraded_primary(1, kFirstDegradedEpoch).ok());
+        ASSERT_TRUE(become_degraded_primary(2, kSecondDegradedEpoch).ok());
     }
     bool has_marker(std::size_t i) { return has_unmerged_marker(replicas.peer(i).directory); }
-    void lose_majority() {
+    void lose_quorum() {
         replicas.commits = false;
         replicas.peer(1).port.leased = false;
         replicas.peer(2).port.leased = false;
     }
     Status become_degraded_primary(std::size_t i, Epoch epoch) {
-        return answered<void>(
-            [&](Reply<void> reply) { replicas.shard(i).become_degraded_primary(epoch, std::move(reply)); });
+        return await_reply<void>([&](Reply<void> reply) {
+            replicas.shard(i).become_degraded_primary(epoch, std::move(reply));
+        });
     }
     void write(std::size_t i, const model::UpdateOperation& operation) {
         const auto done = replicas.try_write(i, operation, {30 + i, ++operations});
         ASSERT_TRUE(done.ok()) << describe(done.error());
     }
-    /// Consensus is back, and takes the log of this copy for the shard's.
+    /// Restores quorum and adopts the log of replica `i`.
     void adopt(std::size_t i) {
         replicas.commits = true;
         replicas.peer(1).port.leased = true;
@@ -113,17 +107,17 @@ struct StandInTest : testing::Test {
         change.version = set.version;
         change.peer = PeerId(i);
         change.start = report->start;
-        change.epoch_floor = kSecondOwn;
+        change.epoch_floor = kSecondDegradedEpoch;
         ASSERT_TRUE(replicas.change(change));
     }
     Result<MergeOutcome> merge(std::size_t to, std::vector<replication::Entry> entries) {
-        return answered<MergeOutcome>([&](Reply<MergeOutcome> reply) {
+        return await_reply<MergeOutcome>([&](Reply<MergeOutcome> reply) {
             replicas.shard(to).merge(std::move(entries), {50, ++operations},
-                                   Deadline::after(std::chrono::seconds(20)), std::move(reply));
+                                     Deadline::after(std::chrono::seconds(20)), std::move(reply));
         });
     }
-    /// Hands the branch over in small calls.
-    MergeOutcome merge_branch(std::size_t from, std::size_t to) {
+    /// Merges the divergent log in small pages.
+    MergeOutcome merge_divergence(std::size_t from, std::size_t to) {
         MergeOutcome sum;
         std::optional<replication::DivergentRange> divergence;
         EXPECT_TRUE(wait_until([&] {
@@ -145,28 +139,29 @@ struct StandInTest : testing::Test {
         std::sort(sum.named.begin(), sum.named.end());
         return sum;
     }
-    /// The files of copy 1 take the place of those of copy 2.
-    void fill_second() {
+    /// Replaces the files of replica 2 with a snapshot of replica 1.
+    void resync_second() {
         replicas.set_state(2, replication::ReplicaState::kCatchingUp);
         EXPECT_TRUE(wait_until([&] {
-            const auto mark = answered<replication::SnapshotPosition>(
+            const auto position = await_reply<replication::SnapshotPosition>(
                 [&](auto reply) { replicas.shard(1).pin(PeerId(2), std::move(reply)); });
-            return mark.ok() && answered<void>([&](Reply<void> reply) {
-                                    replicas.shard(2).begin_install(*mark, std::move(reply));
-                                }).ok();
+            return position.ok() &&
+                   await_reply<void>([&](Reply<void> reply) {
+                       replicas.shard(2).begin_install(*position, std::move(reply));
+                   }).ok();
         }));
         const auto staged = replicas.peer(2).directory + ".staged";
         std::filesystem::remove_all(staged);
         ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
-        SnapshotTarget home;
-        home.directory = replicas.peer(2).directory;
-        home.config = test_config();
-        home.shared = &replicas.peer(2).home->shared;
-        home.new_incarnation = false;
-        const auto prepared = prepare_snapshot(staged, home);
+        SnapshotTarget target;
+        target.directory = replicas.peer(2).directory;
+        target.config = test_config();
+        target.shared = &replicas.peer(2).env->shared;
+        target.new_incarnation = false;
+        const auto prepared = prepare_snapshot(staged, target);
         ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
-        ASSERT_TRUE(install_snapshot(staged, home).ok());
-        const auto ended = answered<void>(
+        ASSERT_TRUE(install_snapshot(staged, target).ok());
+        const auto ended = await_reply<void>(
             [&](Reply<void> reply) { replicas.shard(2).end_install(true, std::move(reply)); });
         EXPECT_TRUE(ended.ok()) << describe(ended.error());
         std::filesystem::remove_all(staged);
@@ -176,17 +171,18 @@ struct StandInTest : testing::Test {
     std::uint64_t operations = 0;
 };
 
-TEST_F(StandInTest, TheSurvivorTakesWritesAlsoAfterARestartAndIsAdopted) {
+TEST_F(DegradedWritesTest, SurvivorAcceptsWritesAcrossRestartAndIsAdopted) {
     replicas.stop(1, true);
-    lose_majority();
-    EXPECT_FALSE(replicas.settled(2));
+    lose_quorum();
+    EXPECT_FALSE(replicas.can_serve_reads(2));
     EXPECT_EQ(become_degraded_primary(2, Epoch(1)).error().code, ErrorCode::kPreconditionFailed);
-    ASSERT_TRUE(become_degraded_primary(2, kFirstOwn).ok());
-    write(2, put(11, 12, "{}"));
-    EXPECT_TRUE(replicas.settled(2));
+    ASSERT_TRUE(become_degraded_primary(2, kFirstDegradedEpoch).ok());
+    write(2, put_with_payload(11, 12, "{}"));
+    EXPECT_TRUE(replicas.can_serve_reads(2));
     EXPECT_EQ(replicas.count(2), 12U);
     std::optional<DegradedStatus> before;
-    EXPECT_TRUE(wait_until([&] { return (before = replicas.shard(2).degraded_mode()).has_value(); }));
+    EXPECT_TRUE(
+        wait_until([&] { return (before = replicas.shard(2).degraded_mode()).has_value(); }));
     EXPECT_GE(before->operations, 2U);
     EXPECT_GE(before->since, replication::WriteTime(1'700'000'000'000'000));
 
@@ -197,11 +193,12 @@ TEST_F(StandInTest, TheSurvivorTakesWritesAlsoAfterARestartAndIsAdopted) {
         return report && report->divergence;
     }));
     EXPECT_FALSE(replicas.shard(2).degraded_mode());
-    EXPECT_FALSE(replicas.settled(2));
-    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
+    EXPECT_FALSE(replicas.can_serve_reads(2));
+    ASSERT_TRUE(become_degraded_primary(2, kSecondDegradedEpoch).ok());
     write(2, remove(1));
     std::optional<DegradedStatus> after;
-    EXPECT_TRUE(wait_until([&] { return (after = replicas.shard(2).degraded_mode()).has_value(); }));
+    EXPECT_TRUE(
+        wait_until([&] { return (after = replicas.shard(2).degraded_mode()).has_value(); }));
     EXPECT_EQ(after->since, before->since);
     EXPECT_GT(after->operations, before->operations);
 
@@ -214,32 +211,32 @@ TEST_F(StandInTest, TheSurvivorTakesWritesAlsoAfterARestartAndIsAdopted) {
     EXPECT_FALSE(replicas.shard(1).divergence());
 }
 
-TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
-    replicas.cut(2, true);
-    lose_majority();
-    ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
-    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
-    write(1, put(1, 2, R"({"of":1})"));
-    write(2, put(1, 1, R"({"of":2})"));
+TEST_F(DegradedWritesTest, LastWriteWinsAcrossAPartition) {
+    replicas.set_partitioned(2, true);
+    lose_quorum();
+    ASSERT_TRUE(become_degraded_primary(1, kFirstDegradedEpoch).ok());
+    ASSERT_TRUE(become_degraded_primary(2, kSecondDegradedEpoch).ok());
+    write(1, put_with_payload(1, 2, R"({"of":1})"));
+    write(2, put_with_payload(1, 1, R"({"of":2})"));
     write(2, remove(2));
-    write(1, patch(2, R"({"later":1})"));  // finds it here, and overrules the removal
+    write(1, patch(2, R"({"later":1})"));  // the point exists here, so this beats the delete
     write(2, patch(3, R"({"of":2})"));
-    write(1, put(3, 3, R"({"of":1})"));
+    write(1, put_with_payload(3, 3, R"({"of":1})"));
     write(1, remove(4));
     write(2, patch(4, R"({"of":2})"));  // later, so it brings the whole point back
     write(1, remove(5));
-    write(2, put(5, 5, R"({"of":2})"));
-    write(2, put(6, 6, R"({"of":2})"));
+    write(2, put_with_payload(5, 5, R"({"of":2})"));
+    write(2, put_with_payload(6, 6, R"({"of":2})"));
     write(1, remove(6));
     write(1, patch(7, R"({"of":1})"));
     write(2, remove(7));
     write(2, change_vector(8, 9));
-    write(2, put(20, 22, R"({"of":2})"));
+    write(2, put_with_payload(20, 22, R"({"of":2})"));
     write(2, patch(21, R"({"again":2})"));
 
     adopt(1);
-    replicas.cut(2, false);
-    const auto outcome = merge_branch(2, 1);
+    replicas.set_partitioned(2, false);
+    const auto outcome = merge_divergence(2, 1);
     EXPECT_EQ(outcome.merged, 8U);
     EXPECT_EQ(outcome.named, (std::vector{PointId(2), PointId(3), PointId(6)}));
     const auto check = [&](std::size_t i) {
@@ -254,10 +251,10 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
         EXPECT_EQ(replicas.count(i), 11U);
     };
     check(1);
-    // The copy that stood in fell over before it heard the last answer.
+    // The former degraded primary crashed before it received the last response.
     replicas.stop(2, true);
     replicas.start(2);
-    EXPECT_EQ(merge_branch(2, 1).merged, 0U);
+    EXPECT_EQ(merge_divergence(2, 1).merged, 0U);
     check(1);
 
     EXPECT_FALSE(has_marker(1)) << "its log was adopted";
@@ -265,7 +262,7 @@ TEST_F(StandInTest, OfTwoWritesToAPointFromBothSidesTheLaterOneWins) {
     replicas.shard(2).divergence_merged();
     EXPECT_TRUE(wait_until([&] { return !has_marker(2); }));
     EXPECT_TRUE(wait_until([&] { return !replicas.shard(2).report()->divergence; }));
-    fill_second();
+    resync_second();
     replicas.expect_equal({1, 2});
     check(2);
 }
@@ -296,7 +293,7 @@ std::vector<model::UpdateOperation> every_operation(const std::vector<PointId>& 
             model::ClearPayload{ids}};
 }
 
-TEST_F(StandInTest, EveryPairOfOperationsEndsAsTheLaterSideHadItWhicheverSideIsAdopted) {
+TEST_F(DegradedWritesTest, LaterSideWinsForEveryPairOfOperations) {
     const auto kinds = every_operation({}, 0).size();
     // Each pair gets two points: on one the adopted side writes first, on the other second.
     const auto id_of = [](std::size_t first_side, std::size_t earlier, std::size_t later) {
@@ -327,20 +324,20 @@ TEST_F(StandInTest, EveryPairOfOperationsEndsAsTheLaterSideHadItWhicheverSideIsA
         expected[points[i].id] = content_of(i < kinds * kinds ? 2 : 1, points[i].id);
 
     adopt(1);
-    replicas.cut(2, false);
-    merge_branch(2, 1);
+    replicas.set_partitioned(2, false);
+    merge_divergence(2, 1);
     for (std::size_t pair = 0; pair < kinds * kinds; ++pair) {
-        const auto one = id_of(1, pair / kinds, pair % kinds);
+        const auto original = id_of(1, pair / kinds, pair % kinds);
         const auto mirrored = id_of(2, pair / kinds, pair % kinds);
         SCOPED_TRACE(fmt::format("operation {}, then operation {}", pair / kinds, pair % kinds));
-        EXPECT_EQ(content_of(1, one), expected[one]);
+        EXPECT_EQ(content_of(1, original), expected[original]);
         EXPECT_EQ(content_of(1, mirrored), expected[mirrored]);
-        EXPECT_EQ(content_of(1, one), content_of(1, mirrored));
+        EXPECT_EQ(content_of(1, original), content_of(1, mirrored));
     }
-    EXPECT_EQ(merge_branch(2, 1).merged, 0U) << "a repeated merge changes nothing";
+    EXPECT_EQ(merge_divergence(2, 1).merged, 0U) << "a repeated merge changes nothing";
 }
 
-TEST(BranchMerge, OfTwoDifferentWritesWithEqualTimesExactlyOneWins) {
+TEST(DivergentLogMerge, BreaksTiesWithExactlyOneWinner) {
     using State = std::optional<model::Point>;
     struct OnePoint final : LastWrites {
         Result<std::optional<LastWrite>> of(const PointId& /*id*/) override {
@@ -350,35 +347,38 @@ TEST(BranchMerge, OfTwoDifferentWritesWithEqualTimesExactlyOneWins) {
         State state;
     };
     const auto last_write_wins = [](const State& incoming, const State& stored) {
-        OnePoint here;
-        here.state = stored;
+        OnePoint local;
+        local.state = stored;
         segment::Mutation mutation = segment::RemovePoints{{PointId(1)}};
         if (incoming) mutation = segment::PutPoints{{*incoming}};
         const replication::Entry entry{{}, {}, encode_shared(mutation), WriteTime(5)};
-        return !decide_merge({entry}, {}, here).value().entries.empty();
+        return !decide_merge({entry}, {}, local).value().entries.empty();
     };
     const std::vector<State> states{std::nullopt, test_point(1, 1), test_point(1, 2),
                                     test_point(1, 1, R"({"a":1})")};
     for (std::size_t a = 0; a < states.size(); ++a) {
         EXPECT_FALSE(last_write_wins(states[a], states[a]));
         for (std::size_t b = 0; b < a; ++b)
-            EXPECT_NE(last_write_wins(states[a], states[b]), last_write_wins(states[b], states[a])) << a << " " << b;
+            EXPECT_NE(last_write_wins(states[a], states[b]), last_write_wins(states[b], states[a]))
+                << a << " " << b;
     }
 }
 
-TEST_F(StandInTest, MigrationNeverOverrulesAClientsWrite) {
+TEST_F(DegradedWritesTest, MigrationNeverOverridesAClientWrite) {
     split();
-    write(2, put(1, 2, R"({"of":2})"));
-    ASSERT_TRUE(replicas.try_write(1, put(1, 1, "{}"), {replication::kMigrationOrigin, 1}).ok());
+    write(2, put_with_payload(1, 2, R"({"of":2})"));
+    ASSERT_TRUE(
+        replicas.try_write(1, put_with_payload(1, 1, "{}"), {replication::kMigrationOrigin, 1})
+            .ok());
     ASSERT_TRUE(replicas.try_write(1, remove(2), {replication::kMigrationOrigin, 2}).ok());
     adopt(1);
-    replicas.cut(2, false);
-    EXPECT_EQ(merge_branch(2, 1).overruled, 0U);
+    replicas.set_partitioned(2, false);
+    EXPECT_EQ(merge_divergence(2, 1).overruled, 0U);
     EXPECT_EQ(payload_of(1, 1), R"({"of":2})");
     EXPECT_EQ(payload_of(1, 2), R"({"of":2})");
 }
 
-TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrites) {
+TEST_F(DegradedWritesTest, QuarantinedReplicaYieldsItsUnappliedWrites) {
     split();
     write(2, patch(1, R"({"applied":2})"));
     replicas.stop(2, false);
@@ -387,7 +387,7 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
     ASSERT_TRUE(storage::create_directories_durably(collection + "/staged").ok());
     std::filesystem::copy(replicas.peer(2).directory, collection + "/0",
                           std::filesystem::copy_options::recursive);
-    auto& shared = replicas.peer(2).home->shared;
+    auto& shared = replicas.peer(2).env->shared;
     {
         // A crash can leave an acknowledged entry in the log only.
         ShardData::Options options;
@@ -397,9 +397,9 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
         options.replicated = options.relocated = true;
         const auto data = ShardData::open(std::move(options)).value();
         const segment::PatchPayload logged{segment::PatchPayload::Kind::kMerge,
-                                          {PointId(1)},
-                                          model::Payload::trusted(R"({"logged":2})"),
-                                          {}};
+                                           {PointId(1)},
+                                           model::Payload::trusted(R"({"logged":2})"),
+                                           {}};
         const auto last = data->log().last();
         storage::WriteBatch batch;
         data->log().append({last.epoch, replication::next(last.seq)}, {}, *encode_shared(logged),
@@ -409,10 +409,12 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
     ASSERT_TRUE(exchange_directories(collection, {{"0", collection + "/staged"}}, {}).status.ok());
     EXPECT_FALSE(has_unmerged_marker(collection + "/0"));
 
-    const auto kept = std::filesystem::directory_iterator(quarantine_directory(root))->path();
-    EXPECT_TRUE(kept.filename().string().starts_with("7-70-0-")) << kept;
+    const auto quarantined =
+        std::filesystem::directory_iterator(quarantine_directory(root))->path();
+    EXPECT_TRUE(quarantined.filename().string().starts_with("7-70-0-")) << quarantined;
     {
-        const auto replica = DetachedReplica::open(kept.string(), test_config(), shared).value();
+        const auto replica =
+            DetachedReplica::open(quarantined.string(), test_config(), shared).value();
         const auto page = replica->read({replica->mark().value().applied, 0}, 1 << 20).value();
         EXPECT_EQ(page.next.after, replica->last());
         const auto mutation = segment::decode_mutation(*page.entries.back().mutation).value();
@@ -423,36 +425,36 @@ TEST_F(StandInTest, AReplacedReplicaIsQuarantinedAndStillYieldsItsUnappliedWrite
     std::filesystem::remove_all(root);
 }
 
-TEST_F(StandInTest, ATimeOutlivesTheRecordItIsIn) {
+TEST_F(DegradedWritesTest, WriteTimesSurviveLogCompaction) {
     replicas.stop(1, false);
     replicas.peer(1).change = [](ShardOptions& options) { options.log_tail_bytes = 0; };
     replicas.start(1);
     replicas.expect_equal({1, 2});
-    replicas.cut(2, true);
-    lose_majority();
-    ASSERT_TRUE(become_degraded_primary(1, kFirstOwn).ok());
-    ASSERT_TRUE(become_degraded_primary(2, kSecondOwn).ok());
-    write(2, put(1, 4, R"({"of":2})"));
-    write(1, put(1, 1, R"({"of":1})"));
+    replicas.set_partitioned(2, true);
+    lose_quorum();
+    ASSERT_TRUE(become_degraded_primary(1, kFirstDegradedEpoch).ok());
+    ASSERT_TRUE(become_degraded_primary(2, kSecondDegradedEpoch).ok());
+    write(2, put_with_payload(1, 4, R"({"of":2})"));
+    write(1, put_with_payload(1, 1, R"({"of":1})"));
     write(1, remove(2));
     for (std::uint64_t i = 100; i < 140; ++i)
-        write(1, put(i, i, "{}"));
-    const auto wrote = replicas.applied(1);
+        write(1, put_with_payload(i, i, "{}"));
+    const auto last_written = replicas.applied(1);
     adopt(1);
-    // While it reigns as it was adopted, the log is kept for those that come back.
+    // During the adopted term, the log is retained for returning replicas, so start a new term.
     replicas.stop(1, true);
     replicas.start(1);
-    ASSERT_TRUE(replicas.write(put(200, 200, "{}")).ok());
-    // Makes a checkpoint, and with it cuts the log.
+    ASSERT_TRUE(replicas.write(put_with_payload(200, 200, "{}")).ok());
+    // A snapshot checkpoints, which compacts the log.
     const auto directory = replicas.peer(1).directory + ".snapshot";
     EXPECT_TRUE(wait_until([&] {
         std::filesystem::remove_all(directory);
         EXPECT_TRUE(replicas.shard(1).snapshot(directory).ok());
-        return !replicas.shard(1).changed_since(OpSeq(wrote.value - 30)).ok();
+        return !replicas.shard(1).changed_since(OpSeq(last_written.value - 30)).ok();
     }));
     std::filesystem::remove_all(directory);
-    replicas.cut(2, false);
-    const auto outcome = merge_branch(2, 1);
+    replicas.set_partitioned(2, false);
+    const auto outcome = merge_divergence(2, 1);
     EXPECT_EQ(outcome.merged, 2U);
     EXPECT_EQ(outcome.overruled, 2U);
     EXPECT_EQ(payload_of(1, 1), R"({"of":1})");
@@ -460,22 +462,22 @@ TEST_F(StandInTest, ATimeOutlivesTheRecordItIsIn) {
     EXPECT_EQ(payload_of(1, 3), R"({"of":2})");
 }
 
-TEST_F(StandInTest, ASnapshotThatBeginsAnewKnowsOfNoTimes) {
+TEST_F(DegradedWritesTest, NewIncarnationDropsWriteTimes) {
     ASSERT_TRUE(replicas.write(remove(3)).ok());
-    const auto staged = replicas.peer(1).directory + ".anew";
+    const auto staged = replicas.peer(1).directory + ".restored";
     std::filesystem::remove_all(staged);
     ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
-    SnapshotTarget home;
-    home.directory = replicas.peer(1).directory + ".home";
-    home.config = test_config();
-    home.shared = &replicas.peer(1).home->shared;
-    const auto prepared = prepare_snapshot(staged, home);
+    SnapshotTarget target;
+    target.directory = replicas.peer(1).directory + ".target";
+    target.config = test_config();
+    target.shared = &replicas.peer(1).env->shared;
+    const auto prepared = prepare_snapshot(staged, target);
     ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
     ShardData::Options options;
     options.directory = staged;
     options.must_exist = true;
-    options.shared = home.shared;
-    options.schema = {home.config, {}};
+    options.shared = target.shared;
+    options.schema = {target.config, {}};
     const auto opened = ShardData::open(std::move(options));
     ASSERT_TRUE(opened.ok()) << describe(opened.error());
     EXPECT_EQ((*opened)->log().latest(), replication::WriteTime());
@@ -483,24 +485,24 @@ TEST_F(StandInTest, ASnapshotThatBeginsAnewKnowsOfNoTimes) {
     std::filesystem::remove_all(staged);
 }
 
-TEST(DegradedStatus, WithoutACommonTimeAShardKeepsItsFormat) {
+TEST(ShardFormat, IsUpgradedOnlyWithAClusterTime) {
     ReplicaGroup replicas(1, 1);
     const auto format = [&] {
         const auto store =
             storage::open_rocksdb(replicas.peer(1).directory + "/store", store_families(),
-                                replicas.peer(1).home->shared, storage::OpenMode::kReadOnly);
+                                  replicas.peer(1).env->shared, storage::OpenMode::kReadOnly);
         return decode_format((*store)->get(segment::kMetaFamily, kFormatKey).value().value())
             .value()
             .version;
     };
     replicas.timed = false;
     replicas.start(1);
-    ASSERT_TRUE(replicas.write(put(1, 1, "{}")).ok());
+    ASSERT_TRUE(replicas.write(put_with_payload(1, 1, "{}")).ok());
     replicas.stop(1, false);
     EXPECT_EQ(format(), kReplicatedFormatVersion);
     replicas.timed = true;
     replicas.start(1);
-    ASSERT_TRUE(replicas.write(put(2, 2, "{}")).ok());
+    ASSERT_TRUE(replicas.write(put_with_payload(2, 2, "{}")).ok());
     EXPECT_EQ(replicas.count(1), 2U);
     replicas.stop(1, false);
     EXPECT_EQ(format(), kTimedFormatVersion);

@@ -5,8 +5,8 @@
 #include <type_traits>
 #include <unordered_map>
 
-#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/replication/merge.hpp>
+#include <qdrantd/segment/mutation.hpp>
 
 namespace qdrantd::shard {
 
@@ -29,22 +29,22 @@ std::string canonical_bytes(model::Point point) {
     return bytes;
 }
 
-/// One call at work: what its earlier entries did counts for the later ones.
-class Merging {
+/// The state of one merge call, in which earlier entries count for later ones.
+class MergeResolver {
   public:
-    explicit Merging(LastWrites& here) : here_(here) {}
+    explicit MergeResolver(LastWrites& local) : local_(local) {}
 
-    /// Removes the points that lose from the effect. Returns whether any are left.
+    /// Removes the points that lose from the mutation. Returns whether any are left.
     Result<bool> prune(segment::Mutation& mutation, WriteTime time) {
         if (auto* put = std::get_if<segment::PutPoints>(&mutation))
-            return keep(put->points, time, After::kThere);
+            return keep_winners(put->points, time, WriteKind::kUpsert);
         if (auto* remove = std::get_if<segment::RemovePoints>(&mutation))
-            return keep(remove->ids, time, After::kRemoved);
+            return keep_winners(remove->ids, time, WriteKind::kRemoved);
         // Only peers of older versions send partial updates instead of whole points.
         if (auto* vectors = std::get_if<segment::PutVectors>(&mutation))
-            return keep(vectors->points, time, After::kChanged);
+            return keep_winners(vectors->points, time, WriteKind::kChanged);
         if (auto* patch = std::get_if<segment::PatchPayload>(&mutation))
-            return keep(patch->ids, time, After::kChanged);
+            return keep_winners(patch->ids, time, WriteKind::kChanged);
         return false;
     }
 
@@ -60,7 +60,7 @@ class Merging {
     }
 
   private:
-    enum class After : std::uint8_t { kThere, kRemoved, kChanged };
+    enum class WriteKind : std::uint8_t { kUpsert, kRemoved, kChanged };
     struct Point {
         std::optional<LastWrite> last;
         bool merged = false;
@@ -73,59 +73,60 @@ class Merging {
     /// ordered by their content, so that the result does not depend on which replica decides: a
     /// delete wins, and otherwise the point with the greater encoding. `incoming` is null for a
     /// delete.
-    Result<Verdict> break_tie(const model::Point* incoming, bool exists_here) {
-        if (incoming == nullptr) return exists_here ? Verdict::kWins : Verdict::kSame;
-        if (!exists_here) return Verdict::kLoses;
-        QD_ASSIGN(auto stored, here_.point(incoming->id));
+    Result<Verdict> break_tie(const model::Point* incoming, bool exists_locally) {
+        if (incoming == nullptr) return exists_locally ? Verdict::kWins : Verdict::kSame;
+        if (!exists_locally) return Verdict::kLoses;
+        QD_ASSIGN(auto stored, local_.point(incoming->id));
         const auto order = canonical_bytes(*incoming).compare(canonical_bytes(std::move(stored)));
         if (order == 0) return Verdict::kSame;
         return order > 0 ? Verdict::kWins : Verdict::kLoses;
     }
 
-    Result<Verdict> judge(const Point& point, WriteTime time, After after,
+    Result<Verdict> judge(const Point& point, WriteTime time, WriteKind kind,
                           const model::Point* incoming) {
         const auto& last = point.last;
         const bool exists = last && !last->removed;
         if (last && last->time == time) {
-            if (after == After::kChanged || point.merged || time == WriteTime())
+            if (kind == WriteKind::kChanged || point.merged || time == WriteTime())
                 return Verdict::kSame;
             return break_tie(incoming, exists);
         }
-        const bool later = replication::last_write_wins(time, last ? std::optional(last->time) : std::nullopt);
-        return later && (exists || after != After::kChanged) ? Verdict::kWins : Verdict::kLoses;
+        const bool later =
+            replication::last_write_wins(time, last ? std::optional(last->time) : std::nullopt);
+        return later && (exists || kind != WriteKind::kChanged) ? Verdict::kWins : Verdict::kLoses;
     }
 
-    Result<bool> last_write_wins(const model::PointId& id, WriteTime time, After after,
-                      const model::Point* incoming) {
-        auto at = points_.find(id);
-        if (at == points_.end()) {
-            QD_ASSIGN(const auto last, here_.of(id));
-            at = points_.emplace(id, Point{last}).first;
+    Result<bool> record_write(const model::PointId& id, WriteTime time, WriteKind kind,
+                              const model::Point* incoming) {
+        auto entry_it = points_.find(id);
+        if (entry_it == points_.end()) {
+            QD_ASSIGN(const auto last, local_.of(id));
+            entry_it = points_.emplace(id, Point{last}).first;
         }
-        auto& point = at->second;
-        QD_ASSIGN(const auto verdict, judge(point, time, after, incoming));
+        auto& point = entry_it->second;
+        QD_ASSIGN(const auto verdict, judge(point, time, kind, incoming));
         if (verdict == Verdict::kLoses) point.overruled = true;
         if (verdict != Verdict::kWins) return false;
-        point.last = LastWrite{time, after == After::kRemoved};
+        point.last = LastWrite{time, kind == WriteKind::kRemoved};
         point.merged = true;
         return true;
     }
 
     template <typename Points>
-    Result<bool> keep(Points& points, WriteTime time, After after) {
-        Points kept;
+    Result<bool> keep_winners(Points& points, WriteTime time, WriteKind kind) {
+        Points winners;
         for (auto& point : points) {
             const model::Point* incoming = nullptr;
             if constexpr (std::is_same_v<typename Points::value_type, model::Point>)
                 incoming = &point;
-            QD_ASSIGN(const bool won, last_write_wins(id_of(point), time, after, incoming));
-            if (won) kept.push_back(std::move(point));
+            QD_ASSIGN(const bool won, record_write(id_of(point), time, kind, incoming));
+            if (won) winners.push_back(std::move(point));
         }
-        points = std::move(kept);
+        points = std::move(winners);
         return !points.empty();
     }
 
-    LastWrites& here_;
+    LastWrites& local_;
     std::unordered_map<model::PointId, Point> points_;
 };
 
@@ -133,22 +134,23 @@ class Merging {
 
 Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& divergence,
                                    const std::vector<replication::EpochStart>& history,
-                                   LastWrites& here) {
+                                   LastWrites& local) {
     MergeDecision decision;
-    Merging merging(here);
+    MergeResolver resolver(local);
     for (const auto& entry : divergence) {
-        if (!entry.mutation || entry.mutation->empty() || replication::log_contains(history, entry.position))
+        if (!entry.mutation || entry.mutation->empty() ||
+            replication::log_contains(history, entry.position))
             continue;
         auto mutation = segment::decode_mutation(*entry.mutation);
         if (!mutation.ok()) return Error{ErrorCode::kBadInput, mutation.error().message};
-        QD_ASSIGN(const bool remains, merging.prune(*mutation, entry.time));
+        QD_ASSIGN(const bool remains, resolver.prune(*mutation, entry.time));
         if (!remains) continue;
         std::string bytes;
         segment::encode_mutation(*mutation, bytes);
         decision.entries.push_back(
             {std::make_shared<const std::string>(std::move(bytes)), entry.id, entry.time});
     }
-    decision.outcome = merging.outcome();
+    decision.outcome = resolver.outcome();
     decision.outcome.operations = decision.entries.size();
     return decision;
 }

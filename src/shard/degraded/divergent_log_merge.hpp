@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What of a branch, the operations that another copy took alone, is carried out here: each point
-// for itself, by the rules of replication/merge.hpp. How to use: decide_merge() when everything
-// logged is applied; all of its entries are then logged together. Thread safety: pure but for what
-// `here` reads. Errors: kBadInput for an effect that cannot be read; those of `here`.
+// Decides which writes of another replica's divergent log take effect here, point by point, by the
+// rules of replication/merge.hpp.
+// Usage: call decide_merge() while the whole log is applied, and append its entries together.
+// Thread safety: pure, except for what `local` reads.
+// Errors: kBadInput for a malformed mutation, and any error of `local`.
 #pragma once
 
 #include <optional>
@@ -21,11 +22,11 @@ struct LastWrite {
     bool removed = false;
 };
 
-/// What the shard knows of its points.
+/// The last write to each point on this replica.
 class LastWrites {
   public:
     virtual ~LastWrites() = default;
-    /// Nothing where the point never was there, or its removal is forgotten.
+    /// Returns nullopt if the point never existed or its deletion has been forgotten.
     [[nodiscard]] virtual Result<std::optional<LastWrite>> of(const model::PointId& id) = 0;
     /// Needed only to break a tie. REQUIRES: the point exists.
     [[nodiscard]] virtual Result<model::Point> point(const model::PointId& id) = 0;
@@ -36,9 +37,9 @@ struct MergeDecision {
     MergeOutcome outcome;
 };
 
-/// `history`: of this shard's log.
+/// `history` is the epoch history of this replica's log.
 Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& divergence,
                                    const std::vector<replication::EpochStart>& history,
-                                   LastWrites& here);
+                                   LastWrites& local);
 
 }  // namespace qdrantd::shard

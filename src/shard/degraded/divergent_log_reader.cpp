@@ -10,12 +10,12 @@ namespace qdrantd::shard {
 
 namespace {
 
-/// Nothing means that the point does not exist.
+/// An empty value means that the point does not exist.
 using PointState = std::optional<model::Point>;
 
 constexpr std::size_t kTailReadBytes = 4UL << 20;
 
-/// In the order in which the effect lists them.
+/// Returns the ids in the order in which the mutation lists them.
 std::vector<model::PointId> ids_written_by(const segment::Mutation& mutation) {
     if (const auto* removal = std::get_if<segment::RemovePoints>(&mutation)) return removal->ids;
     if (const auto* patch = std::get_if<segment::PatchPayload>(&mutation)) return patch->ids;
@@ -47,13 +47,14 @@ model::Payload patched_payload(const model::Payload& old, const segment::PatchPa
     return {};
 }
 
-/// Applies the effect to the point that it lists at `index`.
+/// Applies the mutation to the point that it lists at `index`.
 void apply_to_point(const segment::Mutation& mutation, std::size_t index, PointState& point) {
     if (const auto* put = std::get_if<segment::PutPoints>(&mutation)) {
         point = put->points[index];
     } else if (std::holds_alternative<segment::RemovePoints>(mutation)) {
         point.reset();
-    } else if (const auto* vectors = std::get_if<segment::PutVectors>(&mutation); vectors && point) {
+    } else if (const auto* vectors = std::get_if<segment::PutVectors>(&mutation);
+               vectors && point) {
         point->vectors = vectors->points[index].vectors;
     } else if (const auto* patch = std::get_if<segment::PatchPayload>(&mutation); patch && point) {
         point->payload = patched_payload(point->payload, *patch);
@@ -109,10 +110,10 @@ class PointHistory {
             for (const auto& record : records) {
                 if (record.position.seq > through) break;
                 QD_ASSIGN(auto mutation, segment::decode_mutation(record.mutation));
-                const auto& kept = tail_.emplace_back(std::move(mutation));
+                const auto& stored = tail_.emplace_back(std::move(mutation));
                 std::size_t index = 0;
-                for (const auto& id : ids_written_by(kept))
-                    steps_[id].push_back({&kept, index++});
+                for (const auto& id : ids_written_by(stored))
+                    steps_[id].push_back({&stored, index++});
                 loaded_ = record.position.seq;
             }
         }
@@ -128,9 +129,9 @@ class PointHistory {
 };
 
 /// Fills one page, record by record.
-class BranchPageBuilder {
+class DivergentPageBuilder {
   public:
-    BranchPageBuilder(const ShardData& data, DivergentLogCursor from, std::size_t bytes_max)
+    DivergentPageBuilder(const ShardData& data, DivergentLogCursor from, std::size_t bytes_max)
         : history_(data), page_{{}, from}, bytes_max_(bytes_max) {}
 
     /// Returns false if the page is full before the end of the record.
@@ -196,9 +197,9 @@ replication::Mutation encode_shared(const segment::Mutation& mutation) {
 }
 
 Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, DivergentLogCursor from,
-                                    std::size_t bytes_max) {
+                                                 std::size_t bytes_max) {
     QD_ASSIGN(const auto records, data.log().read_from(replication::next(from.after), bytes_max));
-    BranchPageBuilder builder(data, from, bytes_max);
+    DivergentPageBuilder builder(data, from, bytes_max);
     for (const auto& record : records) {
         QD_ASSIGN(const bool complete, builder.add(record));
         if (!complete) break;

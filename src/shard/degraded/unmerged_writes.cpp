@@ -101,7 +101,8 @@ Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
 
 OpSeq DetachedReplica::last() const { return data_->log().last().seq; }
 
-Result<DivergentLogPage> DetachedReplica::read(DivergentLogCursor from, std::size_t bytes_max) const {
+Result<DivergentLogPage> DetachedReplica::read(DivergentLogCursor from,
+                                               std::size_t bytes_max) const {
     return read_divergent_log_page(*data_, from, bytes_max);
 }
 
@@ -126,8 +127,7 @@ Result<std::map<ShardId, std::vector<replication::Entry>>> route_entries(
                 if (const auto target = router(id)) removals[*target].ids.push_back(id);
             }
         } else {
-            return Error{ErrorCode::kInternal,
-                         "a merge entry holds something else than whole points"};
+            return Error{ErrorCode::kInternal, "a merge entry is neither an upsert nor a delete"};
         }
         for (auto& [target, part] : puts)
             add(target, std::move(part));

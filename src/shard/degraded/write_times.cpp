@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/degraded/write_times.hpp"
 
+#include <fmt/core.h>
+
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/segment/segment.hpp>
 
@@ -12,15 +14,15 @@ namespace {
 
 using segment::kMetaFamily;
 
-/// Of operations further back, a whole block has the time of its first one: some seconds are less
-/// than clocks differ by after so long, and what a copy that stays away costs has a limit.
+/// Older blocks keep only the time of their first operation. An error of a few seconds is below the
+/// clock drift over such a period, and it bounds the space that an absent replica costs.
 constexpr std::uint64_t kExactMax = 1ULL << 24;
-constexpr std::size_t kBlockMax = 4096;  // as OperationLog::times() gives them
+constexpr std::size_t kBlockMax = 4096;  // the most that OperationLog::times() returns
 constexpr std::string_view kTimesKey = "times";
-constexpr std::string_view kBlockPrefix = "time/";    // then the last operation of it, big endian
-constexpr std::string_view kRemovedPrefix = "gone/";  // then which set, and the point
+constexpr std::string_view kBlockPrefix = "time/";    // + the block's last operation, big-endian
+constexpr std::string_view kRemovedPrefix = "gone/";  // + the set number and the point id
 
-OpSeq behind(OpSeq seq) { return OpSeq(seq.value + 1); }
+using replication::next;
 
 std::string block_key(OpSeq last) {
     std::string key(kBlockPrefix);
@@ -40,18 +42,18 @@ std::string removed_key(std::uint8_t set, const model::PointId& id) {
     return key;
 }
 
-std::uint8_t other(std::uint8_t set) { return set == 0 ? 1 : 0; }
+std::uint8_t other_set(std::uint8_t set) { return set == 0 ? 1 : 0; }
 
-/// Small for small numbers of either sign: times grow, but for those of merged writes.
-std::uint64_t folded(std::uint64_t difference) {
+/// ZigZag encoding. Differences can be negative, because merged writes keep their original times.
+std::uint64_t zigzag_encode(std::uint64_t difference) {
     return (difference << 1) ^ (std::uint64_t{0} - (difference >> 63));
 }
-std::uint64_t unfolded(std::uint64_t value) {
+std::uint64_t zigzag_decode(std::uint64_t value) {
     return (value >> 1) ^ (std::uint64_t{0} - (value & 1));
 }
 
-Error damaged_times(std::string_view what) {
-    return {ErrorCode::kChecksum, fmt::format("shard metadata: damaged row '{}'", what)};
+Error corrupt_times_row(std::string_view name) {
+    return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is corrupt", name)};
 }
 
 }  // namespace
@@ -70,11 +72,11 @@ std::string WriteTimes::encode(const Block& block, bool coarse) {
     ByteWriter writer(body);
     writer.u64(block.first.value);
     writer.varint(block.times.size());
-    WriteTime before;
+    WriteTime previous;
     for (const auto time : block.times) {
-        if (coarse && before != WriteTime()) break;
-        writer.varint(folded(time.value - before.value));
-        before = time;
+        if (coarse && previous != WriteTime()) break;
+        writer.varint(zigzag_encode(time.value - previous.value));
+        previous = time;
     }
     return seal_row(body);
 }
@@ -85,13 +87,13 @@ Result<WriteTimes::Block> WriteTimes::decode_block(std::string_view bytes) {
     Block block;
     block.first = OpSeq(reader.u64());
     const auto count = reader.varint();
-    if (count > kBlockMax) return damaged_times(kBlockPrefix);
+    if (count > kBlockMax) return corrupt_times_row(kBlockPrefix);
     WriteTime time;
     for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
-        if (!reader.at_end()) time = WriteTime(time.value + unfolded(reader.varint()));
+        if (!reader.at_end()) time = WriteTime(time.value + zigzag_decode(reader.varint()));
         block.times.push_back(time);
     }
-    if (!reader.ok() || !reader.at_end()) return damaged_times(kBlockPrefix);
+    if (!reader.ok() || !reader.at_end()) return corrupt_times_row(kBlockPrefix);
     return block;
 }
 
@@ -106,7 +108,7 @@ Result<std::unique_ptr<WriteTimes>> WriteTimes::open(storage::KvStore& store,
     row.known = OpSeq(reader.u64());
     row.rotated_at = OpSeq(reader.u64());
     row.removed = reader.u8();
-    if (!reader.ok() || !reader.at_end() || row.removed > 1) return damaged_times(kTimesKey);
+    if (!reader.ok() || !reader.at_end() || row.removed > 1) return corrupt_times_row(kTimesKey);
     return times;
 }
 
@@ -121,7 +123,7 @@ Result<WriteTime> WriteTimes::of(OpSeq seq) {
     const auto logged = log_.times(seq, seq);
     if (logged.ok()) return logged->front();
     if (logged.error().code != ErrorCode::kNotFound) return logged.error();
-    // It was taken over before its record was cut.
+    // The record has been compacted, and preserve_before() saved its time.
     const auto rows = store_.iterate(kMetaFamily, block_key(seq), block_key(OpSeq(UINT64_MAX)));
     if (!rows->valid()) {
         QD_TRY(rows->status());
@@ -134,20 +136,20 @@ Result<WriteTime> WriteTimes::of(OpSeq seq) {
 
 Result<std::optional<WriteTime>> WriteTimes::of_removal(const model::PointId& id) const {
     const auto newer = row().removed;
-    for (const auto set : {newer, other(newer)}) {
+    for (const auto set : {newer, other_set(newer)}) {
         QD_ASSIGN(const auto bytes, store_.get(kMetaFamily, removed_key(set, id)));
         if (!bytes) continue;
         ByteReader reader(*bytes);
         const WriteTime time(reader.u64());
-        if (!reader.ok() || !reader.at_end()) return damaged_times(kRemovedPrefix);
+        if (!reader.ok() || !reader.at_end()) return corrupt_times_row(kRemovedPrefix);
         return std::optional(time);
     }
     return std::optional<WriteTime>();
 }
 
-void WriteTimes::note_removed(const std::vector<model::PointId>& ids, WriteTime time,
-                              storage::WriteBatch& batch) const {
-    // It counts as older than all others, and so does a point that never was.
+void WriteTimes::record_removal(const std::vector<model::PointId>& ids, WriteTime time,
+                                storage::WriteBatch& batch) const {
+    // A write without a time is older than all others, just like a point that never existed.
     if (time == WriteTime()) return;
     const auto set = row().removed;
     std::string value;
@@ -157,7 +159,7 @@ void WriteTimes::note_removed(const std::vector<model::PointId>& ids, WriteTime 
 }
 
 Status WriteTimes::preserve_before(OpSeq seq) {
-    auto first = std::max(behind(row().known), log_.first());
+    auto first = std::max(next(row().known), log_.first());
     if (log_.latest() == WriteTime()) return {};
     storage::WriteBatch batch;
     while (first < seq) {
@@ -169,11 +171,11 @@ Status WriteTimes::preserve_before(OpSeq seq) {
         if (first.value > kExactMax) QD_TRY(downsample(OpSeq(first.value - kExactMax), batch));
     }
     if (batch.count() == 0) return {};
-    // The cutting is synced, and comes later.
+    // The log compaction that follows is synced, which makes this batch durable too.
     return store_.write(batch, storage::Sync::kNoSync);
 }
 
-/// The block that `seq` is in, if there is one.
+/// Reduces the block that contains `seq`, if any, to a single time.
 Status WriteTimes::downsample(OpSeq seq, storage::WriteBatch& batch) const {
     const auto rows = store_.iterate(kMetaFamily, block_key(seq), block_key(OpSeq(UINT64_MAX)));
     if (!rows->valid()) return rows->status();
@@ -185,10 +187,9 @@ Status WriteTimes::downsample(OpSeq seq, storage::WriteBatch& batch) const {
 bool WriteTimes::settled(OpSeq applied) const { return row().known >= applied; }
 
 Status WriteTimes::change(const Row& row, storage::WriteBatch& batch) {
-    const auto rows =
-        store_.iterate(kMetaFamily, block_key(OpSeq(0)), block_key(behind(row.known)));
+    const auto rows = store_.iterate(kMetaFamily, block_key(OpSeq(0)), block_key(next(row.known)));
     if (rows->valid())
-        batch.erase_range(kMetaFamily, block_key(OpSeq(0)), block_key(behind(row.known)));
+        batch.erase_range(kMetaFamily, block_key(OpSeq(0)), block_key(next(row.known)));
     batch.put(kMetaFamily, kTimesKey, encode(row));
     QD_TRY(store_.write(batch, storage::Sync::kNoSync));
     const std::lock_guard lock(mutex_);
@@ -197,14 +198,14 @@ Status WriteTimes::change(const Row& row, storage::WriteBatch& batch) {
 }
 
 Status WriteTimes::rotate(OpSeq applied) {
-    const auto before = row();
-    const Row now{before.rotated_at, applied, other(before.removed)};
+    const auto previous = row();
+    const Row rotated{previous.rotated_at, applied, other_set(previous.removed)};
     storage::WriteBatch batch;
-    const auto first = removed_prefix(now.removed);
-    const auto last = removed_prefix(static_cast<std::uint8_t>(now.removed + 1));
+    const auto first = removed_prefix(rotated.removed);
+    const auto last = removed_prefix(static_cast<std::uint8_t>(rotated.removed + 1));
     if (store_.iterate(kMetaFamily, first, last)->valid())
         batch.erase_range(kMetaFamily, first, last);
-    return change(now, batch);
+    return change(rotated, batch);
 }
 
 Status WriteTimes::forget(OpSeq applied) {

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a copy's points were written last, for a merge (docs/replication.md, standing in), without a
-// time in each point's row (docs/decisions/0026-times-by-operation.md): a point names the operation
-// that wrote it, and that one's time is in the log, or here once its record was cut. Removed points
-// have rows of their own. What every copy of the shard is known to have is forgotten: no branch can
-// come that does not know it, so it counts as older than all that is merged. How to use:
-// note_removed() in the batch that applies a removal; preserve_before() before the log is cut; rotate()
-// now and then while every copy is in the set. Thread safety: preserve_before() from any thread, the
-// rest by the shard's writer. Ownership: borrows store and log. Errors: those of the store,
-// kChecksum for damaged rows. Format: docs/formats/shard-store.md.
+// The time of the last write to each point, which a merge needs for last write wins (see
+// docs/replication.md). Points store no time (decision 0026). A point refers to the operation that
+// wrote it, whose time is in the log, or here once the log has been compacted. Deleted points have
+// tombstone rows. The times of operations that every replica has are forgotten: no divergent log
+// can lack those operations, so they count as older than anything that is merged.
+// Usage: call record_removal() in the batch that applies a deletion, preserve_before() before the
+// log is compacted, and rotate() periodically while all replicas are in sync.
+// Thread safety: preserve_before() is thread-safe. The shard's writer calls everything else.
+// Ownership: borrows the store and the log.
+// Errors: those of the store, and kChecksum for corrupt rows.
+// Format: docs/formats/shard-store.md.
 #pragma once
 
 #include <memory>
@@ -24,31 +26,32 @@ namespace qdrantd::shard {
 
 class WriteTimes {
   public:
-    static Result<std::unique_ptr<WriteTimes>> open(storage::KvStore& store, const OperationLog& log);
+    static Result<std::unique_ptr<WriteTimes>> open(storage::KvStore& store,
+                                                    const OperationLog& log);
 
-    /// Of an applied operation; 0 for one that every copy has, or that was logged without a time.
+    /// Returns the time of an applied operation, or 0 if it is forgotten or never had one.
     [[nodiscard]] Result<WriteTime> of(OpSeq seq);
-    /// When the point was removed last; nothing where that is forgotten or never was.
+    /// Returns when the point was last deleted, or nullopt if never or if that is forgotten.
     [[nodiscard]] Result<std::optional<WriteTime>> of_removal(const model::PointId& id) const;
-    void note_removed(const std::vector<model::PointId>& ids, WriteTime time,
-                      storage::WriteBatch& batch) const;
-    /// Takes over the times of records that are about to be cut in front of `seq`.
+    void record_removal(const std::vector<model::PointId>& ids, WriteTime time,
+                        storage::WriteBatch& batch) const;
+    /// Saves the times of the log records before `seq`, which are about to be compacted.
     Status preserve_before(OpSeq seq);
-    /// Everything that was applied at the last call is known to be in every copy, and forgotten;
-    /// `applied` is what will be by the next one.
+    /// Forgets the operations that were applied at the previous call, which all replicas now have.
+    /// The next call forgets those up to `applied`.
     Status rotate(OpSeq applied);
-    /// Everything that is applied is: whatever a copy took alone before now is given up.
+    /// Forgets everything up to `applied`, because all earlier divergent writes were discarded.
     Status forget(OpSeq applied);
-    /// rotate() would change nothing.
+    /// Returns whether rotate() would change nothing.
     [[nodiscard]] bool settled(OpSeq applied) const;
 
   private:
     struct Row {
-        OpSeq known;               // by all copies
-        OpSeq rotated_at;              // applied at the last turn
-        std::uint8_t removed = 0;  // which of two sets of rows takes removals now
+        OpSeq known;               // all replicas have the operations up to here
+        OpSeq rotated_at;          // the applied position at the last rotation
+        std::uint8_t removed = 0;  // which of the two tombstone sets is current
     };
-    /// Of operations in a row.
+    /// The times of consecutive operations.
     struct Block {
         OpSeq first;
         std::vector<WriteTime> times;
@@ -69,7 +72,7 @@ class WriteTimes {
     const OperationLog& log_;
     mutable std::mutex mutex_;
     Row row_;
-    std::optional<Block> read_;  // the writer's own: the block it looked at last
+    std::optional<Block> read_;  // the last block read; used only by the writer
 };
 
 }  // namespace qdrantd::shard

@@ -27,14 +27,14 @@ struct WriteTimesTest : testing::Test {
     void append(std::uint64_t time) {
         storage::WriteBatch batch;
         const OpSeq seq(log->last().seq.value + 1);
-        log->append({Epoch(1), seq}, {9, seq.value}, "effect", batch, WriteTime(time));
+        log->append({Epoch(1), seq}, {9, seq.value}, "change", batch, WriteTime(time));
         ASSERT_TRUE(store.write(batch, storage::Sync::kNoSync).ok());
         log->publish();
         log->set_applied(seq);
     }
     void remove(std::uint64_t id, std::uint64_t time) {
         storage::WriteBatch batch;
-        times->note_removed({PointId(id)}, WriteTime(time), batch);
+        times->record_removal({PointId(id)}, WriteTime(time), batch);
         ASSERT_TRUE(store.write(batch, storage::Sync::kNoSync).ok());
     }
     void cut_before(std::uint64_t seq) {
@@ -51,7 +51,7 @@ struct WriteTimesTest : testing::Test {
     std::unique_ptr<WriteTimes> times;
 };
 
-TEST_F(WriteTimesTest, AnOperationKeepsItsTimeWhenItsRecordIsCut) {
+TEST_F(WriteTimesTest, PreservesTimesOfCompactedRecords) {
     for (std::uint64_t i = 1; i <= 5000; ++i)
         append(kStart + i * 7 - (i == 40 ? 1000U : 0U));
     EXPECT_EQ(of(40), kStart + 280 - 1000);
@@ -65,7 +65,7 @@ TEST_F(WriteTimesTest, AnOperationKeepsItsTimeWhenItsRecordIsCut) {
     EXPECT_EQ(of(40), kStart + 280 - 1000);
 }
 
-TEST_F(WriteTimesTest, WhatEveryCopyHasIsForgottenATurnLater) {
+TEST_F(WriteTimesTest, ForgetsReplicatedTimesOneRotationLater) {
     append(kStart);
     append(kStart + 1);
     remove(7, kStart + 1);
@@ -89,7 +89,7 @@ TEST_F(WriteTimesTest, WhatEveryCopyHasIsForgottenATurnLater) {
     EXPECT_EQ(of_removal(8), 0U);
 }
 
-TEST_F(WriteTimesTest, WhatIsGivenUpIsForgottenAtOnce) {
+TEST_F(WriteTimesTest, ForgetDropsAllTimesImmediately) {
     append(kStart);
     remove(7, kStart);
     cut_before(1);
@@ -100,7 +100,7 @@ TEST_F(WriteTimesTest, WhatIsGivenUpIsForgottenAtOnce) {
     EXPECT_EQ(of(2), kStart + 1);
 }
 
-TEST_F(WriteTimesTest, OperationsWithoutTimesLeaveNothing) {
+TEST_F(WriteTimesTest, StoresNothingForOperationsWithoutTimes) {
     for (int i = 0; i < 10; ++i)
         append(0);
     remove(7, 0);
@@ -110,7 +110,7 @@ TEST_F(WriteTimesTest, OperationsWithoutTimesLeaveNothing) {
     EXPECT_FALSE(store.iterate(segment::kMetaFamily, "time", "timf")->valid());
 }
 
-/// Bytes of format 4. QDRANTD_REWRITE=1 writes the file anew.
+/// Checks the bytes of format 4. QDRANTD_REWRITE=1 regenerates the file.
 TEST_F(WriteTimesTest, RowsMatchTheGoldenFile) {
     std::string text;
     const auto line = [&](std::string_view name, std::string_view bytes) {

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kLogBytesMax = std::size_t{4} << 20;
 
-struct NoteIds {
+struct IdCollector {
     std::vector<model::PointId>& ids;
 
     void operator()(const segment::NoOp&) const {}
@@ -39,7 +39,7 @@ struct NoteIds {
 Result<ChangedPoints> changed_since(const ShardData& data, OpSeq seq) {
     ChangedPoints changed;
     changed.until = seq;
-    // What is logged and not applied may still vanish.
+    // Entries that are appended but not applied may still be truncated.
     const auto applied = data.applied().seq;
     if (applied == seq) return changed;
     if (applied < seq) {
@@ -50,7 +50,7 @@ Result<ChangedPoints> changed_since(const ShardData& data, OpSeq seq) {
     for (const auto& record : records) {
         if (record.position.seq > applied) break;
         QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
-        std::visit(NoteIds{changed.ids}, mutation);
+        std::visit(IdCollector{changed.ids}, mutation);
         changed.until = record.position.seq;
     }
     std::sort(changed.ids.begin(), changed.ids.end());

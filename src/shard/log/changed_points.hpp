@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads from the operation log which points were touched. Thread safety: any thread.
-// Errors: kNotFound where the log does not reach back so far.
+// Finds the changed points by reading the operation log.
+// Thread safety: thread-safe.
+// Errors: kNotFound if the log no longer starts early enough.
 #pragma once
 
 #include <qdrantd/shard/changed_points.hpp>
@@ -9,7 +10,7 @@
 
 namespace qdrantd::shard {
 
-/// By operations behind `seq` that are applied; some MiB of log at most.
+/// Considers the applied operations after `seq`, up to a few MiB of log.
 Result<ChangedPoints> changed_since(const ShardData& data, OpSeq seq);
 
 }  // namespace qdrantd::shard

@@ -5,13 +5,13 @@ namespace qdrantd::shard {
 
 namespace {
 
-// Identity, writes, epoch, sequence number.
+// The values are the shard's identity, the write count, the epoch and the sequence number.
 constexpr storage::WatermarkFile::Layout kLayout{.version = 1, .count = 4, .counter_index = 1};
 
 }  // namespace
 
 Result<std::unique_ptr<DurableWatermark>> DurableWatermark::create(const std::string& path,
-                                                         std::uint64_t identity) {
+                                                                   std::uint64_t identity) {
     QD_ASSIGN(auto file, storage::WatermarkFile::create(path, kLayout, {identity}));
     return std::unique_ptr<DurableWatermark>(new DurableWatermark(std::move(file)));
 }
@@ -40,8 +40,8 @@ Status DurableWatermark::lower(LogPosition position) {
 }
 
 LogPosition DurableWatermark::stored_position() const {
-    const auto& numbers = file_->numbers();
-    return {Epoch(numbers[2]), OpSeq(numbers[3])};
+    const auto& stored = file_->numbers();
+    return {Epoch(stored[2]), OpSeq(stored[3])};
 }
 
 }  // namespace qdrantd::shard

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A small file outside the store that says how far the store was made durable. RocksDB takes damage
-// in the middle of its WAL for the end of the log and opens happily; a store that comes back with
-// less than the mark has lost something and must not be served. How to use: create() when a shard
-// is made, advance() after each sync and before its answer, persist() at checkpoints. The mark
-// itself reaches the disk when the kernel writes it, so after a power loss it may be old, never too
-// new. Format: docs/formats/shard-store.md. Thread safety: advance() and persist() from any thread.
-// Ownership: owns its file. Errors: those of storage::WatermarkFile.
+// A small file outside the store that records how far the log is durable. RocksDB treats corruption
+// in the middle of its WAL as the end of the WAL and opens normally. A store that recovers less
+// than the watermark has therefore lost data and must not be served.
+// Usage: create() it with the shard, advance() it after each sync and before acknowledging, and
+// persist() it at checkpoints. In between, a power loss may leave it too low, but never too high.
+// Thread safety: advance() and persist() are thread-safe.
+// Errors: those of storage::WatermarkFile.
+// Format: docs/formats/shard-store.md.
 #pragma once
 
 #include <memory>
@@ -22,16 +23,15 @@ namespace qdrantd::shard {
 class DurableWatermark {
   public:
     static Result<std::unique_ptr<DurableWatermark>> create(const std::string& path,
-                                                       std::uint64_t identity);
+                                                            std::uint64_t identity);
     static Result<std::unique_ptr<DurableWatermark>> open(const std::string& path);
 
     [[nodiscard]] std::uint64_t identity() const { return identity_; }
     [[nodiscard]] LogPosition position() const;
-    /// Everything up to `position` is on the disk. Lower positions change nothing.
+    /// Records that everything up to `position` is durable. Lower positions are ignored.
     Status advance(LogPosition position);
     Status persist() { return file_->persist(); }
-    /// The log is about to be cut behind `position`, which is durable: the mark must not ask for
-    /// more. On the disk when it returns.
+    /// Durably lowers the watermark before the log is truncated after `position`.
     Status lower(LogPosition position);
 
   private:

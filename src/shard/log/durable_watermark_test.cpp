@@ -11,7 +11,7 @@
 namespace qdrantd::shard {
 namespace {
 
-class DurableMarkTest : public ::testing::Test {
+class DurableWatermarkTest : public ::testing::Test {
   protected:
     void SetUp() override {
         path_ = ::testing::TempDir() + "/durable_mark_test_" +
@@ -28,42 +28,42 @@ class DurableMarkTest : public ::testing::Test {
     std::string path_;
 };
 
-TEST_F(DurableMarkTest, RemembersTheHighestPosition) {
+TEST_F(DurableWatermarkTest, RemembersTheHighestPosition) {
     {
-        auto mark = DurableWatermark::create(path_, 77);
-        ASSERT_TRUE(mark.ok());
-        EXPECT_EQ(mark.value()->position(), LogPosition{});
+        auto watermark = DurableWatermark::create(path_, 77);
+        ASSERT_TRUE(watermark.ok());
+        EXPECT_EQ(watermark.value()->position(), LogPosition{});
         for (std::uint64_t seq = 1; seq < 10; ++seq) {
-            ASSERT_TRUE(mark.value()->advance(at(seq)).ok());
+            ASSERT_TRUE(watermark.value()->advance(at(seq)).ok());
         }
-        ASSERT_TRUE(mark.value()->advance(at(4)).ok());
-        ASSERT_TRUE(mark.value()->persist().ok());
+        ASSERT_TRUE(watermark.value()->advance(at(4)).ok());
+        ASSERT_TRUE(watermark.value()->persist().ok());
     }
-    auto mark = DurableWatermark::open(path_);
-    ASSERT_TRUE(mark.ok());
-    EXPECT_EQ(mark.value()->position(), at(9));
-    EXPECT_EQ(mark.value()->identity(), 77U);
-    ASSERT_TRUE(mark.value()->advance(at(10)).ok());
+    auto watermark = DurableWatermark::open(path_);
+    ASSERT_TRUE(watermark.ok());
+    EXPECT_EQ(watermark.value()->position(), at(9));
+    EXPECT_EQ(watermark.value()->identity(), 77U);
+    ASSERT_TRUE(watermark.value()->advance(at(10)).ok());
     EXPECT_EQ(DurableWatermark::open(path_).value()->position(), at(10));
 }
 
-TEST_F(DurableMarkTest, ATornWriteLeavesTheOneBefore) {
+TEST_F(DurableWatermarkTest, TornWriteLeavesThePreviousPosition) {
     {
-        auto mark = DurableWatermark::create(path_, 77);
-        ASSERT_TRUE(mark.value()->advance(at(1)).ok());
-        ASSERT_TRUE(mark.value()->advance(at(2)).ok());
+        auto watermark = DurableWatermark::create(path_, 77);
+        ASSERT_TRUE(watermark.value()->advance(at(1)).ok());
+        ASSERT_TRUE(watermark.value()->advance(at(2)).ok());
     }
     rewrite([](std::string& bytes) { bytes[20] ^= 1; });  // the half written last
-    auto mark = DurableWatermark::open(path_);
-    ASSERT_TRUE(mark.ok());
-    EXPECT_EQ(mark.value()->position(), at(1));
+    auto watermark = DurableWatermark::open(path_);
+    ASSERT_TRUE(watermark.ok());
+    EXPECT_EQ(watermark.value()->position(), at(1));
 }
 
-TEST_F(DurableMarkTest, BytesMatchTheGoldenFile) {
-    auto mark = DurableWatermark::create(path_, 0x1122334455667788);
-    ASSERT_TRUE(mark.ok());
+TEST_F(DurableWatermarkTest, BytesMatchTheGoldenFile) {
+    auto watermark = DurableWatermark::create(path_, 0x1122334455667788);
+    ASSERT_TRUE(watermark.ok());
     for (std::uint64_t seq = 258; seq < 260; ++seq)
-        ASSERT_TRUE(mark.value()->advance(at(seq)).ok());
+        ASSERT_TRUE(watermark.value()->advance(at(seq)).ok());
     const auto bytes = storage::read_file(path_).value();
     ASSERT_EQ(bytes.size(), 8192U);
     std::string text;
@@ -81,8 +81,9 @@ TEST_F(DurableMarkTest, BytesMatchTheGoldenFile) {
     EXPECT_EQ(storage::read_file(golden).value(), text);
 }
 
-TEST_F(DurableMarkTest, OpensTheGoldenFile) {
-    const auto text = storage::read_file(std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt").value();
+TEST_F(DurableWatermarkTest, OpensTheGoldenFile) {
+    const auto text =
+        storage::read_file(std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt").value();
     std::string bytes;
     std::string half;
     for (std::size_t i = 0; i < text.size(); ++i) {
@@ -95,24 +96,24 @@ TEST_F(DurableMarkTest, OpensTheGoldenFile) {
         }
     }
     ASSERT_TRUE(storage::write_file_durably(path_, bytes).ok());
-    const auto mark = DurableWatermark::open(path_);
-    ASSERT_TRUE(mark.ok()) << describe(mark.error());
-    EXPECT_EQ(mark.value()->identity(), 0x1122334455667788U);
-    EXPECT_EQ(mark.value()->position(), at(259));
+    const auto watermark = DurableWatermark::open(path_);
+    ASSERT_TRUE(watermark.ok()) << describe(watermark.error());
+    EXPECT_EQ(watermark.value()->identity(), 0x1122334455667788U);
+    EXPECT_EQ(watermark.value()->position(), at(259));
 }
 
-TEST_F(DurableMarkTest, IsLoweredBeforeTheLogIsCut) {
-    auto mark = std::move(DurableWatermark::create(path_, 77)).value();
-    ASSERT_TRUE(mark->advance(at(9)).ok());
-    ASSERT_TRUE(mark->lower(at(12)).ok());
-    EXPECT_EQ(mark->position(), at(9));
-    ASSERT_TRUE(mark->lower(at(5)).ok());
+TEST_F(DurableWatermarkTest, IsLoweredBeforeTruncation) {
+    auto watermark = std::move(DurableWatermark::create(path_, 77)).value();
+    ASSERT_TRUE(watermark->advance(at(9)).ok());
+    ASSERT_TRUE(watermark->lower(at(12)).ok());
+    EXPECT_EQ(watermark->position(), at(9));
+    ASSERT_TRUE(watermark->lower(at(5)).ok());
     EXPECT_EQ(DurableWatermark::open(path_).value()->position(), at(5));
-    ASSERT_TRUE(mark->advance(at(6)).ok());
+    ASSERT_TRUE(watermark->advance(at(6)).ok());
     EXPECT_EQ(DurableWatermark::open(path_).value()->position(), at(6));
 }
 
-TEST_F(DurableMarkTest, RefusesWhatIsDamagedMissingOrOfAnotherVersion) {
+TEST_F(DurableWatermarkTest, RejectsCorruptOrMissingFile) {
     EXPECT_EQ(DurableWatermark::open(path_).error().code, ErrorCode::kNotFound);
     ASSERT_TRUE(DurableWatermark::create(path_, 77).ok());
     rewrite([](std::string& bytes) {

@@ -13,7 +13,8 @@ namespace {
 constexpr std::size_t kChecksumAt = 1;
 constexpr std::size_t kHeaderBytes = 1 + 5 * sizeof(std::uint64_t);
 
-/// Over everything behind the checksum, seeded by whose record it is and which.
+/// Covers everything after the checksum field, and is seeded with the shard and the sequence
+/// number.
 std::uint64_t record_checksum(std::uint64_t identity, OpSeq seq, std::string_view value) {
     const auto seed = identity ^ (seq.value * 0x9E3779B97F4A7C15ULL);
     return checksum64(value.substr(kChecksumAt + sizeof(std::uint64_t)), seed);
@@ -36,7 +37,7 @@ Result<OpSeq> seq_of_log_key(std::string_view key) {
     ByteReader reader(key);
     const OpSeq seq(reader.u64_be());
     if (!reader.ok() || !reader.at_end()) {
-        return Error{ErrorCode::kChecksum, "operation log: a key of the wrong length"};
+        return Error{ErrorCode::kChecksum, "operation log: a key has the wrong length"};
     }
     return seq;
 }

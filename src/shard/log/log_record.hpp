@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One record of a shard's operation log as bytes. Format: docs/formats/operation-log.md.
-// Thread safety: free functions. Errors: decode gives kFormat for an unknown version, kChecksum for
-// damage or a record of another shard (the shard's identity seeds the checksum).
+// The encoding of one record of the operation log. See docs/formats/operation-log.md.
+// Errors: decoding returns kFormat for an unknown version, and kChecksum for a corrupt record or
+// one of another shard, whose identity seeds the checksum.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace qdrantd::shard {
 
-/// Where an operation stands in a shard's order.
+/// The position of an operation in a shard's log.
 using LogPosition = replication::LogPosition;
 using WriteTime = replication::WriteTime;
 
@@ -25,7 +25,7 @@ struct LogRecord {
     WriteTime time = {};
 };
 
-/// The same without a copy of the effect, which lives as long as the bytes it was read from.
+/// A LogRecord whose mutation points into the bytes that it was decoded from.
 struct LogRecordView {
     LogPosition position;
     OperationId id;
@@ -39,7 +39,7 @@ inline constexpr std::uint8_t kTimedLogRecordVersion = 2;
 replication::Entry entry_of(LogRecord record);
 std::string log_key(OpSeq seq);
 Result<OpSeq> seq_of_log_key(std::string_view key);
-/// Replaces `out` with the value of a record.
+/// Replaces `out` with the encoded record.
 void encode_log_record(std::uint64_t identity, LogPosition position, OperationId id,
                        std::string_view mutation, std::string& out, WriteTime time = {});
 Result<LogRecordView> view_log_record(std::uint64_t identity, std::string_view key,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/log/operation_log.hpp"
 
+#include <fmt/core.h>
+
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/segment/segment.hpp>
@@ -11,15 +13,15 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr std::uint64_t kSizeMarkBytes = 256UL << 10;
-constexpr std::size_t kTimesAtOnce = 4096;
+constexpr std::uint64_t kSizeSampleBytes = 256UL << 10;
+constexpr std::size_t kTimesPerReadMax = 4096;
 
-OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
+using replication::next;
 
-/// Past every key of the log.
+/// Returns a key that is greater than every log key.
 std::string end_of_log() { return std::string(9, '\xff'); }
 
-Error missing(OpSeq seq) {
+Error missing_record(OpSeq seq) {
     return {ErrorCode::kChecksum, fmt::format("operation log: record {} is missing", seq.value)};
 }
 
@@ -34,7 +36,7 @@ void OperationLog::State::count(const Staged& logged) {
     latest = std::max(latest, logged.time);
     recent.add(position.seq, logged.id);
     bytes += logged.bytes;
-    if (sizes.empty() || bytes - sizes.back().bytes_until >= kSizeMarkBytes) {
+    if (sizes.empty() || bytes - sizes.back().bytes_until >= kSizeSampleBytes) {
         sizes.push_back({position.seq, bytes});
     }
 }
@@ -57,7 +59,7 @@ Result<std::unique_ptr<OperationLog>> OperationLog::open(storage::KvStore& store
     return log;
 }
 
-/// Ids of operations whose records were cut.
+/// Loads the ids of operations whose records were compacted or summarized.
 Status OperationLog::load_ids() {
     auto rows =
         store_.iterate(segment::kMetaFamily, std::string(kIdKeyPrefix), id_key(OpSeq(UINT64_MAX)));
@@ -69,26 +71,25 @@ Status OperationLog::load_ids() {
     return rows->status();
 }
 
-/// Takes over what is known of the log up to `covered`, so that reading may begin with the last
-/// record of it.
+/// Loads the summary up to `covered`, so that reading can start at the last summarized record.
 Status OperationLog::load_summary(OpSeq first, OpSeq covered) {
     state_.first = first;
     QD_ASSIGN(const auto row, store_.get(segment::kMetaFamily, kSummaryKey));
     if (!row) return {};
     QD_ASSIGN(const auto summary, decode_summary(*row));
     if (summary.identity != identity_)
-        return Error{ErrorCode::kChecksum, "operation log: the summary is of another shard"};
+        return Error{ErrorCode::kChecksum, "operation log: the summary belongs to another shard"};
     state_.ids_persisted_until = summary.through;
     state_.latest = summary.latest;
     const auto known = std::min(summary.through, covered);
     if (known <= first) return {};
-    for (const auto& mark : summary.sizes) {
-        if (mark.seq >= known) break;
-        state_.bytes = mark.bytes_until;
-        if (mark.seq < first) {
-            state_.bytes_cut = mark.bytes_until;
+    for (const auto& sample : summary.sizes) {
+        if (sample.seq >= known) break;
+        state_.bytes = sample.bytes_until;
+        if (sample.seq < first) {
+            state_.bytes_cut = sample.bytes_until;
         } else {
-            state_.sizes.push_back(mark);
+            state_.sizes.push_back(sample);
         }
     }
     state_.last.seq = OpSeq(known.value - 1);
@@ -109,17 +110,17 @@ Status OperationLog::load(const Replay& replay) {
     for (; rows->valid(); rows->next()) {
         QD_ASSIGN(const auto record, view_log_record(identity_, rows->key(), rows->value()));
         const auto seq = record.position.seq;
-        if (seq != next(state_.last.seq)) return missing(next(state_.last.seq));
+        if (seq != next(state_.last.seq)) return missing_record(next(state_.last.seq));
         const bool known = std::any_of(
             state_.epochs.begin(), state_.epochs.end(),
             [&](const EpochStart& start) { return start.epoch == record.position.epoch; });
         if (!known || record.position.epoch < state_.last.epoch) {
             return Error{ErrorCode::kChecksum,
-                         fmt::format("operation log: record {} is of the unknown epoch {}",
-                                     seq.value, record.position.epoch.value)};
+                         fmt::format("operation log: record {} has the unknown epoch {}", seq.value,
+                                     record.position.epoch.value)};
         }
-        // Its id may have a row already, also one from before the record was cut off and written
-        // anew.
+        // The id may already have been loaded from a row, possibly a stale one from before the
+        // record was truncated and rewritten.
         if (state_.recent.size() > 0 && state_.recent.entries().back().seq >= seq) {
             state_.recent.truncate_after(OpSeq(seq.value - 1));
         }
@@ -208,7 +209,7 @@ void OperationLog::State::cut(Cut cut) {
     bytes = sizes.empty() ? bytes_cut : sizes.back().bytes_until;
 }
 
-/// REQUIRES: the lock is held.
+/// REQUIRES: `mutex_` is held.
 void OperationLog::persist_ids(OpSeq through, storage::WriteBatch& batch) const {
     const auto& entries = state_.recent.entries();
     auto entry = std::upper_bound(
@@ -229,9 +230,9 @@ void OperationLog::summarize(OpSeq covered, storage::WriteBatch& batch) const {
     }
     LogSummary summary{
         .identity = identity_, .through = covered, .sizes = {}, .latest = state_.latest};
-    for (const auto& mark : state_.sizes) {
-        if (mark.seq > covered) break;
-        summary.sizes.push_back({mark.seq, mark.bytes_until - state_.bytes_cut});
+    for (const auto& sample : state_.sizes) {
+        if (sample.seq > covered) break;
+        summary.sizes.push_back({sample.seq, sample.bytes_until - state_.bytes_cut});
     }
     batch.put(segment::kMetaFamily, kSummaryKey, encode_summary(summary));
 }
@@ -273,37 +274,39 @@ Result<std::vector<LogRecord>> OperationLog::read_from(OpSeq first, std::size_t 
         if (first > last) return std::vector<LogRecord>();
         if (first < state_.first) {
             return Error{ErrorCode::kNotFound,
-                         fmt::format("operation log starts at {}, record {} was cut",
+                         fmt::format("operation log starts at {}, record {} was compacted",
                                      state_.first.value, first.value)};
         }
     }
     std::vector<LogRecord> out;
     std::size_t bytes = 0;
     auto rows = store_.iterate(segment::kLogFamily, log_key(first), log_key(next(last)));
-    for (OpSeq wanted = first; rows->valid() && bytes < bytes_max;
-         rows->next(), wanted = next(wanted)) {
+    for (OpSeq expected = first; rows->valid() && bytes < bytes_max;
+         rows->next(), expected = next(expected)) {
         QD_ASSIGN(auto record, decode_log_record(identity_, rows->key(), rows->value()));
-        if (record.position.seq != wanted) break;
+        if (record.position.seq != expected) break;
         bytes += rows->value().size();
         out.push_back(std::move(record));
     }
     QD_TRY(rows->status());
-    // It may be cut while it is looked for, which is no damage.
-    if (out.empty() && bytes_max > 0) return Error{ErrorCode::kNotFound, missing(first).message};
+    // The record may have been compacted concurrently, which is not corruption.
+    if (out.empty() && bytes_max > 0)
+        return Error{ErrorCode::kNotFound, missing_record(first).message};
     return out;
 }
 
 Result<std::vector<WriteTime>> OperationLog::times(OpSeq first, OpSeq last) const {
     std::vector<WriteTime> out;
     auto rows = store_.iterate(segment::kLogFamily, log_key(first), log_key(next(last)));
-    for (OpSeq wanted = first; rows->valid() && out.size() < kTimesAtOnce;
-         rows->next(), wanted = next(wanted)) {
+    for (OpSeq expected = first; rows->valid() && out.size() < kTimesPerReadMax;
+         rows->next(), expected = next(expected)) {
         QD_ASSIGN(const auto record, view_log_record(identity_, rows->key(), rows->value()));
-        if (record.position.seq != wanted) break;
+        if (record.position.seq != expected) break;
         out.push_back(record.time);
     }
     QD_TRY(rows->status());
-    if (out.empty() && first <= last) return Error{ErrorCode::kNotFound, missing(first).message};
+    if (out.empty() && first <= last)
+        return Error{ErrorCode::kNotFound, missing_record(first).message};
     return out;
 }
 
@@ -335,18 +338,18 @@ std::optional<OpSeq> OperationLog::find(OperationId id) const {
 std::uint64_t OperationLog::bytes_after(OpSeq seq) const {
     const std::lock_guard lock(mutex_);
     const auto& sizes = state_.sizes;
-    // The last mark at or before `seq`.
-    auto mark = std::upper_bound(sizes.begin(), sizes.end(), seq,
-                                 [](OpSeq at, const SizeSample& m) { return at < m.seq; });
-    if (mark == sizes.begin()) return state_.bytes - state_.bytes_cut;
-    return state_.bytes - std::prev(mark)->bytes_until;
+    // Find the last sample at or before `seq`.
+    auto sample = std::upper_bound(sizes.begin(), sizes.end(), seq,
+                                   [](OpSeq at, const SizeSample& m) { return at < m.seq; });
+    if (sample == sizes.begin()) return state_.bytes - state_.bytes_cut;
+    return state_.bytes - std::prev(sample)->bytes_until;
 }
 
 OpSeq OperationLog::start_of_tail(std::uint64_t bytes) const {
     const std::lock_guard lock(mutex_);
     if (state_.bytes - state_.bytes_cut <= bytes) return state_.first;
-    for (const auto& mark : state_.sizes) {
-        if (state_.bytes - mark.bytes_until <= bytes) return next(mark.seq);
+    for (const auto& sample : state_.sizes) {
+        if (state_.bytes - sample.bytes_until <= bytes) return next(sample.seq);
     }
     return next(state_.last.seq);
 }

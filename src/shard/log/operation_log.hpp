@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard's operations in order: rows of the store's log family, numbered without gaps. Logging and
-// application are apart: what is in the log may be applied in the same batch (one replica) or
-// later, when it is confirmed (replication.md §2). How to use: append() any number into a batch,
-// write the batch, then publish(), or discard() when the write failed. Thread safety:
-// append/publish/discard/cut_* by one writer; the rest by any thread. Ownership: borrows the store
-// and the clock. Errors: kChecksum and kFormat for damaged records, kNotFound for records that were
-// cut. Invariants: sequence numbers have no gaps; epochs never fall; the record of the last applied
-// operation is never cut; the epoch history and the table of operation ids outlive the cutting of
-// the log.
+// A shard's operations in order, stored as rows of the log column family. A record is applied
+// either in the batch that appends it (with a single replica) or later, once it is committed.
+// Usage: append() records to a batch and write it. Then call publish(), or discard() on failure.
+// Thread safety: one writer modifies the log, and any thread may read it.
+// Ownership: borrows the store and the clock.
+// Errors: kChecksum and kFormat for corrupt records, and kNotFound for compacted ones.
+// Invariants: sequence numbers have no gaps, and epochs never decrease. The last applied record is
+// never compacted. The epoch history and the operation ids survive compaction.
 #pragma once
 
 #include <deque>
@@ -28,9 +27,10 @@ namespace qdrantd::shard {
 
 using EpochStart = replication::EpochStart;
 
-/// Of the records up to `through`: their ids have rows of their own.
+/// Summarizes the records up to `through`, so that opening need not read them. Their operation ids
+/// are stored in separate rows.
 struct LogSummary {
-    /// Cumulative size of the log at some records.
+    /// The cumulative size of the log at one record.
     struct SizeSample {
         OpSeq seq;
         std::uint64_t bytes_until = 0;  // of records up to and including seq
@@ -39,67 +39,66 @@ struct LogSummary {
     std::uint64_t identity = 0;  // of the shard
     OpSeq through;
     std::vector<SizeSample> sizes;
-    WriteTime latest = {};  // of all operations that were ever logged
+    WriteTime latest = {};  // the highest time ever logged
     bool operator==(const LogSummary&) const = default;
 };
 
 class OperationLog {
   public:
-    /// Who needs the records behind `covered` sees them while the log is opened; the first error
-    /// ends it.
+    /// Visits the records after `covered` while the log is opened. An error aborts the opening.
     struct Replay {
         OpSeq covered;
         std::function<Status(const LogRecordView&)> visit;
     };
-    /// `identity` is the shard's; `applied` what its state has reached. Reads and verifies the
-    /// records behind `replay.covered`, and those in front that no summary is kept of.
-    static Result<std::unique_ptr<OperationLog>> open(storage::KvStore& store, std::uint64_t identity,
-                                                      OpSeq applied,
+    /// `identity` is that of the shard, and `applied` its applied position. Reads and verifies the
+    /// records after `replay.covered`, as well as earlier ones that no summary covers.
+    static Result<std::unique_ptr<OperationLog>> open(storage::KvStore& store,
+                                                      std::uint64_t identity, OpSeq applied,
                                                       const Clock& clock = SystemClock::instance(),
                                                       const Replay& replay = {});
 
-    // --- writer ---
-    /// Puts the next record into `batch`. REQUIRES: position.seq follows the last one (staged ones
-    /// included), its epoch is not lower.
+    // Methods for the writer.
+    /// Adds the next record to `batch`. REQUIRES: `position` directly follows the last record,
+    /// including staged ones, and its epoch is not lower.
     void append(LogPosition position, OperationId id, std::string_view mutation,
                 storage::WriteBatch& batch, WriteTime time = {});
-    /// The batch was written.
+    /// Makes the staged changes visible after the batch has been written.
     void publish();
     void discard();
-    /// Tells how far the shard's state has come, behind which truncate_after() may not reach.
+    /// Sets the applied position, below which truncate_after() must not reach.
     void set_applied(OpSeq applied);
-    /// Cuts what was logged behind `seq`, durably; their ids are forgotten. REQUIRES: seq is not
-    /// below applied, nothing is staged.
+    /// Durably removes the records after `seq` and forgets their ids. REQUIRES: `seq` is not below
+    /// the applied position, and nothing is staged.
     Status truncate_after(OpSeq seq);
-    /// The same as a part of a batch, in front of what is appended to it.
+    /// Stages the same truncation in `batch`, ahead of any appends.
     void truncate_after(OpSeq seq, storage::WriteBatch& batch);
-    /// Puts into `batch` what an opening has to know of records up to `covered`, so that it need
-    /// not read them; once it is written, summarized() says so. REQUIRES: covered is applied.
+    /// Adds a LogSummary of the records up to `covered` to `batch`. Call summarized() once the
+    /// batch is written. REQUIRES: `covered` is applied.
     void summarize(OpSeq covered, storage::WriteBatch& batch) const;
     void summarized(OpSeq covered);
-    /// Cuts records in front of `seq` (the last applied one stays), durably; their ids and epochs
-    /// are kept.
+    /// Durably compacts the records before `seq`, except the last applied one. Their ids and epochs
+    /// are preserved.
     Status cut_before(OpSeq seq);
 
-    // --- any thread ---
-    /// Records from `first` on, in order: at least one where there is one, then up to `bytes_max`.
+    // Methods for any thread.
+    /// Reads records from `first` on, until they reach `bytes_max`, but at least one if any exists.
     [[nodiscard]] Result<std::vector<LogRecord>> read_from(OpSeq first,
                                                            std::size_t bytes_max) const;
-    /// Of the records from `first` to `last`; fewer where they are many. kNotFound as read_from().
+    /// Returns the times of records `first` to `last`, or of a prefix if the range is long. Returns
+    /// kNotFound like read_from().
     [[nodiscard]] Result<std::vector<WriteTime>> times(OpSeq first, OpSeq last) const;
-    /// The highest time that was ever logged.
+    /// Returns the highest time that was ever logged.
     [[nodiscard]] WriteTime latest() const;
-    /// The last published record; {0, 0} for an empty log.
+    /// Returns the last published position, or {0, 0} for an empty log.
     [[nodiscard]] LogPosition last() const;
-    /// Number of the first record still there; last + 1 for an empty log.
+    /// Returns the first retained sequence number, or last + 1 for an empty log.
     [[nodiscard]] OpSeq first() const;
     [[nodiscard]] std::vector<EpochStart> epoch_history() const;
-    /// The operation that was logged under this id, where it is still known.
+    /// Returns the operation that was logged with this id, if it is still remembered.
     [[nodiscard]] std::optional<OpSeq> find(OperationId id) const;
-    /// Bytes of records behind `seq`, to within a quarter of a MiB.
+    /// Returns the size of the records after `seq`, accurate to 256 KiB.
     [[nodiscard]] std::uint64_t bytes_after(OpSeq seq) const;
-    /// The lowest number whose record and followers take no more than `bytes`, to within a quarter
-    /// of a MiB.
+    /// Returns the start of the longest suffix that fits into `bytes`, accurate to 256 KiB.
     [[nodiscard]] OpSeq start_of_tail(std::uint64_t bytes) const;
 
   private:
@@ -121,7 +120,7 @@ class OperationLog {
         OpSeq ids_persisted_until;  // records up to here have rows for their ids
         std::vector<EpochStart> epochs;
         std::uint64_t bytes = 0;      // counted since opening
-        std::uint64_t bytes_cut = 0;  // of those, in front of `first`
+        std::uint64_t bytes_cut = 0;  // the part of `bytes` before `first`
         std::deque<SizeSample> sizes;
         WriteTime latest;
         RecentOperations recent;
@@ -140,7 +139,7 @@ class OperationLog {
     const std::uint64_t identity_;
     mutable std::mutex mutex_;
     State state_;
-    // The writer's own.
+    // Only the writer uses these members.
     std::optional<Cut> staged_cut_;
     std::vector<Staged> staged_;
     std::string scratch_;

@@ -25,7 +25,7 @@ class OperationLogTest : public ::testing::Test {
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
         log_ = std::move(opened).value();
     }
-    Status append(std::uint64_t epoch, std::uint64_t seq, std::string_view mutation = "effect") {
+    Status append(std::uint64_t epoch, std::uint64_t seq, std::string_view mutation = "change") {
         storage::WriteBatch batch;
         log_->append({Epoch(epoch), OpSeq(seq)}, {9, seq}, mutation, batch);
         auto status = store_.write(batch, storage::Sync::kNoSync);
@@ -38,10 +38,10 @@ class OperationLogTest : public ::testing::Test {
     }
     void fill(std::uint64_t count) {
         for (std::uint64_t seq = 1; seq <= count; ++seq) {
-            ASSERT_TRUE(append(1, seq, "effect " + std::to_string(seq)).ok());
+            ASSERT_TRUE(append(1, seq, "change " + std::to_string(seq)).ok());
         }
     }
-    std::vector<std::uint64_t> numbers(std::uint64_t from, std::size_t bytes = 1 << 20) {
+    std::vector<std::uint64_t> seqs_from(std::uint64_t from, std::size_t bytes = 1 << 20) {
         std::vector<std::uint64_t> out;
         const auto records = log_->read_from(OpSeq(from), bytes);
         for (const auto& record : records.value()) {
@@ -58,25 +58,25 @@ class OperationLogTest : public ::testing::Test {
 TEST_F(OperationLogTest, EmptyLogStartsAtOne) {
     EXPECT_EQ(log_->last(), LogPosition{});
     EXPECT_EQ(log_->first(), OpSeq(1));
-    EXPECT_TRUE(numbers(1).empty());
+    EXPECT_TRUE(seqs_from(1).empty());
     EXPECT_TRUE(log_->epoch_history().empty());
 }
 
-TEST_F(OperationLogTest, ReadsBackWhatWasAppendedAlsoAfterReopening) {
+TEST_F(OperationLogTest, ReadsAppendedRecordsAfterReopening) {
     fill(5);
     open(5);
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(1), OpSeq(5)}));
     const auto records = log_->read_from(OpSeq(4), 1 << 20).value();
     ASSERT_EQ(records.size(), 2U);
-    EXPECT_EQ(records[0].mutation, "effect 4");
+    EXPECT_EQ(records[0].mutation, "change 4");
     EXPECT_EQ(records[1].id, (OperationId{9, 5}));
 }
 
-TEST_F(OperationLogTest, ReadsAtLeastOneAndNoMoreThanAsked) {
+TEST_F(OperationLogTest, ReadsAtLeastOneRecordUpToTheLimit) {
     fill(5);
-    EXPECT_EQ(numbers(2, 1), (std::vector<std::uint64_t>{2}));
-    EXPECT_EQ(numbers(2, 60), (std::vector<std::uint64_t>{2, 3}));
-    EXPECT_EQ(numbers(6), (std::vector<std::uint64_t>{}));
+    EXPECT_EQ(seqs_from(2, 1), (std::vector<std::uint64_t>{2}));
+    EXPECT_EQ(seqs_from(2, 60), (std::vector<std::uint64_t>{2, 3}));
+    EXPECT_EQ(seqs_from(6), (std::vector<std::uint64_t>{}));
 }
 
 TEST_F(OperationLogTest, FailedBatchLeavesNoTrace) {
@@ -97,14 +97,14 @@ TEST_F(OperationLogTest, SeveralRecordsShareABatch) {
     ASSERT_TRUE(store_.write(batch, storage::Sync::kSync).ok());
     EXPECT_EQ(log_->last(), LogPosition{});
     log_->publish();
-    const std::vector<EpochStart> wanted{
+    const std::vector<EpochStart> expected{
         {Epoch(1), OpSeq(1)}, {Epoch(2), OpSeq(2)}, {Epoch(3), OpSeq(3)}};
-    EXPECT_EQ(log_->epoch_history(), wanted);
+    EXPECT_EQ(log_->epoch_history(), expected);
     open(3);
-    EXPECT_EQ(log_->epoch_history(), wanted);
+    EXPECT_EQ(log_->epoch_history(), expected);
 }
 
-TEST_F(OperationLogTest, CutsWhatConflictsAboveApplied) {
+TEST_F(OperationLogTest, TruncatesUnappliedSuffix) {
     fill(3);
     ASSERT_TRUE(append(2, 4).ok());
     ASSERT_TRUE(append(3, 5).ok());
@@ -120,11 +120,11 @@ TEST_F(OperationLogTest, CutsWhatConflictsAboveApplied) {
     open(3);
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(4), OpSeq(4)}));
     EXPECT_EQ(log_->read_from(OpSeq(4), 100).value()[0].mutation, "other");
-    const std::vector<EpochStart> wanted{{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(4)}};
-    EXPECT_EQ(log_->epoch_history(), wanted);
+    const std::vector<EpochStart> expected{{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(4)}};
+    EXPECT_EQ(log_->epoch_history(), expected);
 }
 
-TEST_F(OperationLogTest, CutsAndAppendsInOneBatch) {
+TEST_F(OperationLogTest, TruncatesAndAppendsInOneBatch) {
     fill(3);
     log_->set_applied(OpSeq(1));
     const auto stage = [&](storage::WriteBatch& batch) {
@@ -143,15 +143,15 @@ TEST_F(OperationLogTest, CutsAndAppendsInOneBatch) {
         EXPECT_EQ(log_->last(), (LogPosition{Epoch(5), OpSeq(2)}));
         EXPECT_EQ(log_->find({9, 3}), std::nullopt);
         EXPECT_EQ(log_->find({8, 1}), OpSeq(2));
-        const std::vector<EpochStart> wanted{{Epoch(1), OpSeq(1)}, {Epoch(5), OpSeq(2)}};
-        EXPECT_EQ(log_->epoch_history(), wanted);
+        const std::vector<EpochStart> expected{{Epoch(1), OpSeq(1)}, {Epoch(5), OpSeq(2)}};
+        EXPECT_EQ(log_->epoch_history(), expected);
     };
     check();
     open(1);
     check();
 }
 
-TEST_F(OperationLogTest, CutsEverythingOfALogThatAppliedNothing) {
+TEST_F(OperationLogTest, TruncatesWholeLogIfNothingIsApplied) {
     fill(2);
     ASSERT_TRUE(log_->truncate_after(OpSeq(0)).ok());
     EXPECT_EQ(log_->last(), LogPosition{});
@@ -160,13 +160,13 @@ TEST_F(OperationLogTest, CutsEverythingOfALogThatAppliedNothing) {
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(2), OpSeq(1)}));
 }
 
-TEST_F(OperationLogTest, NeverCutsWhatIsApplied) {
+TEST_F(OperationLogTest, NeverTruncatesAppliedRecords) {
     fill(3);
     log_->set_applied(OpSeq(2));
-    EXPECT_DEATH(ignore_result(log_->truncate_after(OpSeq(1)), "dies before it answers"), "applied");
+    EXPECT_DEATH(ignore_result(log_->truncate_after(OpSeq(1)), "the call aborts"), "applied");
 }
 
-TEST_F(OperationLogTest, CutInFrontKeepsAppliedRecordEpochsAndIds) {
+TEST_F(OperationLogTest, CompactionKeepsAppliedRecordEpochsAndIds) {
     fill(3);
     ASSERT_TRUE(append(2, 4).ok());
     log_->set_applied(OpSeq(4));
@@ -178,8 +178,8 @@ TEST_F(OperationLogTest, CutInFrontKeepsAppliedRecordEpochsAndIds) {
     open(4);
     EXPECT_EQ(log_->first(), OpSeq(4));
     EXPECT_EQ(log_->last(), (LogPosition{Epoch(2), OpSeq(4)}));
-    const std::vector<EpochStart> wanted{{Epoch(1), OpSeq(1)}, {Epoch(2), OpSeq(4)}};
-    EXPECT_EQ(log_->epoch_history(), wanted);
+    const std::vector<EpochStart> expected{{Epoch(1), OpSeq(1)}, {Epoch(2), OpSeq(4)}};
+    EXPECT_EQ(log_->epoch_history(), expected);
     EXPECT_EQ(log_->find({9, 1}), OpSeq(1));
     EXPECT_EQ(log_->find({9, 4}), OpSeq(4));
     EXPECT_EQ(log_->find({9, 7}), std::nullopt);
@@ -214,7 +214,7 @@ TEST_F(OperationLogTest, MeasuresTheTail) {
     EXPECT_EQ(log_->start_of_tail(1 << 30), start);
 }
 
-TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
+TEST_F(OperationLogTest, SkipsSummarizedRecordsOnOpen) {
     const std::string large(100'000, 'x');
     for (std::uint64_t seq = 1; seq <= 30; ++seq)
         ASSERT_TRUE(append(seq < 20 ? 1 : 2, seq, large).ok());
@@ -224,7 +224,7 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
     ASSERT_TRUE(store_.write(batch, storage::Sync::kNoSync).ok());
     log_->summarized(OpSeq(25));
     ASSERT_TRUE(log_->cut_before(OpSeq(10)).ok());
-    const auto behind = log_->bytes_after(OpSeq(0));
+    const auto bytes_before = log_->bytes_after(OpSeq(0));
     storage::WriteBatch corruption;
     corruption.put(segment::kLogFamily, log_key(OpSeq(15)), "not a record");
     ASSERT_TRUE(store_.write(corruption, storage::Sync::kNoSync).ok());
@@ -244,15 +244,15 @@ TEST_F(OperationLogTest, WhatIsSummarizedIsNotReadAgain) {
         EXPECT_EQ(seen.front(), covered + 1);
         EXPECT_EQ(log_->first(), OpSeq(10));
         EXPECT_EQ(log_->last(), (LogPosition{Epoch(2), OpSeq(30)}));
-        EXPECT_NEAR(static_cast<double>(log_->bytes_after(OpSeq(0))), static_cast<double>(behind),
-                    512U << 10);
+        EXPECT_NEAR(static_cast<double>(log_->bytes_after(OpSeq(0))),
+                    static_cast<double>(bytes_before), 512U << 10);
         for (const std::uint64_t seq : {1U, 9U, 15U, 25U, 30U})
             EXPECT_EQ(log_->find({9, seq}), OpSeq(seq));
         EXPECT_EQ(log_->find({9, 31}), std::nullopt);
     }
 }
 
-TEST_F(OperationLogTest, DamageIsFound) {
+TEST_F(OperationLogTest, DetectsCorruption) {
     fill(3);
     const auto value = store_.get(segment::kLogFamily, log_key(OpSeq(2))).value().value();
     const auto put = [&](const std::string& changed) {
@@ -289,7 +289,7 @@ std::string hex_line(std::string_view name, std::string_view bytes) {
     return line + "\n";
 }
 
-/// Bytes on disk never change in silence: QDRANTD_REWRITE=1 writes the file anew.
+/// Guards the on-disk format against accidental changes. QDRANTD_REWRITE=1 regenerates the file.
 void expect_golden(const std::string& name, const std::string& hex) {
     const std::string path = std::string(QD_GOLDEN_FOLDER) + "/" + name;
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
@@ -322,12 +322,13 @@ TEST(ShardMetaTest, UnknownFormatNamesBothVersions) {
     EXPECT_EQ(decode_format(corrupt).error().code, ErrorCode::kChecksum);
 }
 
-TEST(ShardMetaTest, RowsRoundTripAndDamageIsFound) {
+TEST(ShardMetaTest, RowsRoundTripAndDetectCorruption) {
     const LogPosition applied{Epoch(2), OpSeq(9)};
-    const auto mark = encode_applied(applied, kIdentity);
-    EXPECT_EQ(decode_applied(mark, kIdentity).value(), applied);
-    EXPECT_EQ(decode_applied(mark.substr(0, 16), kIdentity).value(), applied);  // of older builds
-    EXPECT_FALSE(decode_applied(mark, kIdentity + 1).ok());
+    const auto applied_row = encode_applied(applied, kIdentity);
+    EXPECT_EQ(decode_applied(applied_row, kIdentity).value(), applied);
+    EXPECT_EQ(decode_applied(applied_row.substr(0, 16), kIdentity).value(),
+              applied);  // the old format
+    EXPECT_FALSE(decode_applied(applied_row, kIdentity + 1).ok());
     EXPECT_FALSE(decode_applied("short", kIdentity).ok());
     const std::vector<EpochStart> epochs{{Epoch(1), OpSeq(1)}, {Epoch(9), OpSeq(100)}};
     const auto row = encode_epochs(epochs);
@@ -339,9 +340,9 @@ TEST(ShardMetaTest, RowsRoundTripAndDamageIsFound) {
         EXPECT_FALSE(decode_epochs(row.substr(0, i)).ok());
     }
     const LogSummary summary{kIdentity, OpSeq(9), {{OpSeq(3), 300'000}, {OpSeq(8), 700'000}}};
-    const auto summed = encode_summary(summary);
-    EXPECT_EQ(decode_summary(summed).value(), summary);
-    EXPECT_FALSE(decode_summary(summed.substr(0, summed.size() - 1)).ok());
+    const auto summary_row = encode_summary(summary);
+    EXPECT_EQ(decode_summary(summary_row).value(), summary);
+    EXPECT_FALSE(decode_summary(summary_row.substr(0, summary_row.size() - 1)).ok());
     const ReplicaRow replica{{Epoch(7), true}, "boot"};
     const auto sealed = encode_replica_row(replica);
     EXPECT_EQ(decode_replica_row(sealed).value(), replica);

@@ -20,7 +20,7 @@ void RecentOperations::add(OpSeq seq, OperationId id) {
 void RecentOperations::drop_oldest() {
     const auto& oldest = entries_.front();
     const auto found = by_id_.find(oldest.id);
-    // An id that came twice is remembered for its later operation.
+    // If the id was logged twice, keep the entry of the later operation.
     if (found != by_id_.end() && found->second == oldest.seq) by_id_.erase(found);
     entries_.pop_front();
 }

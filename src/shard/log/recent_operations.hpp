@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The ids of a shard's latest operations, so that a retried one is recognised: at least the last
-// 65,536 and the last ten minutes, and never more than a million (replication.md §2). Thread
-// safety: none. Ownership: borrows the clock.
+// Remembers the ids of a shard's latest operations, to deduplicate retries. It keeps at least the
+// last 65,536 ids and those of the last ten minutes, but never more than 1,048,576.
+// Thread safety: not thread-safe.
+// Ownership: borrows the clock.
 #pragma once
 
 #include <deque>
@@ -21,13 +22,12 @@ class RecentOperations {
 
     explicit RecentOperations(const Clock& clock) : clock_(clock) {}
 
-    /// REQUIRES: greater than every number added before. Ids of origin 0 name no operation and are
-    /// not kept.
+    /// Ignores ids with origin 0. REQUIRES: `seq` is greater than all earlier ones.
     void add(OpSeq seq, OperationId id);
     [[nodiscard]] std::optional<OpSeq> find(OperationId id) const;
-    /// Forgets operations behind `seq`.
+    /// Forgets the operations after `seq`.
     void truncate_after(OpSeq seq);
-    /// Number of the oldest one kept; OpSeq(0) when there is none.
+    /// Returns the oldest remembered operation, or OpSeq(0) if there is none.
     [[nodiscard]] OpSeq oldest() const;
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
 

@@ -14,22 +14,22 @@ namespace {
 constexpr Duration kPauseAfterError = std::chrono::seconds(1);
 /// A trickle of writes postpones checkpoints indefinitely, but must not postpone the vacuum.
 constexpr Duration kPostponedMax = std::chrono::seconds(20);
-/// Less is replayed faster than a table is made.
-constexpr std::uint64_t kFlushedAtRest = 1UL << 20;
+/// Replaying less than this is faster than writing a table.
+constexpr std::uint64_t kIdleFlushBytesMin = 1UL << 20;
 
-/// No room on the disk or no descriptor left: nothing is wrong with the shard, and the same is
-/// tried again later. Without memory, what is in memory may be half changed (decision 0007).
-bool passes(const Error& error) {
+/// A lack of disk space or descriptors leaves the shard intact. A failed allocation is not retried,
+/// because it may have left in-memory state partially updated (decision 0007).
+bool is_retryable_checkpoint_error(const Error& error) {
     return error.code == ErrorCode::kInsufficientStorage ||
            (error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kOutOfMemory);
 }
 
 TimePoint now() { return SystemClock::instance().now(); }
 
-/// The manifest into the store, and the mark behind it.
-Status keep(ShardData& data, const std::shared_ptr<segment::Segment>& segment,
-            const segment::SegmentManifest& manifest) {
-    // A shard that was only read since the last one is left as it is.
+/// Writes the manifest to the store, then advances the durable watermark.
+Status commit_manifest(ShardData& data, const std::shared_ptr<segment::Segment>& segment,
+                       const segment::SegmentManifest& manifest) {
+    // Write nothing if the shard has only been read since the last checkpoint.
     if (data.is_durable(manifest)) return {};
     const auto applied = data.applied();
     storage::WriteBatch batch;
@@ -40,9 +40,9 @@ Status keep(ShardData& data, const std::shared_ptr<segment::Segment>& segment,
     QD_TRY(data.fault_point_step("shard.checkpoint.manifest"));
     data.set_segment(segment, manifest);
     segment->release_files(manifest);
-    // The synced batch came after all that was applied by then.
-    QD_TRY(data.mark().advance(applied));
-    return data.mark().persist();
+    // The synced batch also made everything durable that was applied before it.
+    QD_TRY(data.watermark().advance(applied));
+    return data.watermark().persist();
 }
 
 }  // namespace
@@ -55,9 +55,9 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
     const auto logged = data.log().bytes_after(segment->points_file_seq().value_or(OpSeq(0)));
     QD_ASSIGN(const auto manifest, segment->checkpoint(stopping, logged));
     QD_TRY(data.fault_point_step("shard.checkpoint.files"));
-    QD_TRY(keep(data, segment, manifest));
+    QD_TRY(commit_manifest(data, segment, manifest));
     QD_TRY(data.fault_point_step("shard.checkpoint.mark"));
-    // The next opening reads what is behind this.
+    // Recovery replays the log from here.
     const auto needed = OpSeq(segment->points_file_seq().value_or(manifest.covered).value + 1);
     const auto tail = std::max(data.log().start_of_tail(log_tail_bytes), tail_first);
     const auto cut = std::min({needed, tail, data.log_pin(), data.log_retained_from()});
@@ -91,7 +91,7 @@ void Checkpointer::request() {
     if (!armed_) arm(flush_interval_);
 }
 
-/// REQUIRES: the lock is held.
+/// REQUIRES: `mutex_` is held.
 void Checkpointer::arm(Duration time) {
     armed_ = true;
     options_.background->after(time, [this] { poll(); });
@@ -126,7 +126,7 @@ void Checkpointer::start() {
     running_ = false;
 }
 
-void Checkpointer::run(bool resting) {
+void Checkpointer::run(bool is_idle) {
     {
         const std::lock_guard lock(mutex_);
         dirty_ = false;
@@ -137,9 +137,9 @@ void Checkpointer::run(bool resting) {
         status = catch_out_of_memory([&]() -> Status {
             QD_TRY(with_write_reserve(
                 *data, [&] { return make_checkpoint(*data, options_.log_tail_bytes, false); }));
-            if (!resting) return {};
+            if (!is_idle) return {};
             auto& store = data->store();
-            if (store.unflushed_bytes() >= kFlushedAtRest) QD_TRY(store.flush());
+            if (store.unflushed_bytes() >= kIdleFlushBytesMin) QD_TRY(store.flush());
             return store.compact_reclaimed(options_.background->stop_flag());
         });
     }
@@ -151,8 +151,8 @@ void Checkpointer::run(bool resting) {
     }
     if (status.ok()) {
         options_.on_done();
-    } else if (passes(status.error())) {
-        log_warn("shard", "checkpoint", "error={:?}", describe(status.error()));
+    } else if (is_retryable_checkpoint_error(status.error())) {
+        log_warn("shard", "checkpoint_failed", "error={:?}", describe(status.error()));
     } else {
         options_.on_error(status.error());
     }
@@ -167,8 +167,8 @@ void Checkpointer::sync() {
     if (!data) return;
     const auto applied = data->applied();
     auto status = data->store().sync_wal();
-    if (status.ok()) status = data->mark().advance(applied);
-    if (!status.ok() && !passes(status.error())) {
+    if (status.ok()) status = data->watermark().advance(applied);
+    if (!status.ok() && !is_retryable_checkpoint_error(status.error())) {
         options_.on_error(status.error());
     }
 }

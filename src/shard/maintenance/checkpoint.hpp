@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checkpoints of a shard: when (much log, or idle and changed), and the steps: the segment's files,
-// the manifest in the store, then the log is cut. Between any two steps a crash leaves the old
-// checkpoint or the new one, whole. Also makes the log durable once per interval
-// (Durability::kInterval), and writes the store's memory out when the shard rests, so that little
-// is replayed after a crash. How to use: on_write() after each batch, request() for one soon;
-// make_checkpoint() makes one now. Thread safety: all methods. Ownership: borrows what Options
-// names; nothing runs after the background stopped. Errors: told to Options::on_error; the disk
-// being full or descriptors being short is tried again.
+// Checkpoints a shard when its log has grown or it has become idle. A checkpoint writes the
+// segment's files, commits the manifest to the store, and compacts the log. A crash between any two
+// steps leaves either the old or the new checkpoint intact. The Checkpointer also syncs the log for
+// Durability::kInterval, and flushes the memtables of an idle shard to shorten recovery.
+// Usage: call on_write() after each batch. make_checkpoint() checkpoints synchronously.
+// Thread safety: all methods are thread-safe.
+// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
+// Errors: reported to Options::on_error, except that a lack of disk space or descriptors is
+// retried.
 #pragma once
 
 #include <functional>
 #include <mutex>
 #include <optional>
 
-#include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
-/// `stopping`: writes graphs out even if they grew little. The tail that is kept for absent
-/// replicas has no record before `tail_first`.
+/// With `stopping`, graphs are saved even if they have hardly grown. The log tail that is retained
+/// for absent replicas starts no earlier than `tail_first`.
 Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopping,
                        OpSeq tail_first = OpSeq(0));
 
@@ -33,20 +34,20 @@ class Checkpointer {
         std::function<void()> on_done;
         std::uint64_t log_bytes_max = 0;
         std::uint64_t log_tail_bytes = 0;
-        Duration sync_interval{};  // zero: never
+        Duration sync_interval{};  // zero disables periodic syncs
     };
     explicit Checkpointer(Options options) : options_(std::move(options)) {}
 
     void set_flush_interval(Duration interval);
     void on_write();
-    /// A checkpoint as soon as the shard has been idle for the flush interval.
+    /// Requests a checkpoint as soon as the shard has been idle for the flush interval.
     void request();
 
   private:
     void arm(Duration time);
     void poll();
     void start();
-    void run(bool resting);
+    void run(bool is_idle);
     void sync();
 
     const Options options_;

@@ -16,11 +16,12 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr std::uint64_t kPointsPerLook = 256;
-/// Of the time that passes: the disk may be busy meanwhile, or others, whom the walk lets pass.
-constexpr int kWaitingCounts = 4;  // one part in
+constexpr std::uint64_t kPointsPerOpenCheck = 256;
+/// A scan also waits for the disk and yields to other work, so its cost counts as at least this
+/// fraction of the elapsed time.
+constexpr int kElapsedCostDivisor = 4;
 
-Duration processor_time() {
+Duration thread_cpu_time() {
     struct timespec now {};
     ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
     return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
@@ -28,7 +29,7 @@ Duration processor_time() {
 
 Error digester_stopped() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
 
-void add(StateDigest& digest, model::Point point, std::string& scratch) {
+void add_to_digest(StateDigest& digest, model::Point point, std::string& scratch) {
     std::sort(point.vectors.begin(), point.vectors.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
     scratch.clear();
@@ -47,12 +48,12 @@ class Digester::Job {
     explicit Job(Reply<StateDigest> reply) : reply_(std::move(reply)) {}
     Job(const Job&) = delete;
     Job& operator=(const Job&) = delete;
-    ~Job() { answer(Error{ErrorCode::kUnavailable, "the digest was given up"}); }
-    void answer(Result<StateDigest> result) {
+    ~Job() { respond(Error{ErrorCode::kUnavailable, "the digest was cancelled"}); }
+    void respond(Result<StateDigest> result) {
         if (auto reply = std::exchange(reply_, {})) reply(std::move(result));
     }
-    void capture_points(std::shared_ptr<ShardData> now) {
-        data = std::move(now);
+    void capture_points(std::shared_ptr<ShardData> source) {
+        data = std::move(source);
         segment = data->segment();
         points.emplace(segment->live_points());
         digest.applied = data->applied().seq;
@@ -82,47 +83,48 @@ Task Digester::make_capture_task(Reply<StateDigest> reply) {
 
 void Digester::capture_points(const std::shared_ptr<Job>& job) {
     auto data = options_.data();
-    if (!data) return job->answer(Error{ErrorCode::kUnavailable, "the shard is not open"});
-    const auto fixed = catch_out_of_memory([&]() -> Status {
+    if (!data) return job->respond(Error{ErrorCode::kUnavailable, "the shard is not open"});
+    const auto captured = catch_out_of_memory([&]() -> Status {
         job->capture_points(std::move(data));
         return {};
     });
-    if (!fixed.ok()) return job->answer(fixed.error());
+    if (!captured.ok()) return job->respond(captured.error());
     auto posted = options_.background->post([this, job] { compute_digest(*job); });
-    if (!posted.ok()) job->answer(std::move(posted).error());
+    if (!posted.ok()) job->respond(std::move(posted).error());
 }
 
 Status Digester::add_all(Job& job) const {
-    std::uint64_t asked = 0;
-    // A shard that was closed is not held open by this.
+    std::uint64_t calls = 0;
+    // The scan must not keep a closed shard's files open.
     const auto check_cancelled = [&]() -> Status {
-        const bool look = ++asked % kPointsPerLook == 0;
-        if (options_.background->digester_stopped() || (look && options_.data() != job.data))
+        const bool checks_open = ++calls % kPointsPerOpenCheck == 0;
+        if (options_.background->stopping() || (checks_open && options_.data() != job.data))
             return digester_stopped();
         return {};
     };
     std::string scratch;
-    auto walked = job.points->for_each([&](OpSeq, model::Point point) -> Status {
+    auto scanned = job.points->for_each([&](OpSeq, model::Point point) -> Status {
         QD_TRY(check_cancelled());
-        add(job.digest, std::move(point), scratch);
+        add_to_digest(job.digest, std::move(point), scratch);
         return {};
     });
-    if (!walked.ok()) return walked;
+    if (!scanned.ok()) return scanned;
     return options_.verifies_files ? verify_files(*job.data, check_cancelled) : Status();
 }
 
 void Digester::compute_digest(Job& job) {
     const auto& clock = SystemClock::instance();
-    const auto began = clock.now();
-    const auto used = processor_time();
-    auto walked = catch_out_of_memory([&] { return add_all(job); });
+    const auto started_at = clock.now();
+    const auto cpu_before = thread_cpu_time();
+    auto scanned = catch_out_of_memory([&] { return add_all(job); });
     job.release_data();
-    const auto cost = std::max(processor_time() - used, (clock.now() - began) / kWaitingCounts);
+    const auto cost =
+        std::max(thread_cpu_time() - cpu_before, (clock.now() - started_at) / kElapsedCostDivisor);
     job.digest.took = std::chrono::duration_cast<std::chrono::microseconds>(cost);
-    if (walked.ok()) return job.answer(job.digest);
-    if (walked.error().code == ErrorCode::kChecksum && options_.on_corruption)
-        options_.on_corruption(walked.error());
-    job.answer(std::move(walked).error());
+    if (scanned.ok()) return job.respond(job.digest);
+    if (scanned.error().code == ErrorCode::kChecksum && options_.on_corruption)
+        options_.on_corruption(scanned.error());
+    job.respond(std::move(scanned).error());
 }
 
 }  // namespace qdrantd::shard

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes a StateDigest: fixes the live points between two batches, then walks them in the
-// background, one point in memory at a time, while writes go on
-// (docs/decisions/0010-digest-by-a-walk.md). How to use: start(), or make_capture_task(), whose task fixes
-// the points where it is run; the answer comes on any thread, also where the task is destroyed.
-// Thread safety: all methods. Ownership: borrows what Options names; nothing runs after the
-// background and the writer stopped. Errors: kUnavailable where the shard is not open or stops;
-// kChecksum where the files turn out to be damaged.
+// Computes a StateDigest. It captures the set of live points between two batches, then scans them
+// in the background, one point at a time, while writes continue (decision 0010).
+// Usage: call start(), or run the task of make_capture_task() at the position to digest. The reply
+// may come on any thread, and also comes if the task is destroyed without running.
+// Thread safety: all methods are thread-safe.
+// Ownership: borrows everything in Options. Nothing runs after the task group and the writer have
+// stopped.
+// Errors: kUnavailable if the shard is closed or stopping, and kChecksum if its files are corrupt.
 #pragma once
 
 #include <functional>
@@ -14,8 +15,8 @@
 #include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/shard/state_digest.hpp>
 
-#include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
@@ -24,15 +25,15 @@ class Digester {
     struct Options {
         TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        /// Runs a task on the writer's lane between two batches; destroys it where it cannot.
+        /// Runs a task on the writer's strand between two batches, or destroys it if it cannot.
         std::function<void(Task)> run_between_batches;
-        bool verifies_files = false;  // those that hold the state, too
+        bool verifies_files = false;  // whether to verify the files on disk too
         std::function<void(const Error&)> on_corruption = {};
     };
     explicit Digester(Options options) : options_(std::move(options)) {}
 
     void start(Reply<StateDigest> reply);
-    /// To be run on the writer's lane between two batches.
+    /// The task must run on the writer's strand between two batches.
     [[nodiscard]] Task make_capture_task(Reply<StateDigest> reply);
 
   private:

@@ -22,7 +22,7 @@ void FieldIndexBuilder::opened(const Fields& fields) {
 
 void FieldIndexBuilder::set_desired(Fields fields) {
     std::unique_lock lock(mutex_);
-    wanted_ = std::move(fields);
+    desired_ = std::move(fields);
     work_if_needed(std::move(lock));
 }
 
@@ -34,15 +34,15 @@ void FieldIndexBuilder::work_if_needed(std::unique_lock<std::mutex> lock) {
 }
 
 void FieldIndexBuilder::when_built(const model::JsonPath& path, const model::FieldSchema& schema,
-                              Reply<OpSeq> reply) {
+                                   Reply<OpSeq> reply) {
     std::unique_lock lock(mutex_);
     if (stopped_) {
         lock.unlock();
         reply(Error{ErrorCode::kUnavailable, "the shard is stopping"});
         return;
     }
-    const auto known = built_.find(path);
-    if (known != built_.end() && known->second.failure) built_.erase(known);
+    const auto existing = built_.find(path);
+    if (existing != built_.end() && existing->second.failure) built_.erase(existing);
     waiting_.push_back({path, schema, std::move(reply)});
     work_if_needed(std::move(lock));
 }
@@ -51,7 +51,7 @@ std::map<model::JsonPath, std::string> FieldIndexBuilder::failures() const {
     const std::lock_guard lock(mutex_);
     std::map<model::JsonPath, std::string> reasons;
     for (const auto& [path, built] : built_) {
-        if (built.failure && wanted(path, built.schema)) reasons[path] = built.failure->message;
+        if (built.failure && is_desired(path, built.schema)) reasons[path] = built.failure->message;
     }
     return reasons;
 }
@@ -62,43 +62,43 @@ bool FieldIndexBuilder::idle() const {
 }
 
 void FieldIndexBuilder::stop() {
-    std::vector<Waiting> waiting;
+    std::vector<Waiter> waiting;
     {
         const std::lock_guard lock(mutex_);
         stopped_ = true;
         waiting.swap(waiting_);
     }
-    for (auto& one : waiting)
-        one.reply(Error{ErrorCode::kUnavailable, "the shard is stopping"});
+    for (auto& waiter : waiting)
+        waiter.reply(Error{ErrorCode::kUnavailable, "the shard is stopping"});
 }
 
 void FieldIndexBuilder::start_worker() {
     if (options_.background->post([this] { work(); }).ok()) return;
-    // after() tries until there is room.
+    // after() retries until the pool accepts the task.
     options_.background->after(kBuildRetryDelay, [this] { work(); });
 }
 
 void FieldIndexBuilder::work() {
     auto data = options_.data();
     std::optional<Step> step;
-    Responses answers;
+    Responses responses;
     {
         const std::lock_guard lock(mutex_);
         if (data) {
             applied_ = data->applied().seq;
-            answers = take_completed();
+            responses = take_completed();
             step = next_step();
         } else {
-            // opened() goes on when the shard recovers.
-            for (auto& one : waiting_) {
-                answers.emplace_back(std::move(one.reply),
-                                     Error{ErrorCode::kUnavailable, "the shard is closed"});
+            // opened() resumes the work when the shard recovers.
+            for (auto& waiter : waiting_) {
+                responses.emplace_back(std::move(waiter.reply),
+                                       Error{ErrorCode::kUnavailable, "the shard is closed"});
             }
             waiting_.clear();
         }
         if (!step) working_ = false;
     }
-    send_responses(std::move(answers));
+    send_responses(std::move(responses));
     if (!step) return;
 
     const auto done = catch_out_of_memory([&] { return build(*data, *step); });
@@ -110,37 +110,38 @@ void FieldIndexBuilder::work() {
             built_[step->path] = {*step->schema, std::nullopt};
         } else if (done.error().code != ErrorCode::kCancelled) {
             built_[step->path] = {*step->schema, done.error()};
-            log_error("shard", "field_index_failed", "path={} error={:?}", step->path.to_string(),
+            log_error("shard", "payload_index_failed", "path={} error={:?}", step->path.to_string(),
                       describe(done.error()));
         }
     }
-    // Let go before the next step, so that a failed shard can be closed.
+    // Release the data before the next step, so that a failed shard can be closed.
     data.reset();
     start_worker();
 }
 
 std::optional<FieldIndexBuilder::Step> FieldIndexBuilder::next_step() const {
     for (const auto& [path, built] : built_) {
-        if (!wanted(path, built.schema)) return Step{path, std::nullopt};
+        if (!is_desired(path, built.schema)) return Step{path, std::nullopt};
     }
-    for (const auto& [path, schema] : wanted_) {
+    for (const auto& [path, schema] : desired_) {
         if (!built_.contains(path)) return Step{path, schema};
     }
     return std::nullopt;
 }
 
-bool FieldIndexBuilder::wanted(const model::JsonPath& path, const model::FieldSchema& schema) const {
-    const auto found = wanted_.find(path);
-    return found != wanted_.end() && found->second == schema;
+bool FieldIndexBuilder::is_desired(const model::JsonPath& path,
+                                   const model::FieldSchema& schema) const {
+    const auto found = desired_.find(path);
+    return found != desired_.end() && found->second == schema;
 }
 
 Status FieldIndexBuilder::build(ShardData& data, const Step& step) {
     const auto cancelled = [this, &step] {
         if (options_.background->stopping()) return true;
         const std::lock_guard lock(mutex_);
-        return !wanted(step.path, *step.schema);
+        return !is_desired(step.path, *step.schema);
     };
-    // A segment rebuilt meanwhile may have taken over without the change.
+    // A concurrent vacuum may have activated a segment that lacks the change.
     std::shared_ptr<segment::Segment> segment;
     while (segment != data.segment()) {
         segment = data.segment();
@@ -154,23 +155,23 @@ Status FieldIndexBuilder::build(ShardData& data, const Step& step) {
 }
 
 FieldIndexBuilder::Responses FieldIndexBuilder::take_completed() {
-    Responses answers;
-    std::erase_if(waiting_, [&](Waiting& one) {
-        Result<OpSeq> answer = applied_;
-        if (wanted(one.path, one.schema)) {
-            const auto known = built_.find(one.path);
-            if (known == built_.end() || known->second.schema != one.schema) return false;
-            if (known->second.failure) answer = *known->second.failure;
+    Responses responses;
+    std::erase_if(waiting_, [&](Waiter& waiter) {
+        Result<OpSeq> response = applied_;
+        if (is_desired(waiter.path, waiter.schema)) {
+            const auto existing = built_.find(waiter.path);
+            if (existing == built_.end() || existing->second.schema != waiter.schema) return false;
+            if (existing->second.failure) response = *existing->second.failure;
         }
-        answers.emplace_back(std::move(one.reply), std::move(answer));
+        responses.emplace_back(std::move(waiter.reply), std::move(response));
         return true;
     });
-    return answers;
+    return responses;
 }
 
-void FieldIndexBuilder::send_responses(Responses answers) {
-    for (auto& [reply, answer] : answers)
-        reply(std::move(answer));
+void FieldIndexBuilder::send_responses(Responses responses) {
+    for (auto& [reply, response] : responses)
+        reply(std::move(response));
 }
 
 }  // namespace qdrantd::shard

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the payload indexes of a shard's segment as they are wanted: drops what is not, builds what
-// is missing on the background pool, one at a time. A later set_desired() supersedes an earlier one, so
-// the order of changes is that of the calls, and a building that nobody wants any more ends soon.
-// How to use: make with what is wanted at first, opened() with what the segment was opened with,
-// set_desired() for each change, stop() once the background has stopped. Thread safety: all methods.
-// Ownership: borrows what Options names. Errors: a failed building is remembered and not tried
-// again until somebody waits for it.
+// Reconciles the payload indexes of a shard's segment with the desired ones. It drops and builds
+// them one at a time on the background pool. A later set_desired() supersedes an earlier one, and
+// cancels builds that are no longer desired.
+// Usage: construct it with the initial schema, call opened() whenever the segment has been opened,
+// and stop() after the task group has stopped.
+// Thread safety: all methods are thread-safe.
+// Ownership: borrows everything in Options.
+// Errors: a failed build is remembered, and retried only when a caller waits for it.
 #pragma once
 
 #include <functional>
@@ -18,8 +19,8 @@
 
 #include <qdrantd/base/concurrency/reply.hpp>
 
-#include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
@@ -30,21 +31,21 @@ class FieldIndexBuilder {
         TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
     };
-    FieldIndexBuilder(Options options, Fields wanted)
-        : options_(std::move(options)), wanted_(std::move(wanted)) {}
+    FieldIndexBuilder(Options options, Fields desired)
+        : options_(std::move(options)), desired_(std::move(desired)) {}
 
-    /// The shard has data again, with all of `fields` indexed.
+    /// Reports that the shard has been opened with all of `fields` indexed.
     void opened(const Fields& fields);
     void set_desired(Fields fields);
-    /// Replies once `path` is indexed as `schema`, or is not wanted so any more; with the error of
-    /// its building. A building that failed before is tried again.
+    /// Replies once `path` is indexed as `schema` or that index is no longer desired, or with the
+    /// build's error. A build that failed earlier is retried.
     void when_built(const model::JsonPath& path, const model::FieldSchema& schema,
                     Reply<OpSeq> reply);
-    /// Why wanted indexes are missing.
+    /// Returns the errors of desired indexes whose build failed.
     [[nodiscard]] std::map<model::JsonPath, std::string> failures() const;
-    /// Nothing is being built or dropped, and nobody waits for it.
+    /// Returns whether no index is being built or dropped, and no caller is waiting.
     [[nodiscard]] bool idle() const;
-    /// Answers all who wait. REQUIRES: the background has stopped.
+    /// Fails all waiters. REQUIRES: the task group has stopped.
     void stop();
 
   private:
@@ -52,33 +53,34 @@ class FieldIndexBuilder {
         model::FieldSchema schema;
         std::optional<Error> failure;
     };
-    struct Waiting {
+    struct Waiter {
         model::JsonPath path;
         model::FieldSchema schema;
         Reply<OpSeq> reply;
     };
-    /// Builds `path`, or drops it where there is no schema.
+    /// Builds the index on `path`, or drops it if `schema` is empty.
     struct Step {
         model::JsonPath path;
         std::optional<model::FieldSchema> schema;
     };
     using Responses = std::vector<std::pair<Reply<OpSeq>, Result<OpSeq>>>;
 
-    /// Starts the worker where there is work and nobody at it. Takes the held lock.
+    /// Starts the worker if there is work and it is not running. Consumes the held lock.
     void work_if_needed(std::unique_lock<std::mutex> lock);
     void start_worker();
     void work();
     [[nodiscard]] std::optional<Step> next_step() const;
-    [[nodiscard]] bool wanted(const model::JsonPath& path, const model::FieldSchema& schema) const;
+    [[nodiscard]] bool is_desired(const model::JsonPath& path,
+                                  const model::FieldSchema& schema) const;
     Status build(ShardData& data, const Step& step);
     Responses take_completed();
-    static void send_responses(Responses answers);
+    static void send_responses(Responses responses);
 
     const Options options_;
     mutable std::mutex mutex_;
-    Fields wanted_;
+    Fields desired_;
     std::map<model::JsonPath, Built> built_;
-    std::vector<Waiting> waiting_;
+    std::vector<Waiter> waiting_;
     OpSeq applied_;
     bool working_ = false;
     bool stopped_ = false;

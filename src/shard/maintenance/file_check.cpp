@@ -11,7 +11,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr std::size_t kRowsPerTurn = 1024;
+constexpr std::size_t kRowsPerCancelCheck = 1024;
 constexpr std::size_t kCheckCacheBytes = std::size_t{1} << 20;
 
 Result<segment::SegmentManifest> manifest_of(const storage::KvStore& store) {
@@ -25,7 +25,7 @@ Status read_rows(const storage::KvStore& store, const std::function<Status()>& c
                               segment::kPayloadFamily, segment::kMetaFamily}) {
         const auto rows = store.iterate(family);
         for (std::size_t n = 1; rows->valid(); rows->next(), ++n) {
-            if (n % kRowsPerTurn == 0) QD_TRY(check_cancelled());
+            if (n % kRowsPerCancelCheck == 0) QD_TRY(check_cancelled());
         }
         QD_TRY(rows->status());
     }
@@ -36,27 +36,29 @@ Status read_rows(const storage::KvStore& store, const std::function<Status()>& c
 
 Status verify_files(const ShardData& data, const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto manifest, manifest_of(data.store()));
-    auto checked =
-        segment::Segment::verify(data.segment_directory(manifest.number), manifest, check_cancelled);
+    auto checked = segment::Segment::verify(data.segment_directory(manifest.number), manifest,
+                                            check_cancelled);
     if (!checked.ok()) {
-        // A rebuilding removes the files of the segment that it replaces.
-        QD_ASSIGN(const auto now, manifest_of(data.store()));
-        if (now.number == manifest.number) return checked;
+        // A concurrent vacuum removes the files of the segment that it replaces.
+        QD_ASSIGN(const auto current, manifest_of(data.store()));
+        if (current.number == manifest.number) return checked;
     }
     return read_rows(data.store(), check_cancelled);
 }
 
-Status check_linked_snapshot(const std::string& directory, const std::function<Status()>& check_cancelled) {
+Status check_linked_snapshot(const std::string& directory,
+                             const std::function<Status()>& check_cancelled) {
     // The block cache of the process may hold intact blocks of a table that is corrupt on disk.
     storage::SharedResources::Options options;
     options.block_cache_bytes = kCheckCacheBytes;
     storage::SharedResources uncached(options);
     QD_ASSIGN(const auto linked,
-              storage::open_rocksdb(fmt::format("{}/{}", directory, kStoreDirectory), store_families(),
-                                  uncached, storage::OpenMode::kReadOnly));
+              storage::open_rocksdb(fmt::format("{}/{}", directory, kStoreDirectory),
+                                    store_families(), uncached, storage::OpenMode::kReadOnly));
     QD_ASSIGN(const auto manifest, manifest_of(*linked));
     QD_TRY(segment::Segment::verify(
-        fmt::format("{}/{}/{}", directory, kSegmentsDirectory, manifest.number), manifest, check_cancelled));
+        fmt::format("{}/{}/{}", directory, kSegmentsDirectory, manifest.number), manifest,
+        check_cancelled));
     return read_rows(*linked, check_cancelled);
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads what a shard that is open has on the disk, and finds out whether it is damaged: files that
-// the last checkpoint covers, rows of the store. What is in memory, or in a cache, may be whole
-// while the disk is not. Thread safety: beside everything else. Errors: kChecksum; those of
-// `check_cancelled`, which is asked often.
+// Scrubs an open shard by reading the files of its last checkpoint and all rows of its store. They
+// can be corrupt on disk while the data in memory is intact.
+// Thread safety: may run concurrently with everything else.
+// Errors: kChecksum, and any error of `check_cancelled`, which is called often.
 #pragma once
 
 #include <functional>

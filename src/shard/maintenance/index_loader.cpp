@@ -15,61 +15,61 @@ namespace {
 
 constexpr Duration kLoaderPause = std::chrono::milliseconds(20);
 
-Error ending() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
+Error loader_stopped() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
 
 }  // namespace
 
-class IndexLoader::Waiting : public std::enable_shared_from_this<Waiting> {
+class IndexLoader::Waiters : public std::enable_shared_from_this<Waiters> {
   public:
     void add(Deadline deadline, Reply<void> reply) {
         std::unique_lock lock(mutex_);
         if (ended_) {
             lock.unlock();
-            return reply(ending());
+            return reply(loader_stopped());
         }
-        const auto number = next_++;
-        auto& one = all_[number];
-        one.reply = std::move(reply);
+        const auto id = next_++;
+        auto& waiter = by_id_[id];
+        waiter.reply = std::move(reply);
         if (deadline.is_never()) return;
-        one.ticket = Timer::instance().at(deadline.when(), [weak = weak_from_this(), number] {
-            if (const auto self = weak.lock()) self->end_one(number);
+        waiter.ticket = Timer::instance().at(deadline.when(), [weak = weak_from_this(), id] {
+            if (const auto self = weak.lock()) self->expire(id);
         });
     }
-    void tell(const Status& status, bool for_good = false) {
-        std::map<std::uint64_t, One> told;
+    void complete_all(const Status& status, bool is_final = false) {
+        std::map<std::uint64_t, Waiter> completed;
         {
             const std::lock_guard lock(mutex_);
-            ended_ = ended_ || for_good;
-            told.swap(all_);
+            ended_ = ended_ || is_final;
+            completed.swap(by_id_);
         }
-        for (auto& [number, one] : told) {
-            Timer::instance().cancel(one.ticket);
-            one.reply(status);
+        for (auto& [id, waiter] : completed) {
+            Timer::instance().cancel(waiter.ticket);
+            waiter.reply(status);
         }
     }
 
   private:
-    struct One {
+    struct Waiter {
         Reply<void> reply;
         Timer::Ticket ticket{};
     };
-    void end_one(std::uint64_t number) {
+    void expire(std::uint64_t id) {
         std::unique_lock lock(mutex_);
-        const auto late = all_.extract(number);
+        const auto expired = by_id_.extract(id);
         lock.unlock();
-        if (late.empty()) return;
-        late.mapped().reply(
-            Error{ErrorCode::kTimeout, "the request waited for a payload index past its deadline"});
+        if (expired.empty()) return;
+        expired.mapped().reply(
+            Error{ErrorCode::kTimeout, "timed out waiting for a payload index to load"});
     }
 
     std::mutex mutex_;
-    std::map<std::uint64_t, One> all_;
+    std::map<std::uint64_t, Waiter> by_id_;
     std::uint64_t next_ = 1;
     bool ended_ = false;
 };
 
 IndexLoader::IndexLoader(Options options)
-    : options_(std::move(options)), waiting_(std::make_shared<Waiting>()) {}
+    : options_(std::move(options)), waiters_(std::make_shared<Waiters>()) {}
 IndexLoader::~IndexLoader() = default;
 
 bool IndexLoader::loading() const {
@@ -78,28 +78,28 @@ bool IndexLoader::loading() const {
 }
 
 void IndexLoader::opened() {
-    if (!loading()) return waiting_->tell({});
+    if (!loading()) return waiters_->complete_all({});
     for (auto threads = std::max(std::thread::hardware_concurrency(), 1U); threads > 0; --threads)
         start_worker();
 }
 
 void IndexLoader::when_loaded(Deadline deadline, Reply<void> reply) {
-    waiting_->add(deadline, std::move(reply));
-    // It may have been done before somebody waited.
-    if (!loading()) waiting_->tell({});
+    waiters_->add(deadline, std::move(reply));
+    // Loading may have finished before the waiter was added.
+    if (!loading()) waiters_->complete_all({});
 }
 
-void IndexLoader::reject(const Error& reason) { waiting_->tell(reason); }
+void IndexLoader::reject(const Error& reason) { waiters_->complete_all(reason); }
 
-void IndexLoader::end() { waiting_->tell(ending(), true); }
+void IndexLoader::end() { waiters_->complete_all(loader_stopped(), true); }
 
 void IndexLoader::start_worker() {
     if (options_.background->post([this] { work(); }).ok()) return;
-    // after() tries until there is room.
+    // after() retries until the pool accepts the task.
     options_.background->after(kLoaderPause, [this] { work(); });
 }
 
-/// A part at a time, so that writers get their turn.
+/// Loads one slice per task, because the writers share the pool.
 void IndexLoader::work() {
     if (options_.background->stopping()) return;
     const auto data = options_.data();
@@ -107,15 +107,15 @@ void IndexLoader::work() {
     const auto segment = data->segment();
     const auto more = segment->payload_index_load().load_some();
     if (!more.ok()) {
-        // Another thread may have told, and the shard been opened anew.
+        // Another thread may have reported the error already, and the shard may have been reopened.
         if (data == options_.data()) options_.on_error(more.error());
         return;
     }
     if (*more) return start_worker();
-    // A writer may be at the rest.
+    // A writer may still be loading the remainder.
     if (!segment->payload_index_load().is_done())
         return options_.background->after(kLoaderPause, [this] { work(); });
-    waiting_->tell({});
+    waiters_->complete_all({});
     options_.on_done();
 }
 

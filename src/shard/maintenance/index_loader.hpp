@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-// Has the payload indexes of a shard's segment loaded once it is open, by several threads, and
-// keeps those who ask for one that is not there yet. How to use: opened() when the shard has data
-// again, when_loaded() to wait, reject() when it has none any more, end() before its users are
-// waited for. Thread safety: all methods. Ownership: borrows what Options names; nothing runs after
-// the background stopped. Errors: on_error gets those of reading; the shard is to be opened anew.
+// Loads the payload indexes of a shard's segment on several threads after the shard has opened, and
+// holds the requests that need an index meanwhile.
+// Usage: call opened() whenever the shard opens, reject() when it fails, and end() before waiting
+// for its users to finish.
+// Thread safety: all methods are thread-safe.
+// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
+// Errors: read errors go to Options::on_error, after which the shard must be reopened.
 #pragma once
 
 #include <functional>
 #include <memory>
 
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
 
-#include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
@@ -30,21 +32,21 @@ class IndexLoader {
 
     void opened();
     [[nodiscard]] bool loading() const;
-    /// Replies once everything is loaded, perhaps at once; kTimeout at the deadline. The reply may
-    /// come on any thread.
+    /// Replies once all indexes are loaded, or kTimeout at the deadline. The reply may come inline
+    /// or on any thread.
     void when_loaded(Deadline deadline, Reply<void> reply);
-    /// Tells those who wait why the shard is not open.
+    /// Fails the current waiters with the reason why the shard is not open.
     void reject(const Error& reason);
-    /// The same, and whoever comes later: it stops.
+    /// Fails all current and future waiters, because the shard is stopping.
     void end();
 
   private:
-    class Waiting;
+    class Waiters;
     void start_worker();
     void work();
 
     const Options options_;
-    const std::shared_ptr<Waiting> waiting_;  // timers hold it weakly
+    const std::shared_ptr<Waiters> waiters_;  // timers hold it weakly
 };
 
 }  // namespace qdrantd::shard

@@ -9,23 +9,24 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr std::size_t kSlice = 128;  // vectors; some ten milliseconds
-/// From here on a second thread is worth it.
-constexpr std::size_t kManyLeft = 4 * kSlice;
+constexpr std::size_t kVectorsPerSlice = 128;  // vectors, which take tens of milliseconds
+/// A backlog of this size justifies another worker.
+constexpr std::size_t kParallelBacklogMin = 4 * kVectorsPerSlice;
 constexpr Duration kIndexRetryDelay = std::chrono::milliseconds(100);
-constexpr std::size_t kUsualWorkers = 2;
+constexpr std::size_t kDefaultIndexWorkers = 2;
 
-/// Threads that build the graphs of one shard; the pool has no more than the operator gave it.
+/// Returns the number of workers for one shard. The size of the pool caps it further.
 std::size_t workers_of(const model::CollectionConfig& config) {
     const std::size_t threads = config.hnsw.max_indexing_threads;
-    const std::size_t most = config.optimizers.max_optimization_threads.value_or(UINT64_MAX);
-    return std::max<std::size_t>(1, std::min(threads == 0 ? kUsualWorkers : threads, most));
+    const std::size_t threads_max = config.optimizers.max_optimization_threads.value_or(UINT64_MAX);
+    return std::max<std::size_t>(
+        1, std::min(threads == 0 ? kDefaultIndexWorkers : threads, threads_max));
 }
 
 }  // namespace
 
 void Indexer::wake() {
-    // To look costs less than to wake a thread, and most writes of a small shard leave nothing.
+    // Checking is cheaper than waking a thread, and most writes to a small shard need no indexing.
     if (const auto data = options_.data(); data && data->segment()->index_some(0) == 0) return;
     {
         const std::lock_guard lock(mutex_);
@@ -40,45 +41,45 @@ void Indexer::wake() {
 
 void Indexer::start_worker() {
     if (options_.background->post([this] { work(); }).ok()) return;
-    // after() tries until there is room.
+    // after() retries until the pool accepts the task.
     options_.background->after(kIndexRetryDelay, [this] { work(); });
 }
 
 void Indexer::work() {
-    bool another = false;
+    bool add_worker = false;
     bool again = false;
     bool done = false;
     bool began = false;
     std::string directory;
-    std::size_t left = 0;
-    bool linked = false;
+    std::size_t remaining = 0;
+    bool had_work = false;
     std::size_t workers_max = 1;
-    std::optional<std::int64_t> ended_since;
+    std::optional<std::int64_t> finished_run_start;
     segment::IndexingProgress state;
     {
         const std::lock_guard lock(mutex_);
         woken_ = false;
     }
-    // The data is let go before the next slice, so that a failed shard can be closed.
+    // Release the data before the next slice, so that a failed shard can be closed.
     if (const auto data = options_.data()) {
         const auto segment = data->segment();
-        linked = segment->index_some(0) > 0;
-        left = segment->index_some(kSlice);
-        if (left == 0) state = segment->indexing_progress();
-        if (left > kManyLeft) workers_max = workers_of(data->schema().config);
+        had_work = segment->index_some(0) > 0;
+        remaining = segment->index_some(kVectorsPerSlice);
+        if (remaining == 0) state = segment->indexing_progress();
+        if (remaining > kParallelBacklogMin) workers_max = workers_of(data->schema().config);
         directory = data->directory();
     }
     options_.on_indexed();
     {
         const std::lock_guard lock(mutex_);
-        indexed_any_ = indexed_any_ || linked;
-        if (left > 0) {
+        indexed_any_ = indexed_any_ || had_work;
+        if (remaining > 0) {
             began = !indexing_;
             indexing_ = true;
             again = true;
-            if (left > kManyLeft && workers_ < workers_max) {
+            if (remaining > kParallelBacklogMin && workers_ < workers_max) {
                 ++workers_;
-                another = true;
+                add_worker = true;
             }
         } else if (woken_) {
             again = true;
@@ -86,16 +87,17 @@ void Indexer::work() {
             --workers_;
             done = workers_ == 0 && indexing_;
             if (done) indexing_ = false;
-            // A shard that failed meanwhile tells nothing of its points.
-            if (workers_ == 0 && indexed_any_ && !directory.empty()) ended_since = started_;
+            // A shard that has failed meanwhile has no statistics to record.
+            if (workers_ == 0 && indexed_any_ && !directory.empty()) finished_run_start = started_;
         }
     }
     if (began || done) {
-        log_debug("shard", "step", "folder={} name=shard.link.{}", directory, done ? "end" : "begin");
+        log_debug("shard", "step", "directory={} name=shard.link.{}", directory,
+                  done ? "end" : "begin");
     }
-    if (ended_since)
-        options_.log->add(model::Optimization::Kind::kIndexing, *ended_since, {}, state);
-    if (another) start_worker();
+    if (finished_run_start)
+        options_.log->add(model::Optimization::Kind::kIndexing, *finished_run_start, {}, state);
+    if (add_worker) start_worker();
     if (again) start_worker();
     if (done) options_.on_done();
 }

@@ -10,7 +10,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-/// Of version 4, by chance (RFC 9562).
+/// Returns a version 4 UUID (RFC 9562).
 model::PointId random_uuid() {
     Random random(Random::entropy());
     std::array<std::uint8_t, 16> bytes{};
@@ -27,26 +27,26 @@ void OptimizationLog::add(model::Optimization::Kind kind, std::int64_t started, 
                           const segment::IndexingProgress& state) {
     using Kind = model::Optimization::Kind;
     using End = model::Optimization::End;
-    model::Optimization one;
-    one.kind = kind;
+    model::Optimization entry;
+    entry.kind = kind;
     if (!end.ok()) {
-        one.end = end.error().code == ErrorCode::kCancelled ? End::kCancelled : End::kFailed;
-        one.reason = end.error().message;
+        entry.end = end.error().code == ErrorCode::kCancelled ? End::kCancelled : End::kFailed;
+        entry.reason = end.error().message;
     }
-    one.started_micros = started;
-    one.ended_micros = std::max(started, now());  // the clock may be set back
-    one.points = state.points;
-    one.indexed_vectors = state.indexed_vectors;
+    entry.started_micros = started;
+    entry.ended_micros = std::max(started, now());  // the clock may be set back
+    entry.points = state.points;
+    entry.indexed_vectors = state.indexed_vectors;
     auto ended = ended_.lock();
     if (!ended->empty() && kind == Kind::kIndexing && ended->front().kind == kind &&
         started - ended->front().ended_micros <= kCoalesceMicros) {
-        one.id = ended->front().id;
-        one.started_micros = ended->front().started_micros;
-        ended->front() = std::move(one);
+        entry.id = ended->front().id;
+        entry.started_micros = ended->front().started_micros;
+        ended->front() = std::move(entry);
         return;
     }
-    one.id = random_uuid();
-    ended->push_front(std::move(one));
+    entry.id = random_uuid();
+    ended->push_front(std::move(entry));
     if (ended->size() > kEntriesMax) ended->pop_back();
 }
 

@@ -9,7 +9,7 @@ namespace {
 using WorkKind = model::Optimization::Kind;
 using WorkEnd = model::Optimization::End;
 
-TEST(OptimizationLogTest, TellsHowWorkEndedTheNewestFirst) {
+TEST(OptimizationLogTest, ListsOutcomesNewestFirst) {
     ManualClock clock;
     OptimizationLog log(clock);
     const auto begin = log.now();
@@ -29,7 +29,7 @@ TEST(OptimizationLogTest, TellsHowWorkEndedTheNewestFirst) {
     EXPECT_NE(list[1].id, list[2].id);
 }
 
-TEST(OptimizationLogTest, IndexingWithShortPausesIsOneTurn) {
+TEST(OptimizationLogTest, CoalescesIndexingRunsWithShortPauses) {
     ManualClock clock;
     OptimizationLog log(clock);
     const auto begin = log.now();

@@ -73,8 +73,8 @@ void Purger::set_replicas(const replication::ReplicaSet& replicas) {
     using replication::ReplicaState;
     replica_is_behind_ =
         std::any_of(replicas.replicas.begin(), replicas.replicas.end(), [](const auto& replica) {
-            return !replica.in_sync &&
-                   (replica.state == ReplicaState::kDead || replica.state == ReplicaState::kCatchingUp);
+            return !replica.in_sync && (replica.state == ReplicaState::kDead ||
+                                        replica.state == ReplicaState::kCatchingUp);
         });
 }
 
@@ -126,7 +126,7 @@ void Purger::run(Duration pause) {
         } else if (const auto code = purged.error().code; code == ErrorCode::kCancelled) {
             again = true;
         } else {
-            log_warn("shard", "purge_failed", "folder={} error={:?}", data->directory(),
+            log_warn("shard", "purge_failed", "directory={} error={:?}", data->directory(),
                      describe(purged.error()));
             again = code == ErrorCode::kInsufficientStorage ||
                     (code == ErrorCode::kUnavailable && purged.error() != out_of_memory());
@@ -176,7 +176,7 @@ Result<bool> Purger::purge(ShardData& data) {
     storage::WriteBatch batch;
     batch.erase(segment::kMetaFamily, kPurgeKey);
     QD_TRY(data.store().write(batch, storage::Sync::kSync));
-    log_info("shard", "purged", "folder={} through={}", data.directory(), copied.value);
+    log_info("shard", "purged", "directory={} through={}", data.directory(), copied.value);
     return true;
 }
 

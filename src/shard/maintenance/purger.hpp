@@ -2,10 +2,12 @@
 // Removes the data that a vacuum dropped from the shard's other files: the operation log, the
 // write-ahead log and the tables of the store. The request is a row that is committed together with
 // the new segment, so a restart resumes the purge. A process rewrites one store at a time.
-// How to use: add request() to the batch that switches segments; call wake() after that batch and
-// after opening the shard. Thread safety: all methods. Ownership: borrows what Options names;
-// nothing runs after the background has stopped. Errors: reported to Options::on_error, except a
-// lack of disk space or file descriptors, after which the purge is tried again.
+// Usage: add request() to the batch that switches segments. Call wake() after that batch and after
+// opening the shard.
+// Thread safety: all methods are thread-safe.
+// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
+// Errors: reported to Options::on_error, except that a lack of disk space or descriptors is
+// retried.
 #pragma once
 
 #include <atomic>
@@ -14,8 +16,8 @@
 
 #include <qdrantd/replication/replica_set.hpp>
 
-#include "shard/task_group.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
@@ -29,7 +31,7 @@ class Purger {
     };
     Purger(Options options, const replication::ReplicaSet& replicas);
 
-    /// `copied`: the last operation before the vacuum began to copy the live points.
+    /// `copied` is the last operation before the vacuum began to copy the live points.
     static void request(OpSeq copied, storage::WriteBatch& batch);
     void wake();
     /// A replica that is out of sync catches up from the log, which delays a purge for a while.
@@ -39,13 +41,13 @@ class Purger {
     void cancel() { cancelled_ = true; }
     /// Like cancel(), and no purge begins afterwards.
     void stop();
-    /// False while a purge is waiting or running.
+    /// Returns false while a purge is waiting or running.
     [[nodiscard]] bool idle() const;
 
   private:
     void schedule(Duration pause);
     void run(Duration pause);
-    /// False if the purge must be tried again.
+    /// Returns false if the purge must be retried.
     Result<bool> purge(ShardData& data);
     [[nodiscard]] bool must_wait(const ShardData& data, OpSeq copied) const;
 

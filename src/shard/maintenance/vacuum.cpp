@@ -18,30 +18,31 @@ namespace qdrantd::shard {
 namespace {
 
 constexpr std::size_t kCopyBytes = 4UL << 20;
-constexpr std::size_t kCopyPoints = 256;  // of one version in one effect
+constexpr std::size_t kCopyPoints = 256;  // per mutation, all of one version
 constexpr std::size_t kCatchUpBytes = 4UL << 20;
 constexpr std::size_t kIndexSlice = 128;
 constexpr int kIndexRounds = 3;
-constexpr Duration kOldPause = std::chrono::milliseconds(50);
+constexpr Duration kOldSegmentPollInterval = std::chrono::milliseconds(50);
 
-OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
+using replication::next;
 
 Error cancelled() { return {ErrorCode::kCancelled, "the shard is stopping"}; }
 
-/// Whether what lives fits beside the old segment into a part of the reserve, should that be all
-/// that is left. Deletions need the rest.
+/// Returns whether the live data fits into half of the write reserve. Deletions need the other
+/// half.
 bool fits_reserve(const ShardData& data) {
     const auto& reserve = storage::write_reserve_of(data.shared());
     if (!reserve) return true;
     const auto segment = data.segment();
-    const auto payloads = static_cast<double>(data.store().estimated_bytes(segment::kPayloadFamily));
-    // Payloads are in RocksDB's log, too, until it is written out.
+    const auto payloads =
+        static_cast<double>(data.store().estimated_bytes(segment::kPayloadFamily));
+    // Payloads count twice, because they are also in the WAL until the next flush.
     const auto needed = static_cast<double>(segment->info().vector_bytes) +
                         2 * (1 - segment->deleted_ratio()) * payloads;
     return needed <= static_cast<double>(reserve->bytes()) / 2;
 }
 
-bool is_released(const ShardData& data) {
+bool is_reserve_released(const ShardData& data) {
     const auto& reserve = storage::write_reserve_of(data.shared());
     return reserve && reserve->is_released();
 }
@@ -66,9 +67,9 @@ class Outcome {
     std::optional<Status> status_;
 };
 
-/// Says "cancelled" when it goes without having been told.
+/// Completes the outcome as cancelled if the task is destroyed without running.
 struct OutcomeGuard {
-    explicit OutcomeGuard(std::shared_ptr<Outcome> told) : outcome(std::move(told)) {}
+    explicit OutcomeGuard(std::shared_ptr<Outcome> target) : outcome(std::move(target)) {}
     OutcomeGuard(OutcomeGuard&&) noexcept = default;
     OutcomeGuard& operator=(OutcomeGuard&&) = delete;
     ~OutcomeGuard() {
@@ -79,7 +80,8 @@ struct OutcomeGuard {
 
 }  // namespace
 
-// The writer waits, so the log is not cut behind what was applied before it is pinned.
+// The writer is paused, so the log cannot be compacted past the applied position before it is
+// pinned.
 SegmentRebuild::SegmentRebuild(std::shared_ptr<ShardData> data)
     : data_(std::move(data)),
       old_number_(data_->segment_number()),
@@ -111,8 +113,10 @@ SegmentRebuild::~SegmentRebuild() {
     segment::Segment::erase_keys(number_, batch);
     auto removed = data_->store().write(batch, storage::Sync::kSync);
     if (removed.ok()) removed = storage::remove_tree(data_->segment_directory(number_));
-    // Opening the shard removes it, too.
-    if (!removed.ok()) log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
+    // The next open removes it otherwise.
+    if (!removed.ok())
+        log_warn("shard", "vacuum_failed", "directory={} error={:?}", data_->directory(),
+                 describe(removed.error()));
 }
 
 Status SegmentRebuild::write(storage::WriteBatch& batch) {
@@ -138,7 +142,7 @@ Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
         if (batch.bytes() < kCopyBytes) return {};
         return write(batch);
     };
-    const auto take = [&](OpSeq written, model::Point point) -> Status {
+    const auto add_point = [&](OpSeq written, model::Point point) -> Status {
         if (stopping()) return cancelled();
         if (written != version || put.points.size() >= kCopyPoints) {
             QD_TRY(stage());
@@ -147,7 +151,7 @@ Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
         put.points.push_back(std::move(point));
         return {};
     };
-    QD_TRY(source_->points.for_each_in_storage_order(take));
+    QD_TRY(source_->points.for_each_in_storage_order(add_point));
     source_.reset();
     QD_TRY(stage());
     QD_TRY(write(batch));
@@ -191,15 +195,15 @@ Status SegmentRebuild::activate() {
     storage::WriteBatch batch;
     batch.put(segment::kMetaFamily, kManifestKey, encode_manifest(manifest_));
     Purger::request(copied_, batch);
-    // Whether a write that failed comes back after a crash is not known: from here on neither
-    // generation may be touched, and an error closes the store.
+    // A failed write may still reappear after a crash. From here on, neither generation may be
+    // removed, and an error closes the store.
     switching_ = true;
     const auto written = data_->store().write(batch, storage::Sync::kSync);
     if (!written.ok()) return Error{ErrorCode::kIo, written.error().message};
-    // It may have linked less than the one whose place it takes.
+    // The new segment may have indexed fewer points than the old one had made visible.
     segment_->make_all_visible();
     data_->set_segment(segment_, manifest_);
-    // Who changed the configuration since is_current() may have seen the old segment only.
+    // A configuration change since is_current() may have reached only the old segment.
     if (data_->schema_version() != schema_version_)
         QD_TRY(segment_->set_config(data_->schema().config));
     segment_->release_files(manifest_);
@@ -211,14 +215,14 @@ void Vacuum::start_if_needed() {
     if (!data) return;
     const auto optimizers = data->schema().config.optimizers;
     const auto segment = data->segment();
-    // Payload indexes say which points are best stored together, and damage that is copied would
-    // get new checksums.
+    // Payload indexes determine the storage order, and copying unverified data would give any
+    // corruption valid checksums.
     if (!segment->payload_index_load().is_done() || !segment->is_verified()) return;
     const double deleted_ratio = segment->deleted_ratio();
     if (optimizers.is_disabled() || deleted_ratio <= optimizers.deleted_threshold) return;
     // The minimum size saves the work of a rebuild, and an empty shard has none.
     if (deleted_ratio < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
-    if (is_released(*data) && !fits_reserve(*data)) return;
+    if (is_reserve_released(*data) && !fits_reserve(*data)) return;
     {
         const std::lock_guard lock(mutex_);
         if (running_) return;
@@ -226,15 +230,16 @@ void Vacuum::start_if_needed() {
     }
     const auto posted = options_.background->post([this] {
         Status status;
-        if (auto now = options_.data()) {
+        if (auto current = options_.data()) {
             const auto started = options_.log->now();
             status = catch_out_of_memory([&]() -> Status {
-                if (!fits_reserve(*now)) return run(std::move(now));
-                return with_write_reserve(*now, [&] { return run(now); });
+                if (!fits_reserve(*current)) return run(std::move(current));
+                return with_write_reserve(*current, [&] { return run(current); });
             });
             const auto after = options_.data();
-            options_.log->add(model::Optimization::Kind::kVacuum, started, status,
-                              after ? after->segment()->indexing_progress() : segment::IndexingProgress());
+            options_.log->add(
+                model::Optimization::Kind::kVacuum, started, status,
+                after ? after->segment()->indexing_progress() : segment::IndexingProgress());
         }
         {
             const std::lock_guard lock(mutex_);
@@ -246,7 +251,7 @@ void Vacuum::start_if_needed() {
         }
         const auto code = status.error().code;
         if (code == ErrorCode::kCancelled) return;
-        log_warn("shard", "vacuum", "error={:?}", describe(status.error()));
+        log_warn("shard", "vacuum_failed", "error={:?}", describe(status.error()));
         if (code != ErrorCode::kInsufficientStorage) options_.on_error(status.error());
     });
     if (posted.ok()) return;
@@ -263,72 +268,72 @@ Status Vacuum::run(std::shared_ptr<ShardData> data) {
     const bool fits = fits_reserve(*data);
     const auto stopping = [this, &data, fits] {
         return options_.background->stopping() || options_.data() != data ||
-               (!fits && is_released(*data));
+               (!fits && is_reserve_released(*data));
     };
-    std::unique_ptr<SegmentRebuild> next_one;
+    std::unique_ptr<SegmentRebuild> rebuild;
     const auto begin = [&]() -> Status {
-        next_one = std::make_unique<SegmentRebuild>(data);
+        rebuild = std::make_unique<SegmentRebuild>(data);
         return {};
     };
     QD_TRY(between_batches(*data, begin));
-    QD_TRY(next_one->create());
+    QD_TRY(rebuild->create());
     QD_TRY(data->fault_point_step("shard.vacuum.begin"));
-    QD_TRY(next_one->copy(stopping));
+    QD_TRY(rebuild->copy(stopping));
     const auto catch_up = [&]() -> Status {
         while (!stopping()) {
-            QD_ASSIGN(const bool done, next_one->catch_up(kCatchUpBytes));
+            QD_ASSIGN(const bool done, rebuild->catch_up(kCatchUpBytes));
             if (done) return {};
         }
         return cancelled();
     };
     QD_TRY(catch_up());
-    // Each round links what came during the one before. Where more comes than one thread links, the
-    // rest is left to the indexer, which has several.
+    // Each round indexes what arrived during the previous one. If writes outpace this one thread,
+    // the rest is left to the indexer, which has several.
     for (int round = 0; round < kIndexRounds; ++round) {
-        for (auto left = next_one->index_some(0); left > 0; left -= std::min(left, kIndexSlice)) {
-            if (next_one->index_some(kIndexSlice) == 0) break;
-            if (stopping() || !next_one->is_current()) return cancelled();
+        for (auto left = rebuild->index_some(0); left > 0; left -= std::min(left, kIndexSlice)) {
+            if (rebuild->index_some(kIndexSlice) == 0) break;
+            if (stopping() || !rebuild->is_current()) return cancelled();
             QD_TRY(catch_up());
         }
     }
     QD_TRY(data->fault_point_step("shard.vacuum.indexed"));
-    QD_TRY(next_one->checkpoint());
+    QD_TRY(rebuild->checkpoint());
     QD_TRY(data->fault_point_step("shard.vacuum.files"));
     QD_TRY(catch_up());
-    QD_TRY(switch_over(*data, *next_one, catch_up));
-    remove_old(data, next_one->old_number(), next_one->weak_old_segment());
+    QD_TRY(switch_over(*data, *rebuild, catch_up));
+    remove_old(data, rebuild->old_number(), rebuild->weak_old_segment());
     return {};
 }
 
 Status Vacuum::between_batches(const ShardData& data, const std::function<Status()>& work) {
     auto outcome = std::make_shared<Outcome>();
     options_.run_between_batches([this, guard = OutcomeGuard(outcome), &data, &work] {
-        // Where a write failed, the store may hold a batch that was never published.
+        // After a failed write, the store may hold a batch that was never published.
         const bool served = options_.data().get() == &data;
         guard.outcome->set(served ? work() : Status(cancelled()));
     });
     return outcome->wait();
 }
 
-Status Vacuum::switch_over(ShardData& data, SegmentRebuild& next_one,
+Status Vacuum::switch_over(ShardData& data, SegmentRebuild& rebuild,
                            const std::function<Status()>& catch_up) {
-    // Checkpoints wait outside the lane, so that writers do not wait for one.
+    // Take the lock outside the strand, so that writes do not wait for a running checkpoint.
     const std::lock_guard lock(data.checkpointing());
     QD_TRY(catch_up());
     const auto work = [&]() -> Status {
-        if (!next_one.is_current()) return cancelled();
+        if (!rebuild.is_current()) return cancelled();
         for (bool done = false; !done;) {
-            QD_ASSIGN(done, next_one.catch_up(kCatchUpBytes));
+            QD_ASSIGN(done, rebuild.catch_up(kCatchUpBytes));
         }
-        return next_one.activate();
+        return rebuild.activate();
     };
     return between_batches(data, work);
 }
 
-/// Once no search uses the old segment any more.
+/// Removes the old segment once no reader uses it.
 void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t number,
                         const std::weak_ptr<segment::Segment>& old) {
-    options_.background->after(kOldPause, [this, weak, number, old] {
+    options_.background->after(kOldSegmentPollInterval, [this, weak, number, old] {
         const auto data = weak.lock();
         if (!data) return;
         if (!old.expired()) {
@@ -337,12 +342,13 @@ void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t numb
         }
         storage::WriteBatch batch;
         segment::Segment::erase_keys(number, batch);
-        // Durable before the folder goes, by which the next start would find the rows.
+        // Erase the rows durably first, because the next open finds them only by the directory.
         auto removed = data->store().write(batch, storage::Sync::kSync);
         if (removed.ok()) removed = storage::remove_tree(data->segment_directory(number));
         if (removed.ok()) removed = segment::Segment::reclaim_keys(number, data->store());
         if (!removed.ok()) {
-            log_warn("shard", "vacuum", "error={:?}", describe(removed.error()));
+            log_warn("shard", "vacuum_failed", "directory={} error={:?}", data->directory(),
+                     describe(removed.error()));
             return;
         }
         options_.on_done();

@@ -1,48 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rebuilds a shard's segment without its dead slots: the next generation is built beside the old
-// one, from its live points and then from the log, indexed, checkpointed, and takes its place by
-// one batch. While the disk is full, only what fits into the reserve is rebuilt. A crash at any
-// point leaves the one or the other, whole; what is left over is removed when the shard is opened
-// next. How to use: start_if_needed() after checkpoints; it starts a rebuilding
-// where the share of dead slots asks for one. Thread safety: all methods. Ownership: borrows what
-// Options names; nothing runs after the background and the writer stopped. Errors: told to
-// Options::on_error, except a full disk, which is tried again later.
+// Rebuilds a shard's segment without its tombstoned slots. The next generation is built next to the
+// old one, from the live points and then from the log. It is indexed, checkpointed, and activated
+// by one batch. A crash leaves one of the two intact, and the next open removes the other. While
+// the disk is full, a rebuild runs only if it fits into the write reserve.
+// Usage: call start_if_needed() after checkpoints.
+// Thread safety: all methods are thread-safe.
+// Ownership: borrows everything in Options. Nothing runs after the task group and the writer have
+// stopped.
+// Errors: reported to Options::on_error, except that a full disk is retried later.
 #pragma once
 
 #include <functional>
 #include <mutex>
 #include <optional>
 
-#include "shard/task_group.hpp"
 #include "shard/maintenance/optimization_log.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
-/// The next generation while it is built. Thread safety: one thread at a time.
+/// The next generation while it is being built. Not thread-safe.
 class SegmentRebuild {
   public:
-    /// Fixes what is copied and pins the log behind it. REQUIRES: the writer waits.
+    /// Captures the points to copy and pins the log after them. REQUIRES: the writer is paused.
     explicit SegmentRebuild(std::shared_ptr<ShardData> data);
-    /// Lets the log go; what was built and did not take over is removed.
+    /// Unpins the log, and removes the new segment unless it was activated.
     ~SegmentRebuild();
-    /// Makes the empty segment.
+    /// Creates the empty segment.
     Status create();
-    /// Live points of the old segment, as they were when this began.
+    /// Copies the live points that the constructor captured.
     Status copy(const std::function<bool()>& stopping);
-    /// Operations applied since, up to about `bytes_max` of log; true when none is left.
+    /// Replays about `bytes_max` of the operations applied since. Returns true once caught up.
     Result<bool> catch_up(std::size_t bytes_max);
     [[nodiscard]] std::size_t index_some(std::size_t limit) { return segment_->index_some(limit); }
-    /// Nobody may have changed configuration or payload indexes meanwhile.
+    /// Returns false if the configuration, the payload indexes or the segment have changed.
     [[nodiscard]] bool is_current() const;
     Status checkpoint();
-    /// REQUIRES: checkpoint(), caught up, the writer and other checkpoints wait.
+    /// REQUIRES: checkpointed and caught up, with the writer and other checkpoints paused.
     Status activate();
     [[nodiscard]] std::uint32_t old_number() const { return old_number_; }
     [[nodiscard]] std::weak_ptr<segment::Segment> weak_old_segment() const { return old_; }
 
   private:
-    /// A view of the old segment keeps it open. Order matters: the view goes first.
+    /// Keeps the old segment open for `points`, which must therefore be destroyed first.
     struct Source {
         std::shared_ptr<segment::Segment> segment;
         segment::LivePoints points;
@@ -56,9 +57,9 @@ class SegmentRebuild {
     std::weak_ptr<segment::Segment> old_;
     std::shared_ptr<segment::Segment> segment_;
     segment::SegmentManifest manifest_;
-    std::optional<Source> source_;  // until it is copied
+    std::optional<Source> source_;  // reset once copied
     OpSeq copied_;                  // the last operation that the source has
-    OpSeq reached_;                 // operations up to here, and no later one, are in it
+    OpSeq reached_;                 // the last operation in the new segment
     bool switching_ = false;
 };
 
@@ -67,7 +68,7 @@ class Vacuum {
     struct Options {
         TaskGroup* background = nullptr;
         std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        /// Runs a task on the writer's lane between two batches; destroys it where it cannot.
+        /// Runs a task on the writer's strand between two batches, or destroys it if it cannot.
         std::function<void(Task)> run_between_batches;
         std::function<void(const Error&)> on_error;
         std::function<void()> on_done;
@@ -80,10 +81,11 @@ class Vacuum {
 
   private:
     Status run(std::shared_ptr<ShardData> data);
-    /// Runs `work` on the writer's lane and waits for it; cancelled where `data` is not served.
+    /// Runs `work` on the writer's strand and waits. Returns kCancelled if `data` was closed.
     Status between_batches(const ShardData& data, const std::function<Status()>& work);
-    /// `catch_up`: so that little is left to the writers' lane.
-    Status switch_over(ShardData& data, SegmentRebuild& next, const std::function<Status()>& catch_up);
+    /// Calls `catch_up` first, so that little is left to do on the writer's strand.
+    Status switch_over(ShardData& data, SegmentRebuild& rebuild,
+                       const std::function<Status()>& catch_up);
     void remove_old(const std::weak_ptr<ShardData>& data, std::uint32_t number,
                     const std::weak_ptr<segment::Segment>& old);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A rebuilt segment holds what the old one held, whatever is written meanwhile.
+// Tests that a rebuilt segment equals the old one despite concurrent writes.
 #include "shard/maintenance/vacuum.hpp"
 
 #include <gtest/gtest.h>
@@ -15,8 +15,8 @@ using model::PointId;
 
 constexpr std::uint64_t kPoints = 300;
 constexpr std::size_t kPayloadBytes = 32 << 10;  // the copy takes several slices
-constexpr int kChanges = 60;                     // in one place
-constexpr int kSeconds = 180;                    // for some thousand writes to the disk
+constexpr int kChanges = 60;                     // per step of the vacuum
+constexpr int kSeconds = 180;                    // for a few thousand synced writes
 
 using Content = std::map<PointId, std::string>;
 
@@ -48,13 +48,13 @@ Content content_of(const Shard& shard) {
     return content;
 }
 
-void expect_same(const Content& found, const Content& wanted) {
-    EXPECT_EQ(found.size(), wanted.size());
-    for (const auto& [id, text] : wanted) {
+void expect_same(const Content& found, const Content& expected) {
+    EXPECT_EQ(found.size(), expected.size());
+    for (const auto& [id, text] : expected) {
         const auto at = found.find(id);
-        const auto now = at == found.end() ? std::string("nothing") : at->second;
-        EXPECT_TRUE(now == text) << id.to_string() << " is " << now.substr(0, 200) << "\nwanted "
-                                 << text.substr(0, 200);
+        const auto actual = at == found.end() ? std::string("nothing") : at->second;
+        EXPECT_TRUE(actual == text) << id.to_string() << " is " << actual.substr(0, 200)
+                                    << "\nexpected " << text.substr(0, 200);
     }
 }
 
@@ -90,10 +90,10 @@ model::UpdateOperation random_change(Random& random) {
     }
 }
 
-/// Writes at every step of a rebuilding, and takes the content before and after the switch.
-class Meddler {
+/// Writes at every step of a vacuum, and captures the content before and after the switch.
+class ConcurrentWriter {
   public:
-    explicit Meddler(std::uint64_t seed) : random_(seed) {}
+    explicit ConcurrentWriter(std::uint64_t seed) : random_(seed) {}
 
     bool at(Shard& shard, std::string_view name) {
         if (done || !name.starts_with("shard.vacuum.")) return false;
@@ -104,7 +104,7 @@ class Meddler {
             after = content_of(shard);
             done = true;
         } else {
-            replicas += name == "shard.vacuum.copy" ? 1 : 0;
+            copy_steps += name == "shard.vacuum.copy" ? 1 : 0;
             change(shard);
         }
         return false;
@@ -112,7 +112,7 @@ class Meddler {
 
     Content before;
     Content after;
-    int replicas = 0;
+    int copy_steps = 0;
     std::uint64_t changed = 0;
     std::atomic<bool> begun{false};
     std::atomic<bool> done{false};
@@ -121,7 +121,7 @@ class Meddler {
     void change(Shard& shard) {
         for (int i = 0; i < kChanges; ++i) {
             const auto result = apply(shard, random_change(random_));
-            // A change of a point that was deleted is refused.
+            // Changing a deleted point is rejected.
             if (!result.ok()) {
                 EXPECT_EQ(result.error().code, ErrorCode::kNotFound) << describe(result.error());
             }
@@ -132,19 +132,19 @@ class Meddler {
     Random random_;
 };
 
-TEST(VacuumTest, KeepsWhatIsWrittenMeanwhile) {
+TEST(VacuumTest, PreservesConcurrentWrites) {
     const auto seed = test_seed();
     SCOPED_TRACE(replay_command(seed));
     const auto directory = ::testing::TempDir() + "/vacuum_test";
     ASSERT_TRUE(Shard::destroy(directory).ok());
-    ShardTestEnv home;
-    Meddler meddler(seed);
+    ShardTestEnv env;
+    ConcurrentWriter writer(seed);
     std::atomic<Shard*> open_shard{nullptr};
     install_fault_handler([&](std::string_view name) {
         auto* shard = open_shard.load();
-        return shard != nullptr && meddler.at(*shard, name);
+        return shard != nullptr && writer.at(*shard, name);
     });
-    auto options = home.options(directory);
+    auto options = env.options(directory);
     options.config.optimizers.vacuum_min_vector_number = 100;
     options.checkpoint_log_bytes = 256 << 10;
     {
@@ -152,28 +152,28 @@ TEST(VacuumTest, KeepsWhatIsWrittenMeanwhile) {
         open_shard = shard.get();
         const auto payload =
             fmt::format(R"({{"big":"{}","k":1}})", std::string(kPayloadBytes, 'x'));
-        // Replaced points leave dead slots, until a checkpoint finds enough of them.
+        // Overwrite points until a checkpoint finds enough tombstones to start a vacuum.
         std::uint64_t written = 0;
         const auto rebuilt = [&] {
             std::vector<model::Point> points;
-            for (int i = 0; i < 20 && !meddler.begun; ++i)
+            for (int i = 0; i < 20 && !writer.begun; ++i)
                 points.push_back(test_point(1 + written++ % kPoints, 1, payload));
             if (!points.empty()) {
                 const auto result = apply(*shard, upsert(std::move(points)));
                 EXPECT_TRUE(result.ok());
             }
-            return meddler.done.load();
+            return writer.done.load();
         };
         EXPECT_TRUE(wait_until(rebuilt, kSeconds));
         shard->stop();
         open_shard = nullptr;
     }
     install_fault_handler({});
-    ASSERT_TRUE(meddler.done);
-    EXPECT_GE(meddler.replicas, 2);
-    EXPECT_GT(meddler.changed, 50U);
-    EXPECT_GT(meddler.before.size(), 50U);
-    expect_same(meddler.after, meddler.before);
+    ASSERT_TRUE(writer.done);
+    EXPECT_GE(writer.copy_steps, 2);
+    EXPECT_GT(writer.changed, 50U);
+    EXPECT_GT(writer.before.size(), 50U);
+    expect_same(writer.after, writer.before);
     auto shard = Shard::open(options).value();
     EXPECT_EQ(shard->info().failure, "");
     shard.reset();

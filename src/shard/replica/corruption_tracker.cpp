@@ -9,15 +9,16 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr const char* kDamagedFile = "damaged";
+constexpr const char* kCorruptionMarkerFile = "damaged";
 
 }  // namespace
 
-std::string CorruptionTracker::path() const { return directory_ + "/" + kDamagedFile; }
+std::string CorruptionTracker::path() const { return directory_ + "/" + kCorruptionMarkerFile; }
 
-void CorruptionTracker::note(const Error& reason) {
-    if (!found_) found_ = ReplicaCorruption{reason, replication::ProcessStart(Random::entropy() | 1)};
-    any_ = true;
+void CorruptionTracker::record(const Error& reason) {
+    if (!found_)
+        found_ = ReplicaCorruption{reason, replication::ProcessStart(Random::entropy() | 1)};
+    is_corrupt_ = true;
 }
 
 void CorruptionTracker::load() {
@@ -25,42 +26,42 @@ void CorruptionTracker::load() {
     const auto text = storage::read_file(path());
     if (!text.ok()) return;
     const std::lock_guard lock(mutex_);
-    note({ErrorCode::kChecksum, *text});
-    content_ = true;
+    record({ErrorCode::kChecksum, *text});
+    has_bad_content_ = true;
 }
 
 void CorruptionTracker::record_open_failure(const Error& reason) {
     if (self_ == PeerId()) return;
     const std::lock_guard lock(mutex_);
-    note(reason);
+    record(reason);
 }
 
 bool CorruptionTracker::record_bad_content(const Error& reason) {
     if (self_ == PeerId()) return false;
     {
         const std::lock_guard lock(mutex_);
-        if (std::exchange(content_, true)) return false;
-        note(reason);
+        if (std::exchange(has_bad_content_, true)) return false;
+        record(reason);
     }
-    log_error("shard", "damaged", "folder={} error={:?}", directory_, describe(reason));
-    const auto kept = storage::write_file_durably(path(), reason.message);
-    if (!kept.ok())
-        log_warn("shard", "damage_not_kept", "folder={} error={:?}", directory_,
-                 describe(kept.error()));
+    log_error("shard", "shard_corrupt", "directory={} error={:?}", directory_, describe(reason));
+    const auto saved = storage::write_file_durably(path(), reason.message);
+    if (!saved.ok())
+        log_warn("shard", "corruption_marker_not_saved", "directory={} error={:?}", directory_,
+                 describe(saved.error()));
     return true;
 }
 
 void CorruptionTracker::opened() {
     const std::lock_guard lock(mutex_);
-    if (content_) return;
+    if (has_bad_content_) return;
     found_.reset();
-    any_ = false;
+    is_corrupt_ = false;
 }
 
 void CorruptionTracker::forget() {
     const std::lock_guard lock(mutex_);
     found_.reset();
-    content_ = any_ = false;
+    has_bad_content_ = is_corrupt_ = false;
 }
 
 void CorruptionTracker::on_replica_set_changed(const replication::ReplicaSet& set) {
@@ -75,13 +76,13 @@ std::optional<ReplicaCorruption> CorruptionTracker::found() const {
 
 std::optional<Error> CorruptionTracker::open_blocker() const {
     const std::lock_guard lock(mutex_);
-    if (!found_ || !content_ || set_.in_sync(self_)) return std::nullopt;
+    if (!found_ || !has_bad_content_ || set_.in_sync(self_)) return std::nullopt;
     return found_->reason;
 }
 
 bool CorruptionTracker::is_corrupt_in_sync() const {
     const std::lock_guard lock(mutex_);
-    return found_ && content_ && set_.in_sync(self_);
+    return found_ && has_bad_content_ && set_.in_sync(self_);
 }
 
 bool CorruptionTracker::has_in_sync_peer() const {
@@ -95,7 +96,7 @@ bool CorruptionTracker::is_replaceable() const {
 }
 
 bool CorruptionTracker::others_serve_reads() const {
-    return any_.load(std::memory_order_relaxed) && is_replaceable();
+    return is_corrupt_.load(std::memory_order_relaxed) && is_replaceable();
 }
 
 std::optional<replication::ProcessStart> CorruptionTracker::released_start() const {

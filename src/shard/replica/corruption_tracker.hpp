@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether this copy is damaged, and what follows from that and from its place in the set: a damaged
-// member works on while it must, and closes once it is out; it may be replaced once a removal that
-// names the damage is committed, which voids whatever it promised. What was found in files that
-// open is kept in the shard's folder (`corrupt`), so that a restart does not forget it; it goes
-// with the folder. How to use: load() before the shard opens, on_replica_set_changed() with each set before
-// the replica hears of it. Thread safety: all methods; load(), record_bad_content() and forget() write or
-// read a file. Ownership: value. Errors: none; where the disk does not keep the note, it is found
-// again. Format: docs/formats/shard-store.md.
+// Tracks whether this replica is corrupt, and what follows from its place in the replica set. A
+// corrupt replica keeps running while it is in sync, and closes once it is not. It may be replaced
+// after a removal that names the incident has committed, which voids its acknowledgements.
+// Corruption in files that still open is recorded in the marker file `damaged`, so that it survives
+// a restart.
+// Usage: call load() before opening the shard, and on_replica_set_changed() before the replica sees
+// the set.
+// Thread safety: all methods are thread-safe. load() and record_bad_content() block on the disk.
+// Errors: none. If the marker cannot be written, the corruption is detected again later.
+// Format: docs/formats/shard-store.md.
 #pragma once
 
 #include <atomic>
@@ -21,47 +23,48 @@ namespace qdrantd::shard {
 
 class CorruptionTracker {
   public:
-    /// `self`: kNoPeer where there are no other copies; then nothing is ever noted.
+    /// `self` is kNoPeer for a standalone shard, for which nothing is recorded.
     CorruptionTracker(std::string directory, PeerId self, replication::ReplicaSet set)
         : directory_(std::move(directory)), self_(self), set_(std::move(set)) {}
 
     void load();
-    /// The files do not open.
+    /// Records that the files cannot be opened.
     void record_open_failure(const Error& reason);
-    /// The files open, and what is in them is wrong. False: it is known.
+    /// Records that the files open but their content is wrong. Returns false if already known.
     bool record_bad_content(const Error& reason);
-    /// The files opened after all.
+    /// Clears an open failure.
     void opened();
-    /// Others take the place of these files.
+    /// Clears everything, because the files have been replaced.
     void forget();
     void on_replica_set_changed(const replication::ReplicaSet& set);
 
     [[nodiscard]] std::optional<ReplicaCorruption> found() const;
-    /// It is wrong and out of the set: it must not be opened as it is.
+    /// Returns an error if the content is wrong and the replica is out of sync, so it must not
+    /// open.
     [[nodiscard]] std::optional<Error> open_blocker() const;
-    /// It is wrong and in the set: whoever put it there takes it as it is.
+    /// Returns whether the content is wrong but the replica is in sync, and must serve as it is.
     [[nodiscard]] bool is_corrupt_in_sync() const;
-    /// This copy is in the set, and so is another one.
+    /// Returns whether this replica and at least one other are in sync.
     [[nodiscard]] bool has_in_sync_peer() const;
     /// Another replica is in sync, so this one can be replaced.
     [[nodiscard]] bool is_replaceable() const;
-    /// Another member answers in its place.
+    /// Returns whether this replica is corrupt and another in-sync replica can serve instead.
     [[nodiscard]] bool others_serve_reads() const;
-    /// The name of the damage, once nothing that this copy promised counts any more.
+    /// Returns the id of the incident once this replica's acknowledgements have been voided.
     [[nodiscard]] std::optional<replication::ProcessStart> released_start() const;
 
   private:
     [[nodiscard]] std::string path() const;
-    /// REQUIRES: the lock is held.
-    void note(const Error& reason);
+    /// REQUIRES: `mutex_` is held.
+    void record(const Error& reason);
 
     const std::string directory_;
     const PeerId self_;
-    std::atomic<bool> any_{false};  // found_ is there; for who asks often
+    std::atomic<bool> is_corrupt_{false};  // mirrors found_ for the read path
     mutable std::mutex mutex_;
     replication::ReplicaSet set_;
     std::optional<ReplicaCorruption> found_;
-    bool content_ = false;
+    bool has_bad_content_ = false;
 };
 
 }  // namespace qdrantd::shard

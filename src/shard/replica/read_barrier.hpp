@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What reads look at without the writer's lane: whether everything in this copy's log is applied,
-// as of the set of replicas it was found for. How to use: the lane publish()es, before anything
-// that rests on what it logged leaves; who hands in a new set invalidate()s first, so that nothing
-// found for the older one counts. A read takes a look, then asks for the lease, then looks whether
-// the generation is the same. Thread safety: all methods. Invariant: a generation belongs to one
-// set.
+// Lets reads check, without going through the writer's strand, whether this replica has applied its
+// whole log. The state belongs to a generation, and each generation to one replica set.
+// Usage: the strand calls publish() before it sends anything that depends on new log entries. A new
+// set calls invalidate() first. A read calls poll(), checks the lease, and then confirms that the
+// generation is unchanged.
+// Thread safety: all methods are thread-safe.
 #pragma once
 
 #include <atomic>
@@ -29,7 +29,7 @@ class ReadBarrier {
         while (!value_.compare_exchange_weak(value, packed(value / kStates + 1, State::kPending)))
             ;
     }
-    /// Nothing where the generation is another one by now.
+    /// Has no effect if the generation has changed.
     void publish(std::uint64_t generation, State state) {
         auto value = value_.load();
         while (value / kStates == generation &&

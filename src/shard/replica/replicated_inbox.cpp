@@ -7,12 +7,15 @@ namespace qdrantd::shard {
 
 namespace {
 
-Error too_many() { return {ErrorCode::kUnavailable, "too much waits for the shard", 1}; }
+Error inbox_full() {
+    return {ErrorCode::kUnavailable, "too many tasks are waiting for the shard", 1};
+}
 
-/// Peers of one machine need not wake at the same instants.
+/// A random phase per process keeps peers on one machine from waking at the same instants.
 Duration phase_of(Duration tick) {
-    static const auto chance = Random::entropy();
-    return Duration(static_cast<Duration::rep>(chance % static_cast<std::uint64_t>(tick.count())));
+    static const auto random_offset = Random::entropy();
+    return Duration(
+        static_cast<Duration::rep>(random_offset % static_cast<std::uint64_t>(tick.count())));
 }
 
 }  // namespace
@@ -31,7 +34,7 @@ std::size_t ReplicatedInbox::bytes_of(const replication::Message& message) {
 
 bool ReplicatedInbox::wake_strand() {
     if (closed_ || waking_) return !closed_;
-    // Under the lock, so that close() waits for it.
+    // Call it under the lock, so that close() waits for it.
     waking_ = options_.wake().ok();
     return waking_;
 }
@@ -44,7 +47,7 @@ void ReplicatedInbox::put(replication::Message message) {
     if (closed_ || (full && !inputs_.messages.empty())) return;
     message_bytes_ += bytes;
     inputs_.messages.push_back(std::move(message));
-    // The next tick finds it where the lane has no room.
+    // If the strand cannot be scheduled now, the next tick picks the message up.
     wake_strand();
 }
 
@@ -52,14 +55,14 @@ void ReplicatedInbox::put_set(const replication::ReplicaSet& set) {
     const std::lock_guard lock(mutex_);
     if (set.version <= set_.version) return;
     set_ = set;
-    mark_.invalidate();
+    read_barrier_.invalidate();
     wake_strand();
 }
 
-void ReplicatedInbox::put_majority(bool seen) {
+void ReplicatedInbox::put_quorum(bool available) {
     const std::lock_guard lock(mutex_);
-    if (majority_ == seen) return;
-    majority_ = inputs_.majority = seen;
+    if (quorum_ == available) return;
+    quorum_ = inputs_.quorum = available;
     wake_strand();
 }
 
@@ -77,11 +80,11 @@ void ReplicatedInbox::put_read(Reply<bool> reply) {
 }
 
 Status ReplicatedInbox::put(ReplicaTask task) {
-    // Destroyed after the lock where it is not taken.
+    // Declared before the lock, so that a rejected task is destroyed outside it.
     auto held = std::move(task);
     const std::lock_guard lock(mutex_);
     if (closed_) return Error{ErrorCode::kUnavailable, "the shard is stopping"};
-    if (inputs_.tasks.size() >= options_.tasks_max) return too_many();
+    if (inputs_.tasks.size() >= options_.tasks_max) return inbox_full();
     inputs_.tasks.push_back(std::move(held));
     wake_strand();
     return {};
@@ -89,21 +92,21 @@ Status ReplicatedInbox::put(ReplicaTask task) {
 
 void ReplicatedInbox::wake() {
     const std::lock_guard lock(mutex_);
-    // A turn that failed before take() would be waited for without end.
+    // A step that failed before take() would otherwise leave the flag set forever.
     waking_ = false;
     wake_strand();
 }
 
 void ReplicatedInbox::close() {
-    ReplicaInputs left;
+    ReplicaInputs pending;
     {
         const std::lock_guard lock(mutex_);
         closed_ = true;
         if (armed_) Timer::instance().cancel(armed_->ticket);
-        mark_.invalidate();
-        std::swap(left, inputs_);
+        read_barrier_.invalidate();
+        std::swap(pending, inputs_);
     }
-    for (auto& read : left.reads)
+    for (auto& read : pending.reads)
         read.complete(false);
 }
 
@@ -116,11 +119,12 @@ ReplicaInputs ReplicatedInbox::take() {
     return inputs;
 }
 
-std::optional<VersionedReplicaSet> ReplicatedInbox::newer_set(std::optional<std::uint64_t> generation) const {
+std::optional<VersionedReplicaSet> ReplicatedInbox::newer_set(
+    std::optional<std::uint64_t> generation) const {
     const std::lock_guard lock(mutex_);
-    const auto now = mark_.poll().generation;
-    if (generation == now) return std::nullopt;
-    return VersionedReplicaSet{set_, now};
+    const auto current = read_barrier_.poll().generation;
+    if (generation == current) return std::nullopt;
+    return VersionedReplicaSet{set_, current};
 }
 
 void ReplicatedInbox::start() {
@@ -148,10 +152,10 @@ void ReplicatedInbox::arm(TimePoint when) {
 
 void ReplicatedInbox::on_tick(std::uint64_t number) {
     const std::lock_guard lock(mutex_);
-    // Another one was set when this one had begun.
+    // The timer was rearmed after this callback had started.
     if (closed_ || !armed_ || armed_->number != number) return;
     armed_.reset();
-    // The lane tells when the next one is to come; without room for it that is seen here.
+    // The step arms the next tick. If no step could be scheduled, arm it here.
     if (!wake_strand()) arm(SystemClock::instance().now() + options_.tick);
 }
 

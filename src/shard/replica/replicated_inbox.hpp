@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What waits for the writer of a replicated shard, and the clock that ticks it. How to use: put in
-// from any thread; each has the lane run soon, which take()s everything and tells finish_step() at the
-// end of its turn, whether or not it succeeded. When ticks come: tick_clock.hpp. close() when the
-// lane has ended.
-// Thread safety: all methods. Ownership: make it shared; the timer holds it weakly. Errors: none;
-// what does not fit is dropped (messages) or answered (reads, tasks).
+// The pending inputs of a replicated shard's writer, and the timer that ticks it (tick_clock.hpp).
+// Usage: any thread adds inputs, which wakes the writer's strand. In each step the strand calls
+// take(), and finally finish_step(), even after a failure. Call close() once the strand has ended.
+// Thread safety: all methods are thread-safe.
+// Ownership: create it with make_shared, because the timer holds a weak pointer.
+// Errors: when the inbox is full, messages are dropped, and reads and tasks are rejected.
 #pragma once
 
 #include <functional>
@@ -24,18 +24,19 @@
 
 namespace qdrantd::shard {
 
-/// Run on the lane; null while the shard is not open. Destroyed unrun when the shard stops.
+/// Runs on the strand, with null while the shard is not open. If the shard stops first, the task is
+/// destroyed without running.
 using ReplicaTask = UniqueFunction<void(replication::Replica*)>;
 
 struct ReplicaInputs {
-    std::uint32_t ticks = 0;  // to be carried out before all others
+    std::uint32_t ticks = 0;  // processed before all other inputs
     std::vector<replication::Message> messages;
-    std::optional<bool> majority;
+    std::optional<bool> quorum;
     std::vector<ReplyGuard<bool>> reads;
     std::vector<ReplicaTask> tasks;
 };
 
-/// A set and the generation of the mark that belongs to it.
+/// A replica set and its generation in the ReadBarrier.
 struct VersionedReplicaSet {
     replication::ReplicaSet set;
     std::uint64_t generation = 0;
@@ -44,7 +45,7 @@ struct VersionedReplicaSet {
 class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
   public:
     struct Options {
-        std::function<Status()> wake;  // has the lane take(); must not block
+        std::function<Status()> wake;  // schedules a step; must not block
         Duration tick = std::chrono::milliseconds(100);
         std::size_t messages_max = 4096;
         std::size_t message_bytes_max = 64UL << 20;
@@ -57,23 +58,24 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
     void start();
     void put(replication::Message message);
     void put_set(const replication::ReplicaSet& set);
-    /// Wakes the lane only where it is news.
-    void put_majority(bool seen);
-    /// Answered with false where there are too many.
+    /// Wakes the strand only if the value has changed.
+    void put_quorum(bool available);
+    /// Replies false if too many reads are waiting.
     void put_read(Reply<bool> reply);
-    /// An error: dropped.
+    /// On error, the task is destroyed.
     Status put(ReplicaTask task);
-    /// Has the lane run.
+    /// Schedules a step.
     void wake();
     void close();
 
     ReplicaInputs take();
-    /// The lane's turn ended. `quiesce_ticks`: in so many ticks at most it must come again, whatever is put
-    /// in; 1 where the copy does not rest.
+    /// Ends a step. The next one is due within `quiesce_ticks` ticks, which is 1 unless the replica
+    /// is quiescent.
     void finish_step(std::uint32_t quiesce_ticks);
-    /// The set, where it is newer than `known`.
-    [[nodiscard]] std::optional<VersionedReplicaSet> newer_set(std::optional<std::uint64_t> generation) const;
-    [[nodiscard]] ReadBarrier& mark() { return mark_; }
+    /// Returns the set, unless it still has this `generation`.
+    [[nodiscard]] std::optional<VersionedReplicaSet> newer_set(
+        std::optional<std::uint64_t> generation) const;
+    [[nodiscard]] ReadBarrier& read_barrier() { return read_barrier_; }
 
   private:
     struct Armed {
@@ -82,22 +84,22 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
         std::uint64_t number = 0;
     };
     void on_tick(std::uint64_t number);
-    /// REQUIRES: the lock is held, for the next as well.
+    /// REQUIRES: `mutex_` is held, for arm() and wake_strand().
     void arm(TimePoint when);
     bool wake_strand();
     [[nodiscard]] static std::size_t bytes_of(const replication::Message& message);
 
     const Options options_;
-    ReadBarrier mark_;
+    ReadBarrier read_barrier_;
     mutable std::mutex mutex_;
     ReplicaInputs inputs_;
     std::size_t message_bytes_ = 0;
     replication::ReplicaSet set_;
-    std::optional<bool> majority_;  // as put in last
+    std::optional<bool> quorum_;  // the last value received
     TickClock clock_;
     std::optional<Armed> armed_;
     std::uint64_t timer_generation_ = 0;
-    bool waking_ = false;  // the lane will take()
+    bool waking_ = false;  // whether a step is already scheduled
     bool closed_ = false;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard's copies over real stores: what clients were told lasts, and copies stay equal.
+// Tests replicas on real stores: acknowledged writes survive, and the replicas stay equal.
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/fault_point.hpp>
@@ -7,15 +7,14 @@
 #include <qdrantd/storage/rocksdb_store.hpp>
 
 #include "shard/log/log_record.hpp"
-#include "shard/testing/replicated_fixture.hpp"
 #include "shard/shard_data.hpp"
+#include "shard/testing/replicated_fixture.hpp"
 
 namespace qdrantd::shard {
 namespace {
 
 using model::PointId;
 using replication::ReplicaState;
-using Kind = WriteFailure::Kind;
 
 model::UpdateOperation put(std::uint64_t first, std::uint64_t last, float value = 1) {
     std::vector<model::Point> points;
@@ -44,43 +43,43 @@ void start_all(ReplicaGroup& replicas) {
         replicas.start(i);
 }
 
-bool reigns(ReplicaGroup& replicas, std::size_t i) {
+bool is_primary(ReplicaGroup& replicas, std::size_t i) {
     const auto report = replicas.shard(i).report();
     return replicas.set().primary == PeerId(i) && report &&
            replicas.set().primary_start == report->start;
 }
 
-TEST(ReplicatedShard, TheOnlyCopyLogsAndAppliesAtOnce) {
+TEST(ReplicatedShard, SingleReplicaLogsAndAppliesTogether) {
     ReplicaGroup replicas(1, 1);
     replicas.start(1);
     ASSERT_TRUE(replicas.write(put(1, 10)).ok());
     ASSERT_TRUE(replicas.write(patch_all(R"({"b":2})")).ok());
     EXPECT_EQ(replicas.count(1), 10U);
     EXPECT_EQ(payload_of(replicas.shard(1), 3), R"({"a":1,"b":2})");
-    EXPECT_TRUE(replicas.settled(1));
+    EXPECT_TRUE(replicas.can_serve_reads(1));
     const auto missing = replicas.write(model::ClearPayload{std::vector{PointId(77)}});
     EXPECT_EQ(missing.error().code, ErrorCode::kNotFound);
-    // Told after an entry that shows that the copy reigns.
+    // The error was returned after a no-op entry had proved that the replica is the primary.
     EXPECT_EQ(replicas.applied(1), OpSeq(4));
     replicas.stop(1, false);
     replicas.start(1);
-    // Another start does not go on with the reign; the controller promotes it anew.
+    // A new process does not resume the term, so the controller promotes it again.
     ASSERT_TRUE(replicas.write(put(11, 12)).ok());
     EXPECT_GT(replicas.set().epoch, Epoch(1));
     EXPECT_EQ(replicas.count(1), 12U);
 }
 
-TEST(ReplicatedShard, CopiesAreEqualOverABadNetwork) {
+TEST(ReplicatedShard, ReplicasConvergeOverAnUnreliableNetwork) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
     replicas.set_unreliable(0.05, 0.2);
-    std::vector<std::future<Result<model::UpdateResult>>> answers;
+    std::vector<std::future<Result<model::UpdateResult>>> responses;
     ASSERT_TRUE(replicas.write(put(1, 5)).ok());
     for (std::uint64_t i = 0; i < 40; ++i)
-        answers.push_back(
+        responses.push_back(
             replicas.send_to(1, put(i, i + 3, static_cast<float>(i)), {9, i + 1}, i % 2 == 0));
-    for (auto& answer : answers) {
-        const auto result = answer.get();
+    for (auto& response : responses) {
+        const auto result = response.get();
         ASSERT_TRUE(result.ok()) << describe(result.error());
     }
     ASSERT_TRUE(replicas.write(patch_all(R"({"c":3})")).ok());
@@ -91,42 +90,43 @@ TEST(ReplicatedShard, CopiesAreEqualOverABadNetwork) {
     EXPECT_EQ(payload_of(replicas.shard(3), 9), R"({"a":1,"c":3})");
 }
 
-TEST(ReplicatedShard, WhoDoesNotReignSaysWhoDoes) {
+TEST(ReplicatedShard, FollowerRejectsWriteAndNamesThePrimary) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 1)).ok());
-    const auto refused = replicas.try_write(2, put(2, 2), {});
-    ASSERT_FALSE(refused.ok());
-    const auto failure = WriteFailure::of(refused.error());
+    const auto rejected = replicas.try_write(2, put(2, 2), {});
+    ASSERT_FALSE(rejected.ok());
+    const auto failure = WriteFailure::of(rejected.error());
     ASSERT_TRUE(failure);
-    EXPECT_EQ(failure->kind, Kind::kRejected);
+    EXPECT_EQ(failure->kind, WriteFailure::Kind::kRejected);
     EXPECT_EQ(failure->primary, PeerId(1));
 }
 
-TEST(ReplicatedShard, ATakeoverKeepsWhatWasAcknowledgedAndCutsTheRest) {
+TEST(ReplicatedShard, FailoverKeepsAcknowledgedWritesAndTruncatesTheRest) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 20)).ok());
-    replicas.cut(1, true);
+    replicas.set_partitioned(1, true);
     const auto appended = replicas.shard(1).report()->appended.seq;
-    auto alone = replicas.send_to(1, put(500, 500), {9, 1});
+    auto partitioned_write = replicas.send_to(1, put(500, 500), {9, 1});
     EXPECT_TRUE(wait_until([&] { return replicas.shard(1).report()->appended.seq > appended; }));
-    EXPECT_TRUE(replicas.reach([&] { return replicas.set().primary != PeerId(1); }));
+    EXPECT_TRUE(replicas.drive_until([&] { return replicas.set().primary != PeerId(1); }));
     EXPECT_FALSE(replicas.set().in_sync(PeerId(1)));
     ASSERT_TRUE(replicas.write(put(21, 30)).ok());
-    replicas.cut(1, false);
-    EXPECT_EQ(WriteFailure::of(alone.get().error())->kind, Kind::kUnknown);
+    replicas.set_partitioned(1, false);
+    EXPECT_EQ(WriteFailure::of(partitioned_write.get().error())->kind,
+              WriteFailure::Kind::kUnknown);
     ASSERT_TRUE(replicas.set_state(1, ReplicaState::kCatchingUp));
     replicas.expect_equal({1, 2, 3});
     EXPECT_EQ(replicas.count(1), 30U);
     EXPECT_EQ(payload_of(replicas.shard(1), 500), "none");
-    // The same write, asked again, is one that nobody knows.
+    // No replica knows the id any more, so the retry is executed as a new write.
     ASSERT_TRUE(replicas.write(put(500, 500), {9, 1}).ok());
-    EXPECT_TRUE(replicas.settled(2));
+    EXPECT_TRUE(replicas.can_serve_reads(2));
     EXPECT_EQ(replicas.count(2), 31U);
 }
 
-TEST(ReplicatedShard, ARetryIsDoneOnceAcrossATakeover) {
+TEST(ReplicatedShard, DeduplicatesRetryAcrossFailover) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
@@ -134,7 +134,7 @@ TEST(ReplicatedShard, ARetryIsDoneOnceAcrossATakeover) {
     ASSERT_TRUE(first.ok());
     ASSERT_TRUE(replicas.write(patch_all(R"({"k":2})"), {9, 2}).ok());
     replicas.stop(1, true);
-    EXPECT_TRUE(replicas.reach([&] { return replicas.set().primary != PeerId(1); }));
+    EXPECT_TRUE(replicas.drive_until([&] { return replicas.set().primary != PeerId(1); }));
     const auto again = replicas.write(patch_all(R"({"k":1})"), {9, 1});
     ASSERT_TRUE(again.ok()) << describe(again.error());
     EXPECT_EQ(again->operation_id, first->operation_id);
@@ -142,7 +142,7 @@ TEST(ReplicatedShard, ARetryIsDoneOnceAcrossATakeover) {
     EXPECT_EQ(payload_of(replicas.shard(2), 1), R"({"a":1,"k":2})");
 }
 
-TEST(ReplicatedShard, ACopyCatchesUpFromTheLog) {
+TEST(ReplicatedShard, ReplicaCatchesUpFromTheLog) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
@@ -156,7 +156,7 @@ TEST(ReplicatedShard, ACopyCatchesUpFromTheLog) {
     EXPECT_EQ(replicas.peer(1).port.transfers.load(), 0);
 }
 
-TEST(ReplicatedShard, ADamagedRecordIsToldWhenACopyNeedsIt) {
+TEST(ReplicatedShard, ReportsCorruptRecordWhenAReplicaNeedsIt) {
     ReplicaGroup replicas(2, 2);
     replicas.start(1);
     replicas.start(2);
@@ -168,18 +168,18 @@ TEST(ReplicatedShard, ADamagedRecordIsToldWhenACopyNeedsIt) {
     replicas.stop(1, false);
     storage::SharedResources shared({});
     corrupt_record(replicas.peer(1).directory, shared, OpSeq(last.value + 3));
-    // The checkpoint covers it, so the copy serves.
+    // The checkpoint covers the record, so the replica opens and serves.
     replicas.start(1);
     ASSERT_TRUE(replicas.write(put(30, 30)).ok());
     EXPECT_EQ(replicas.count(1), 14U);
     EXPECT_FALSE(replicas.shard(1).corruption().has_value());
     replicas.start(2);
     ASSERT_TRUE(replicas.set_state(2, ReplicaState::kCatchingUp));
-    EXPECT_TRUE(replicas.reach([&] { return replicas.shard(1).corruption().has_value(); }));
+    EXPECT_TRUE(replicas.drive_until([&] { return replicas.shard(1).corruption().has_value(); }));
     EXPECT_EQ(replicas.count(1), 14U);
 }
 
-TEST(ReplicatedShard, AnOperationOfSeveralEffectsIsOneForItsClient) {
+TEST(ReplicatedShard, OperationWithSeveralMutationsIsDeduplicatedAsOne) {
     ReplicaGroup replicas(2, 2);
     for (std::size_t i = 1; i <= 2; ++i) {
         replicas.peer(i).change = [](ShardOptions& options) {
@@ -200,41 +200,41 @@ TEST(ReplicatedShard, AnOperationOfSeveralEffectsIsOneForItsClient) {
     replicas.expect_equal({1, 2});
 }
 
-TEST(ReplicatedShard, AConditionIsAnsweredOnce) {
+TEST(ReplicatedShard, EvaluatesConditionOnce) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
-    std::vector<std::future<Result<model::UpdateResult>>> answers;
+    std::vector<std::future<Result<model::UpdateResult>>> responses;
     ASSERT_TRUE(replicas.write(put(1, 1)).ok());
     for (std::uint64_t i = 1; i <= 8; ++i) {
         model::UpsertPoints insert = upsert({test_point(50, 1, fmt::format(R"({{"n":{}}})", i))});
         insert.mode = model::UpdateMode::kInsertOnly;
-        answers.push_back(replicas.send_to(1, insert, {9, i}));
+        responses.push_back(replicas.send_to(1, insert, {9, i}));
     }
-    for (auto& answer : answers)
-        ASSERT_TRUE(answer.get().ok());
+    for (auto& response : responses)
+        ASSERT_TRUE(response.get().ok());
     EXPECT_EQ(payload_of(replicas.shard(1), 50), R"({"n":1})");
     replicas.expect_equal({1, 2, 3});
 }
 
-TEST(ReplicatedShard, ReadsAskForTheLeaseAndTheSet) {
+TEST(ReplicatedShard, ReadsRequireLeaseAndInSyncMembership) {
     ReplicaGroup replicas(3, 2);
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
-    EXPECT_TRUE(replicas.settled(1));
-    EXPECT_TRUE(replicas.settled(2));
+    EXPECT_TRUE(replicas.can_serve_reads(1));
+    EXPECT_TRUE(replicas.can_serve_reads(2));
     EXPECT_EQ(replicas.count(2), 3U);
     replicas.peer(2).port.leased = false;
-    EXPECT_FALSE(replicas.settled(2));
+    EXPECT_FALSE(replicas.can_serve_reads(2));
     replicas.expect_equal({1, 3});
-    EXPECT_TRUE(replicas.settled(3));
+    EXPECT_TRUE(replicas.can_serve_reads(3));
     replicas.stop(2, true);
-    EXPECT_TRUE(replicas.reach([&] { return !replicas.set().in_sync(PeerId(2)); }));
+    EXPECT_TRUE(replicas.drive_until([&] { return !replicas.set().in_sync(PeerId(2)); }));
     replicas.peer(2).port.leased = true;
     replicas.start(2);
-    EXPECT_FALSE(replicas.settled(2));
+    EXPECT_FALSE(replicas.can_serve_reads(2));
 }
 
-TEST(ReplicatedShard, WithoutAMajorityAWriteFailsInTime) {
+TEST(ReplicatedShard, WriteFailsPromptlyWithoutQuorum) {
     ReplicaGroup replicas(2, 2);
     replicas.start(1);
     replicas.start(2);
@@ -245,40 +245,40 @@ TEST(ReplicatedShard, WithoutAMajorityAWriteFailsInTime) {
     const auto result = replicas.send_to(1, put(2, 2)).get();
     ASSERT_FALSE(result.ok());
     ASSERT_TRUE(WriteFailure::of(result.error())) << describe(result.error());
-    EXPECT_EQ(WriteFailure::of(result.error())->kind, Kind::kNoMajority);
+    EXPECT_EQ(WriteFailure::of(result.error())->kind, WriteFailure::Kind::kNoMajority);
     replicas.commits = true;
     ASSERT_TRUE(replicas.write(put(3, 3)).ok());
-    // What was not confirmed then is now.
+    // The write that was uncommitted earlier has now committed too.
     EXPECT_EQ(replicas.count(1), 3U);
 }
 
-TEST(ReplicatedShard, ACopyWithAFullDiskLeavesTheSet) {
+TEST(ReplicatedShard, ReplicaWithFullDiskLeavesTheSet) {
     storage::FaultInjectionDisk disk(fast_test_directory("replicated_3"));
     {
         ReplicaGroup replicas(3, 3);
-        replicas.peer(3).home = std::make_unique<ShardTestEnv>(disk.env());
+        replicas.peer(3).env = std::make_unique<ShardTestEnv>(disk.env());
         start_all(replicas);
         ASSERT_TRUE(replicas.write(put(1, 3)).ok());
         disk.set_full(true);
         ASSERT_TRUE(replicas.write(put(4, 6)).ok());
         EXPECT_FALSE(replicas.set().in_sync(PeerId(3)));
-        EXPECT_TRUE(replicas.settled(1));
-        EXPECT_FALSE(replicas.settled(3));
+        EXPECT_TRUE(replicas.can_serve_reads(1));
+        EXPECT_FALSE(replicas.can_serve_reads(3));
         disk.set_full(false);
         ASSERT_TRUE(replicas.set_state(3, ReplicaState::kCatchingUp));
         replicas.expect_equal({1, 2, 3});
     }
 }
 
-/// Copies, one of which loses its power at some step of its disk.
+/// Cuts the power of one replica at the given disk step.
 void lose_power_once(std::size_t victim, std::uint64_t step) {
-    SCOPED_TRACE(fmt::format("copy {} loses its power at step {}", victim, step));
+    SCOPED_TRACE(fmt::format("replica {} loses power at step {}", victim, step));
     constexpr std::uint64_t kWrites = 25;
     const auto directory = fast_test_directory(fmt::format("replicated_{}", victim));
     auto disk = std::make_unique<storage::FaultInjectionDisk>(directory);
     ReplicaGroup replicas(3, 3);
     Random random(step);
-    replicas.peer(victim).home = std::make_unique<ShardTestEnv>(disk->env());
+    replicas.peer(victim).env = std::make_unique<ShardTestEnv>(disk->env());
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 1)).ok());
     disk->power_off_at(step);
@@ -289,13 +289,13 @@ void lose_power_once(std::size_t victim, std::uint64_t step) {
     }
     disk->power_off();
     replicas.stop(victim, true);
-    EXPECT_TRUE(replicas.reach([&] { return replicas.set().primary != PeerId(victim); }));
-    replicas.peer(victim).home.reset();
+    EXPECT_TRUE(replicas.drive_until([&] { return replicas.set().primary != PeerId(victim); }));
+    replicas.peer(victim).env.reset();
     disk->write_image(directory + ".image", random);
     disk.reset();
     std::filesystem::remove_all(directory);
     std::filesystem::rename(directory + ".image", directory);
-    replicas.peer(victim).home = std::make_unique<ShardTestEnv>();
+    replicas.peer(victim).env = std::make_unique<ShardTestEnv>();
     replicas.start(victim);
     EXPECT_EQ(replicas.shard(victim).info().failure, "");
     replicas.expect_equal({1, 2, 3});
@@ -311,7 +311,7 @@ TEST(ReplicatedShard, PowerLossAtAnyStepLosesNothing) {
     if (HasFailure()) printf("%s\n", replay_command(seed).c_str());
 }
 
-TEST(ReplicatedShard, AnotherBootRaisesDoubt) {
+TEST(ReplicatedShard, FencesAfterUncleanStopAndReboot) {
     ReplicaGroup replicas(3, 3);
     for (std::size_t i = 1; i <= 3; ++i) {
         replicas.peer(i).change = [](ShardOptions& options) {
@@ -320,10 +320,10 @@ TEST(ReplicatedShard, AnotherBootRaisesDoubt) {
         replicas.start(i);
     }
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
-    // In order: nothing to doubt, whatever the boot.
+    // After a clean stop, a reboot does not fence the replica.
     replicas.stop(3, false);
     replicas.peer(3).boot_id = "another";
-    replicas.cut(3, true);
+    replicas.set_partitioned(3, true);
     replicas.start(3);
     EXPECT_TRUE(wait_until([&] { return replicas.shard(3).report().has_value(); }));
     EXPECT_FALSE(replicas.shard(3).report()->fenced);
@@ -331,8 +331,8 @@ TEST(ReplicatedShard, AnotherBootRaisesDoubt) {
     replicas.peer(3).boot_id = "a third";
     const auto before = replicas.set().find(PeerId(3))->incarnation;
     replicas.start(3);
-    replicas.cut(3, false);
-    EXPECT_TRUE(replicas.reach([&] {
+    replicas.set_partitioned(3, false);
+    EXPECT_TRUE(replicas.drive_until([&] {
         const auto set = replicas.set();
         const auto report = replicas.shard(3).report();
         return set.find(PeerId(3))->incarnation > before && report && !report->fenced;
@@ -341,11 +341,11 @@ TEST(ReplicatedShard, AnotherBootRaisesDoubt) {
     replicas.expect_equal({1, 2, 3});
 }
 
-TEST(ReplicatedShard, WhatTakesThePlaceOfLostFilesDoubts) {
+TEST(ReplicatedShard, FencesReplacementOfLostFiles) {
     ReplicaGroup replicas(3, 2);
     start_all(replicas);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
-    // It has answered, and its admission is on the way.
+    // The replica has acknowledged entries, and its admission to the set is pending.
     replicas.commits = false;
     EXPECT_TRUE(wait_until([&] {
         const auto report = replicas.shard(3).report();
@@ -353,13 +353,15 @@ TEST(ReplicatedShard, WhatTakesThePlaceOfLostFilesDoubts) {
     }));
     replicas.stop(3, true);
     std::filesystem::remove_all(replicas.peer(3).directory);
-    replicas.peer(3).change = [](ShardOptions& options) { options.replication->replaces_lost_files = true; };
+    replicas.peer(3).change = [](ShardOptions& options) {
+        options.replication->replaces_lost_files = true;
+    };
     const auto before = replicas.set().find(PeerId(3))->incarnation;
     replicas.start(3);
     EXPECT_TRUE(wait_until([&] { return replicas.shard(3).report().has_value(); }));
     EXPECT_TRUE(replicas.shard(3).report()->fenced);
     replicas.commits = true;
-    EXPECT_TRUE(replicas.reach([&] {
+    EXPECT_TRUE(replicas.drive_until([&] {
         const auto report = replicas.shard(3).report();
         return replicas.set().find(PeerId(3))->incarnation > before && !report->fenced;
     }));
@@ -367,7 +369,7 @@ TEST(ReplicatedShard, WhatTakesThePlaceOfLostFilesDoubts) {
     replicas.expect_equal({1, 2, 3});
 }
 
-TEST(ReplicatedShard, AReopenedPrimaryDoesNotGoOnWithItsReign) {
+TEST(ReplicatedShard, ReopenedPrimaryStartsANewTerm) {
     ReplicaGroup replicas(1, 1);
     replicas.start(1);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
@@ -376,7 +378,7 @@ TEST(ReplicatedShard, AReopenedPrimaryDoesNotGoOnWithItsReign) {
     install_fault_handler([&](std::string_view name) {
         return name == "shard.batch.after" && faults.fetch_sub(1) > 0;
     });
-    // It is on the disk when the files are opened anew, so that the retry finds it done.
+    // The write is on disk when the shard reopens, so the retry is deduplicated.
     const auto written = replicas.write(patch_all(R"({"k":1})"), {9, 1});
     install_fault_handler({});
     ASSERT_TRUE(written.ok()) << describe(written.error());
@@ -388,7 +390,7 @@ TEST(ReplicatedShard, AReopenedPrimaryDoesNotGoOnWithItsReign) {
     EXPECT_EQ(payload_of(replicas.shard(1), 3), R"({"a":1,"k":1})");
 }
 
-TEST(ReplicatedShard, AnOnlyCopyThatRestedGoesOnWithItsReign) {
+TEST(ReplicatedShard, IdleSingleReplicaResumesItsTerm) {
     ReplicaGroup replicas(2, 1);
     replicas.start(1);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
@@ -403,13 +405,13 @@ TEST(ReplicatedShard, AnOnlyCopyThatRestedGoesOnWithItsReign) {
             options.replication->resumes_term = true;
         };
         replicas.start(1);
-        // At once, and without any help of consensus.
-        EXPECT_TRUE(replicas.settled(1));
+        // It serves immediately, without consensus.
+        EXPECT_TRUE(replicas.can_serve_reads(1));
         const auto written = replicas.try_write(1, put(10 * round, 10 * round + 2), {9, round});
         ASSERT_TRUE(written.ok()) << describe(written.error());
         EXPECT_EQ(replicas.shard(1).report()->start, before->start);
         EXPECT_EQ(replicas.set().epoch, Epoch(1));
-        // It knows what it did before.
+        // It still deduplicates retries.
         const auto again = replicas.try_write(1, put(10 * round, 10 * round + 2), {9, round});
         ASSERT_TRUE(again.ok()) << describe(again.error());
         EXPECT_EQ(again->operation_id, written->operation_id);
@@ -419,89 +421,82 @@ TEST(ReplicatedShard, AnOnlyCopyThatRestedGoesOnWithItsReign) {
     EXPECT_EQ(replicas.count(2), 18U);
 }
 
-TEST(ReplicatedShard, AHandOverMovesTheReignWithoutAnError) {
+TEST(ReplicatedShard, TransfersLeadershipWithoutErrors) {
     ReplicaGroup replicas(2, 2);
     replicas.start(1);
     replicas.start(2);
     ASSERT_TRUE(replicas.write(put(1, 3)).ok());
     std::promise<bool> begun;
-    replicas.shard(1).transfer_leadership(PeerId(2),
-                              [&](const Status& status) { begun.set_value(status.ok()); });
+    replicas.shard(1).transfer_leadership(
+        PeerId(2), [&](const Status& status) { begun.set_value(status.ok()); });
     EXPECT_TRUE(begun.get_future().get());
-    EXPECT_TRUE(wait_until([&] { return reigns(replicas, 2); }));
+    EXPECT_TRUE(wait_until([&] { return is_primary(replicas, 2); }));
     EXPECT_EQ(replicas.set().in_sync_count(), 2U);
     ASSERT_TRUE(replicas.write(put(4, 5)).ok());
     replicas.expect_equal({1, 2});
 }
 
-TEST(ReplicatedShard, AWholeStateIsInstalledWhereTheLogDoesNotReach) {
+TEST(ReplicatedShard, InstallsSnapshotOnlyIfTheReplicaIsBehind) {
     ReplicaGroup replicas(2, 1);
     replicas.start(1);
     ASSERT_TRUE(replicas.write(put(1, 20)).ok());
     ASSERT_TRUE(replicas.write(patch_all(R"({"q":1})")).ok());
     replicas.start(2);
-    const auto call = [](const std::function<void(Reply<void>)>& ask) {
-        std::promise<Status> told;
-        ask([&](Status status) { told.set_value(std::move(status)); });
-        return told.get_future().get();
+    const auto call = [](const std::function<void(Reply<void>)>& request) {
+        std::promise<Status> promise;
+        request([&](Status status) { promise.set_value(std::move(status)); });
+        return promise.get_future().get();
     };
     std::promise<Result<replication::SnapshotPosition>> pinned;
-    replicas.shard(1).pin(PeerId(2), [&](Result<replication::SnapshotPosition> mark) {
-        pinned.set_value(std::move(mark));
+    replicas.shard(1).pin(PeerId(2), [&](Result<replication::SnapshotPosition> position) {
+        pinned.set_value(std::move(position));
     });
-    auto mark = pinned.get_future().get();
-    ASSERT_TRUE(mark.ok()) << describe(mark.error());
-    // It follows the log already, which holds all: the state would bring nothing.
+    auto position = pinned.get_future().get();
+    ASSERT_TRUE(position.ok()) << describe(position.error());
+    // The replica has caught up from the log, so the snapshot is rejected.
     replicas.expect_equal({1, 2});
-    auto begun =
-        call([&](Reply<void> reply) { replicas.shard(2).begin_install(*mark, std::move(reply)); });
+    auto begun = call(
+        [&](Reply<void> reply) { replicas.shard(2).begin_install(*position, std::move(reply)); });
     EXPECT_EQ(begun.error().code, ErrorCode::kPreconditionFailed);
-    EXPECT_EQ(call([&](Reply<void> reply) { replicas.shard(2).end_install(false, std::move(reply)); })
-                  .error()
-                  .code,
-              ErrorCode::kPreconditionFailed);
+    EXPECT_EQ(
+        call([&](Reply<void> reply) { replicas.shard(2).end_install(false, std::move(reply)); })
+            .error()
+            .code,
+        ErrorCode::kPreconditionFailed);
 
-    // A copy with nothing, cut off from the log.
+    // Now the replica is empty and partitioned from the primary.
     replicas.stop(2, true);
-    EXPECT_TRUE(replicas.reach([&] { return !replicas.set().in_sync(PeerId(2)); }));
+    EXPECT_TRUE(replicas.drive_until([&] { return !replicas.set().in_sync(PeerId(2)); }));
     std::filesystem::remove_all(replicas.peer(2).directory);
-    replicas.cut(2, true);
+    replicas.set_partitioned(2, true);
     replicas.start(2);
     const auto staged = replicas.peer(2).directory + ".staged";
     std::filesystem::remove_all(staged);
     ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
-    begun =
-        call([&](Reply<void> reply) { replicas.shard(2).begin_install(*mark, std::move(reply)); });
+    begun = call(
+        [&](Reply<void> reply) { replicas.shard(2).begin_install(*position, std::move(reply)); });
     ASSERT_TRUE(begun.ok()) << describe(begun.error());
-    SnapshotTarget home;
-    home.directory = replicas.peer(2).directory;
-    home.config = test_config();
-    home.shared = &replicas.peer(2).home->shared;
-    home.new_incarnation = false;
-    const auto prepared = prepare_snapshot(staged, home);
+    SnapshotTarget target;
+    target.directory = replicas.peer(2).directory;
+    target.config = test_config();
+    target.shared = &replicas.peer(2).env->shared;
+    target.new_incarnation = false;
+    const auto prepared = prepare_snapshot(staged, target);
     ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
-    ASSERT_TRUE(install_snapshot(staged, home).ok());
+    ASSERT_TRUE(install_snapshot(staged, target).ok());
     const auto ended =
         call([&](Reply<void> reply) { replicas.shard(2).end_install(true, std::move(reply)); });
     ASSERT_TRUE(ended.ok()) << describe(ended.error());
     EXPECT_EQ(replicas.count(2), 20U);
     ASSERT_TRUE(replicas.write(put(30, 30)).ok());
-    replicas.cut(2, false);
+    replicas.set_partitioned(2, false);
     replicas.shard(1).unpin(PeerId(2));
     replicas.set_state(2, ReplicaState::kCatchingUp);
     replicas.expect_equal({1, 2});
     std::filesystem::remove_all(staged);
 }
 
-/// Waits for the answer that `ask` is given a reply for.
-template <typename T, typename Ask>
-Result<T> await_reply(Ask ask) {
-    std::promise<Result<T>> told;
-    ask([&](Result<T> result) { told.set_value(std::move(result)); });
-    return told.get_future().get();
-}
-
-TEST(ReplicatedShard, DigestsAfterOneOperationAreEqualWhileWritesGoOn) {
+TEST(ReplicatedShard, DigestsAtOnePositionMatchDuringWrites) {
     ReplicaGroup replicas(3, 3);
     start_all(replicas);
     std::atomic<bool> stop{false};
@@ -514,16 +509,16 @@ TEST(ReplicatedShard, DigestsAfterOneOperationAreEqualWhileWritesGoOn) {
     std::uint64_t ahead = 20;
     EXPECT_TRUE(wait_until([&] {
         const auto at = OpSeq(replicas.applied(1).value + ahead);
-        std::array<std::promise<Result<StateDigest>>, 3> told;
+        std::array<std::promise<Result<StateDigest>>, 3> promise;
         for (std::size_t i = 0; i < 3; ++i)
-            replicas.shard(i + 1).digest_at(at, [&told, i](Result<StateDigest> digest) {
-                told.at(i).set_value(std::move(digest));
+            replicas.shard(i + 1).digest_at(at, [&promise, i](Result<StateDigest> digest) {
+                promise.at(i).set_value(std::move(digest));
             });
-        const auto first = told[0].get_future().get();
-        const auto second = told[1].get_future().get();
-        const auto third = told[2].get_future().get();
+        const auto first = promise[0].get_future().get();
+        const auto second = promise[1].get_future().get();
+        const auto third = promise[2].get_future().get();
         if (!first.ok() || !second.ok() || !third.ok()) {
-            // The writer was there before all were asked.
+            // The writer passed the position before all replicas had received the request.
             ahead = std::min<std::uint64_t>(ahead * 2, 10'000);
             return false;
         }
@@ -539,7 +534,7 @@ TEST(ReplicatedShard, DigestsAfterOneOperationAreEqualWhileWritesGoOn) {
     EXPECT_EQ(passed.error().code, ErrorCode::kUnavailable);
 }
 
-TEST(ReplicatedShard, ADamagedCopyWorksOnUntilItIsOutAndOpensOnlyWithOtherFiles) {
+TEST(ReplicatedShard, CorruptReplicaRunsUntilRemovedAndNeedsASnapshot) {
     ReplicaGroup replicas(2, 2);
     replicas.start(1);
     replicas.start(2);
@@ -549,7 +544,7 @@ TEST(ReplicatedShard, ADamagedCopyWorksOnUntilItIsOutAndOpensOnlyWithOtherFiles)
     corrupt.report_corruption({ErrorCode::kChecksum, "for a test"});
     ASSERT_TRUE(wait_until([&] { return corrupt.corruption().has_value(); }));
     EXPECT_TRUE(corrupt.corruption()->open);
-    EXPECT_FALSE(replicas.settled(2));  // the other one answers
+    EXPECT_FALSE(replicas.can_serve_reads(2));  // the other replica serves reads
     ASSERT_TRUE(replicas.write(put(21, 25)).ok());
     EXPECT_NE(corrupt.info().failure, "");
 
@@ -563,16 +558,17 @@ TEST(ReplicatedShard, ADamagedCopyWorksOnUntilItIsOutAndOpensOnlyWithOtherFiles)
         change.start = start;
         return replicas.change(change);
     };
-    // Out of the set for another reason: closed, and what it promised still counts.
+    // Removed for another reason, it closes, but its acknowledgements still count.
     ASSERT_TRUE(remove({}));
     ASSERT_TRUE(wait_until([&] { return !corrupt.corruption()->open; }));
     EXPECT_FALSE(corrupt.report().has_value());
-    const auto mark = await_reply<replication::SnapshotPosition>(
+    const auto position = await_reply<replication::SnapshotPosition>(
         [&](auto reply) { replicas.shard(1).pin(PeerId(2), std::move(reply)); });
-    ASSERT_TRUE(mark.ok());
-    EXPECT_FALSE(
-        await_reply<void>([&](auto reply) { corrupt.begin_install(*mark, std::move(reply)); }).ok());
-    // A restart does not forget it.
+    ASSERT_TRUE(position.ok());
+    EXPECT_FALSE(await_reply<void>([&](auto reply) {
+                     corrupt.begin_install(*position, std::move(reply));
+                 }).ok());
+    // The corruption is remembered across a restart.
     replicas.stop(2, false);
     replicas.start(2);
     auto& again = replicas.shard(2);
@@ -585,21 +581,23 @@ TEST(ReplicatedShard, ADamagedCopyWorksOnUntilItIsOutAndOpensOnlyWithOtherFiles)
     const auto staged = replicas.peer(2).directory + ".staged";
     std::filesystem::remove_all(staged);
     ASSERT_TRUE(replicas.shard(1).snapshot(staged).ok());
-    SnapshotTarget home;
-    home.directory = replicas.peer(2).directory;
-    home.config = test_config();
-    home.shared = &replicas.peer(2).home->shared;
-    home.new_incarnation = false;
-    ASSERT_TRUE(prepare_snapshot(staged, home).ok());
-    // Given up: as before.
-    ASSERT_TRUE(
-        await_reply<void>([&](auto reply) { again.begin_install(*mark, std::move(reply)); }).ok());
+    SnapshotTarget target;
+    target.directory = replicas.peer(2).directory;
+    target.config = test_config();
+    target.shared = &replicas.peer(2).env->shared;
+    target.new_incarnation = false;
+    ASSERT_TRUE(prepare_snapshot(staged, target).ok());
+    // An aborted installation changes nothing.
+    ASSERT_TRUE(await_reply<void>([&](auto reply) {
+                    again.begin_install(*position, std::move(reply));
+                }).ok());
     EXPECT_FALSE(
         await_reply<void>([&](auto reply) { again.end_install(false, std::move(reply)); }).ok());
     EXPECT_TRUE(again.corruption().has_value());
-    ASSERT_TRUE(
-        await_reply<void>([&](auto reply) { again.begin_install(*mark, std::move(reply)); }).ok());
-    ASSERT_TRUE(install_snapshot(staged, home).ok());
+    ASSERT_TRUE(await_reply<void>([&](auto reply) {
+                    again.begin_install(*position, std::move(reply));
+                }).ok());
+    ASSERT_TRUE(install_snapshot(staged, target).ok());
     const auto ended =
         await_reply<void>([&](auto reply) { again.end_install(true, std::move(reply)); });
     ASSERT_TRUE(ended.ok()) << describe(ended.error());
@@ -609,13 +607,13 @@ TEST(ReplicatedShard, ADamagedCopyWorksOnUntilItIsOutAndOpensOnlyWithOtherFiles)
     std::filesystem::remove_all(staged);
 }
 
-TEST(ReplicatedShard, ADamagedCopyThatIsTheLastGoesOn) {
+TEST(ReplicatedShard, LastReplicaKeepsServingWhenCorrupt) {
     ReplicaGroup replicas(2, 1);
     replicas.start(1);
     ASSERT_TRUE(replicas.write(put(1, 20)).ok());
     replicas.shard(1).report_corruption({ErrorCode::kChecksum, "for a test"});
     ASSERT_TRUE(wait_until([&] { return replicas.shard(1).corruption().has_value(); }));
-    EXPECT_TRUE(replicas.settled(1));
+    EXPECT_TRUE(replicas.can_serve_reads(1));
     EXPECT_TRUE(replicas.write(put(21, 21)).ok());
     replicas.stop(1, false);
     replicas.start(1);

@@ -15,12 +15,12 @@ namespace {
 
 using segment::kMetaFamily;
 
-/// Applied in one batch, and read from the log at once.
+/// The amount of log that is read and applied in one batch.
 constexpr std::size_t kApplyBytes = 8UL << 20;
 
-OpSeq next(OpSeq seq) { return OpSeq(seq.value + 1); }
+using replication::next;
 
-const std::string& no_effect() {
+const std::string& no_op_bytes() {
     static const std::string bytes = [] {
         std::string out;
         segment::encode_mutation(segment::NoOp{}, out);
@@ -30,14 +30,15 @@ const std::string& no_effect() {
 }
 
 std::string_view bytes_of(const replication::Entry& entry) {
-    return entry.mutation && !entry.mutation->empty() ? *entry.mutation : no_effect();
+    return entry.mutation && !entry.mutation->empty() ? *entry.mutation : no_op_bytes();
 }
 
-void note(const Status& forgotten) {
-    if (!forgotten.ok()) log_warn("shard", "times", "error={:?}", describe(forgotten.error()));
+void log_prune_failure(const Status& status) {
+    if (!status.ok())
+        log_warn("shard", "write_times_not_pruned", "error={:?}", describe(status.error()));
 }
 
-/// The format of a shard that has this.
+/// Returns the lowest shard format version that can hold this write.
 std::uint32_t format_for(const replication::Write& write) {
     const bool timed = std::any_of(write.entries.begin(), write.entries.end(),
                                    [](const auto& entry) { return entry.time != WriteTime(); });
@@ -82,21 +83,22 @@ Result<replication::StartState> ReplicatedStore::open(std::shared_ptr<ShardData>
     if (bytes) {
         QD_ASSIGN(row, decode_replica_row(*bytes));
     }
-    auto wanted = row;
-    wanted.boot_id = durability_ == Durability::kDisk ? std::string() : boot_id_;
+    auto updated = row;
+    updated.boot_id = durability_ == Durability::kDisk ? std::string() : boot_id_;
     if (installed) {
-        wanted.hard.fenced = false;
-        wanted.hard.divergence.reset();
+        updated.hard.fenced = false;
+        updated.hard.divergence.reset();
     } else if (!bytes && fence_if_new_) {
-        log_warn("shard", "doubt", "folder={} made=anew", data->directory());
-        wanted.hard.fenced = true;
+        log_warn("shard", "replica_fenced", "directory={} reason=files_lost", data->directory());
+        updated.hard.fenced = true;
     } else if (!row.boot_id.empty() && row.boot_id != boot_id_) {
-        log_warn("shard", "doubt", "folder={} boot={} before={}", data->directory(), boot_id_,
-                 row.boot_id);
-        wanted.hard.fenced = true;
+        log_warn("shard", "replica_fenced",
+                 "directory={} reason=unclean_restart boot_id={} previous_boot_id={}",
+                 data->directory(), boot_id_, row.boot_id);
+        updated.hard.fenced = true;
     }
     row_ = row;
-    if (!bytes || wanted != row) QD_TRY(write_row(*data, wanted));
+    if (!bytes || updated != row) QD_TRY(write_row(*data, updated));
     data_ = std::move(data);
     if (row_.hard.divergence) data_->retain_log_from(next(row_.hard.divergence->applied));
     const auto& log = data_->log();
@@ -110,19 +112,19 @@ Result<replication::StartState> ReplicatedStore::open(std::shared_ptr<ShardData>
     return state;
 }
 
-Status ReplicatedStore::note_clean_stop(ShardData& data) {
+Status ReplicatedStore::record_clean_stop(ShardData& data) {
     if (row_.boot_id.empty()) return {};
     auto row = row_;
     row.boot_id.clear();
     return write_row(data, row);
 }
 
-Status ReplicatedStore::stage_mutation(segment::Segment& segment, OpSeq seq, std::string_view mutation,
-                                     WriteTime time) {
+Status ReplicatedStore::stage_mutation(segment::Segment& segment, OpSeq seq,
+                                       std::string_view mutation, WriteTime time) {
     QD_ASSIGN(const auto decoded, segment::decode_mutation(mutation));
     QD_TRY(segment.stage(seq, decoded, batch_));
     if (const auto* remove = std::get_if<segment::RemovePoints>(&decoded))
-        data_->times().note_removed(remove->ids, time, batch_);
+        data_->times().record_removal(remove->ids, time, batch_);
     return {};
 }
 
@@ -130,7 +132,7 @@ Status ReplicatedStore::stage_write(const replication::Write& write, LogPosition
     auto& log = data_->log();
     if (write.truncate_after) {
         last = position_at(log, *write.truncate_after);
-        QD_TRY(data_->mark().lower(last));
+        QD_TRY(data_->watermark().lower(last));
         log.truncate_after(*write.truncate_after, batch_);
     }
     const auto segment = write.apply_with_write ? data_->segment() : nullptr;
@@ -155,8 +157,8 @@ Status ReplicatedStore::write(const replication::Write& write) {
     auto status = stage_write(write, last);
     if (status.ok()) {
         const bool sync = durability_ == Durability::kDisk || write.hard_state.has_value();
-        status =
-            write_durably(*data_, batch_, sync ? storage::Sync::kSync : storage::Sync::kNoSync, last);
+        status = write_durably(*data_, batch_, sync ? storage::Sync::kSync : storage::Sync::kNoSync,
+                               last);
     }
     batch_.clear();
     if (!status.ok()) {
@@ -175,7 +177,7 @@ void ReplicatedStore::publish_applied(segment::Segment& segment, LogPosition app
     if (fault_point("shard.batch.memory")) throw std::bad_alloc();
     data_->log().set_applied(applied.seq);
     segment.publish(applied.seq);
-    // Last: who reads this number and then looks must find the operations up to it.
+    // Do this last, so that a reader that sees the position also sees the operations up to it.
     data_->set_applied(applied);
     expire_trigger();
 }
@@ -189,13 +191,13 @@ void ReplicatedStore::expire_trigger() {
     if (!trigger_) return;
     const auto applied = data_->applied().seq;
     if (applied < trigger_->seq && !trigger_->until.passed()) return;
-    auto moment = std::exchange(trigger_, std::nullopt);
-    if (applied == moment->seq) moment->task();
+    auto trigger = std::exchange(trigger_, std::nullopt);
+    if (applied == trigger->seq) trigger->task();
 }
 
 Status ReplicatedStore::flush_applied(segment::Segment& segment, LogPosition position) {
     batch_.put(kMetaFamily, kAppliedKey, encode_applied(position, data_->identity()));
-    // The log has it already.
+    // No sync is needed, because the entries are already in the log.
     auto written = data_->store().write(batch_, storage::Sync::kNoSync);
     batch_.clear();
     if (!written.ok()) {
@@ -206,7 +208,7 @@ Status ReplicatedStore::flush_applied(segment::Segment& segment, LogPosition pos
     return {};
 }
 
-/// Entries that are in the log only.
+/// Applies entries that are no longer in memory by reading them from the log.
 Status ReplicatedStore::apply_records(segment::Segment& segment, OpSeq through) {
     while (data_->applied().seq < through) {
         QD_ASSIGN(const auto records,
@@ -214,7 +216,8 @@ Status ReplicatedStore::apply_records(segment::Segment& segment, OpSeq through) 
         LogPosition position;
         for (const auto& record : records) {
             if (record.position.seq > through) break;
-            auto staged = stage_mutation(segment, record.position.seq, record.mutation, record.time);
+            auto staged =
+                stage_mutation(segment, record.position.seq, record.mutation, record.time);
             if (!staged.ok()) {
                 segment.discard();
                 return staged;
@@ -236,7 +239,7 @@ Status ReplicatedStore::apply(const replication::Apply& apply) {
     QD_TRY(apply_records(*segment, OpSeq(in_memory.value - 1)));
     for (std::size_t i = 0; i < entries.size(); ++i) {
         const auto& entry = entries[i];
-        // Tried again: a part was applied before the disk was full.
+        // On a retry, some entries were applied before the disk filled up.
         if (entry.position.seq <= data_->applied().seq) continue;
         auto staged = stage_mutation(*segment, entry.position.seq, bytes_of(entry), entry.time);
         if (!staged.ok()) {
@@ -254,10 +257,12 @@ bool ReplicatedStore::write_times_idle() const {
     return data_->log().latest() == WriteTime() || data_->times().settled(data_->applied().seq);
 }
 
-void ReplicatedStore::rotate_write_times() { note(data_->times().rotate(data_->applied().seq)); }
+void ReplicatedStore::rotate_write_times() {
+    log_prune_failure(data_->times().rotate(data_->applied().seq));
+}
 
 void ReplicatedStore::forget_times() {
-    if (!write_times_idle()) note(data_->times().forget(data_->applied().seq));
+    if (!write_times_idle()) log_prune_failure(data_->times().forget(data_->applied().seq));
 }
 
 Result<bool> ReplicatedStore::fill(replication::Message& message, std::size_t bytes_max) const {

@@ -12,10 +12,9 @@ namespace qdrantd::shard {
 
 namespace {
 
-using Kind = WriteFailure::Kind;
-
-/// Every point exists, and nothing else is known: removing one that does not changes nothing.
-class AnyState final : public PointsState {
+/// Pretends that every point exists, which is safe for deletes: deleting a missing point is a
+/// no-op.
+class AllPointsExist final : public PointsState {
   public:
     [[nodiscard]] bool exists(const model::PointId& /*id*/) const override { return true; }
     [[nodiscard]] Result<model::NamedVectors> vectors_of(
@@ -38,7 +37,7 @@ class AnyState final : public PointsState {
     static Error unknown() { return {ErrorCode::kInternal, "an update depends on the state"}; }
 };
 
-/// What it does is known without the shard's state.
+/// Returns whether the operation's mutations are independent of the shard's state.
 bool resolvable_now(const model::UpdateOperation& operation) {
     if (const auto* put = std::get_if<model::UpsertPoints>(&operation))
         return !put->update_filter && put->mode == model::UpdateMode::kUpsert;
@@ -46,10 +45,10 @@ bool resolvable_now(const model::UpdateOperation& operation) {
     return remove != nullptr && !std::holds_alternative<model::Filter>(remove->selector);
 }
 
-/// What a record of the log may have for the messages of copies to carry it.
+/// The largest log record that replication messages can carry.
 constexpr std::size_t kRecordBytesMax = 60U << 20;
 
-Result<replication::Mutation> encoded(const segment::Mutation& mutation) {
+Result<replication::Mutation> encode_bounded(const segment::Mutation& mutation) {
     std::string bytes;
     segment::encode_mutation(mutation, bytes);
     if (bytes.size() > kRecordBytesMax) {
@@ -61,13 +60,13 @@ Result<replication::Mutation> encoded(const segment::Mutation& mutation) {
     return std::make_shared<const std::string>(std::move(bytes));
 }
 
-replication::Mutation no_effect() {
+replication::Mutation no_op_mutation() {
     std::string bytes;
     segment::encode_mutation(segment::NoOp{}, bytes);
     return std::make_shared<const std::string>(std::move(bytes));
 }
 
-/// What a merge asks, of the applied state.
+/// Looks up the last writes for a merge in the applied state.
 class StoredWrites final : public LastWrites {
   public:
     explicit StoredWrites(const ShardData& data) : data_(data), segment_(data.segment()) {}
@@ -88,10 +87,10 @@ class StoredWrites final : public LastWrites {
     }
 
   private:
-    /// An operation often wrote many of the points.
+    /// Caches the times, because one operation often wrote many of the points.
     Result<WriteTime> time_of(OpSeq seq) {
-        const auto existing_seq = times_.find(seq);
-        if (existing_seq != times_.end()) return existing_seq->second;
+        const auto cached = times_.find(seq);
+        if (cached != times_.end()) return cached->second;
         QD_ASSIGN(const auto time, data_.times().of(seq));
         times_.emplace(seq, time);
         return time;
@@ -103,29 +102,33 @@ class StoredWrites final : public LastWrites {
 };
 
 Error not_primary(PeerId primary) {
-    return WriteFailure{Kind::kRejected, primary, "this replica is not the primary"}.to_error();
+    return WriteFailure{WriteFailure::Kind::kRejected, primary, "this replica is not the primary"}
+        .to_error();
 }
 
-WriteFailure refused(const Error& error, PeerId primary) {
+WriteFailure rejection_of(const Error& error, PeerId primary) {
     const bool disk = error.code == ErrorCode::kInsufficientStorage;
-    const auto kind = disk                    ? Kind::kCannotLog
-                      : error.retry_after_sec ? Kind::kBackpressure
-                                              : Kind::kRejected;
+    const auto kind = disk                    ? WriteFailure::Kind::kCannotLog
+                      : error.retry_after_sec ? WriteFailure::Kind::kBackpressure
+                                              : WriteFailure::Kind::kRejected;
     return {kind, primary, error.message};
 }
 
-WriteFailure failure_of(const replication::WriteResponse& answer) {
+WriteFailure failure_of(const replication::WriteResponse& response) {
     using replication::WriteStatus;
-    switch (answer.kind) {
+    switch (response.kind) {
         case WriteStatus::kRejected:
-            return {Kind::kRejected, answer.primary, "this replica stopped being the primary"};
+            return {WriteFailure::Kind::kRejected, response.primary,
+                    "this replica stopped being the primary"};
         case WriteStatus::kNoMajority:
-            return {Kind::kNoMajority, answer.primary,
-                    "replicas do not answer, and no majority of peers can change the set"};
+            return {WriteFailure::Kind::kNoMajority, response.primary,
+                    "replicas are unresponsive, and there is no quorum to change the replica set"};
         case WriteStatus::kCannotLog:
-            return {Kind::kCannotLog, answer.primary, "the disk of the primary is full"};
+            return {WriteFailure::Kind::kCannotLog, response.primary,
+                    "the disk of the primary is full"};
         default:
-            return {Kind::kUnknown, answer.primary, "the primary changed meanwhile"};
+            return {WriteFailure::Kind::kUnknown, response.primary,
+                    "the primary changed meanwhile"};
     }
 }
 
@@ -137,13 +140,13 @@ ReplicatedUpdates::ReplicatedUpdates(const MutationLimits& limits)
 Result<std::vector<replication::Mutation>> ReplicatedUpdates::resolve_now(
     model::UpdateOperation operation, const model::CollectionParams& params,
     std::optional<Error>& client_error) const {
-    const AnyState state;
+    const AllPointsExist state;
     std::vector<replication::Mutation> mutations;
     QD_ASSIGN(auto resolution, Resolution::start(std::move(operation), params, state, limits_));
     while (true) {
         QD_ASSIGN(const auto mutation, resolution.next());
         if (!mutation) break;
-        QD_ASSIGN(auto record, encoded(*mutation));
+        QD_ASSIGN(auto record, encode_bounded(*mutation));
         mutations.push_back(std::move(record));
     }
     client_error = std::move(resolution.client_error());
@@ -154,148 +157,152 @@ void ReplicatedUpdates::take(PendingUpdate update, replication::Replica& replica
                              const ShardData& data, const Params& params) {
     const auto waiter = update.waiter;
     if (replica.role() != replication::Role::kPrimary)
-        return waiter->answer(not_primary(replica.set().primary));
+        return waiter->respond(not_primary(replica.set().primary));
     replication::Operation operation;
     operation.id = update.id.origin != 0 ? update.id : OperationId{origin_, ++operations_};
     operation.wait = waiter->waits();
     operation.existing_seq = data.log().find(operation.id);
-    InFlightUpdate kept;
-    kept.waiter = waiter;
-    kept.held = std::move(update.held);
+    InFlightUpdate in_flight;
+    in_flight.waiter = waiter;
+    in_flight.held = std::move(update.held);
     if (!operation.existing_seq && resolvable_now(update.operation)) {
-        auto mutations = catch_out_of_memory(
-            [&] { return resolve_now(std::move(update.operation), *params, kept.client_error); });
-        if (!mutations.ok()) return waiter->answer(std::move(mutations).error());
-        if (mutations->empty() && kept.client_error && waiter->waits())
-            return waiter->answer(std::move(*kept.client_error));
-        if (mutations->empty()) mutations->push_back(no_effect());
+        auto mutations = catch_out_of_memory([&] {
+            return resolve_now(std::move(update.operation), *params, in_flight.client_error);
+        });
+        if (!mutations.ok()) return waiter->respond(std::move(mutations).error());
+        if (mutations->empty() && in_flight.client_error && waiter->waits())
+            return waiter->respond(std::move(*in_flight.client_error));
+        if (mutations->empty()) mutations->push_back(no_op_mutation());
         operation.mutation = std::move(mutations->back());
         mutations->pop_back();
         operation.before = std::move(*mutations);
     } else {
-        kept.operation = std::move(update.operation);
+        in_flight.operation = std::move(update.operation);
     }
-    propose(std::move(operation), std::move(kept), replica);
+    propose(std::move(operation), std::move(in_flight), replica);
 }
 
 void ReplicatedUpdates::take(Merge merge, replication::Replica& replica, const ShardData& data) {
     if (replica.role() != replication::Role::kPrimary)
-        return merge.waiter->answer(not_primary(replica.set().primary));
+        return merge.waiter->respond(not_primary(replica.set().primary));
     replication::Operation operation;
     operation.id = merge.id;
     operation.existing_seq = data.log().find(merge.id);
-    InFlightUpdate kept;
-    kept.waiter = merge.waiter;
-    kept.merge = std::move(merge);
-    propose(std::move(operation), std::move(kept), replica);
+    InFlightUpdate in_flight;
+    in_flight.waiter = merge.waiter;
+    in_flight.merge = std::move(merge);
+    propose(std::move(operation), std::move(in_flight), replica);
 }
 
-void ReplicatedUpdates::propose(replication::Operation operation, InFlightUpdate kept,
+void ReplicatedUpdates::propose(replication::Operation operation, InFlightUpdate in_flight,
                                 replication::Replica& replica) {
     const auto ticket = next_ticket_++;
     operation.ticket = ticket;
     const auto primary = replica.set().primary;
     if (auto proposed = replica.propose(std::move(operation)); !proposed.ok())
-        return kept.waiter->answer(refused(proposed.error(), primary).to_error());
-    in_flight_.emplace(ticket, std::move(kept));
+        return in_flight.waiter->respond(rejection_of(proposed.error(), primary).to_error());
+    in_flight_.emplace(ticket, std::move(in_flight));
 }
 
 Result<std::vector<replication::MergedEntry>> ReplicatedUpdates::decide(Merge& merge,
                                                                         const ShardData& data) {
-    StoredWrites here(data);
-    QD_ASSIGN(auto decision, decide_merge(merge.entries, data.log().epoch_history(), here));
+    StoredWrites local(data);
+    QD_ASSIGN(auto decision, decide_merge(merge.entries, data.log().epoch_history(), local));
     merge.entries.clear();
     *merge.outcome = std::move(decision.outcome);
     for (auto& entry : decision.entries) {
-        // The same operation was carried out here, too.
+        // The same operation was also executed here, so its id is already taken.
         if (data.log().find(entry.id)) entry.id = {};
     }
     return std::move(decision.entries);
 }
 
-Result<ReplicatedUpdates::Step> ReplicatedUpdates::next_step(InFlightUpdate& kept, const ShardData& data,
+Result<ReplicatedUpdates::Step> ReplicatedUpdates::next_step(InFlightUpdate& in_flight,
+                                                             const ShardData& data,
                                                              const Params& params) const {
-    if (!kept.resolving) {
-        kept.resolving = std::make_unique<Resolving>(
+    if (!in_flight.resolving) {
+        in_flight.resolving = std::make_unique<Resolving>(
             Resolving{params, SegmentState(data.segment()), {}, false, false});
-        auto& resolving = *kept.resolving;
-        QD_ASSIGN(auto started, Resolution::start(std::move(*kept.operation), *resolving.params,
-                                                  resolving.state, limits_));
+        auto& resolving = *in_flight.resolving;
+        QD_ASSIGN(auto started, Resolution::start(std::move(*in_flight.operation),
+                                                  *resolving.params, resolving.state, limits_));
         resolving.resolution.emplace(std::move(started));
-        kept.operation.reset();
+        in_flight.operation.reset();
     }
-    auto& resolving = *kept.resolving;
+    auto& resolving = *in_flight.resolving;
     if (resolving.only_error_left) return Step{};
-    // It may have been rebuilt since the effect before.
+    // A vacuum may have replaced the segment since the previous mutation.
     resolving.state.rebind(data.segment());
     QD_ASSIGN(const auto mutation, resolving.resolution->next());
     if (mutation && !resolving.resolution->finished()) {
         resolving.logged = true;
-        QD_ASSIGN(auto record, encoded(*mutation));
+        QD_ASSIGN(auto record, encode_bounded(*mutation));
         return Step{std::move(record), true};
     }
     if (mutation) {
-        QD_ASSIGN(const auto none, resolving.resolution->next());
-        if (none) return Error{ErrorCode::kInternal, "an update went on behind its end"};
+        QD_ASSIGN(const auto extra, resolving.resolution->next());
+        if (extra)
+            return Error{ErrorCode::kInternal, "a finished update produced another mutation"};
     }
-    kept.client_error = std::move(resolving.resolution->client_error());
+    in_flight.client_error = std::move(resolving.resolution->client_error());
     if (mutation) {
-        QD_ASSIGN(auto record, encoded(*mutation));
+        QD_ASSIGN(auto record, encode_bounded(*mutation));
         return Step{std::move(record), false};
     }
-    if (!resolving.logged && kept.client_error && kept.waiter->waits()) {
-        // It tells of the state, so it is told once an entry shows that this copy still reigns.
-        // That has no id: a retry elsewhere is evaluated anew.
+    if (!resolving.logged && in_flight.client_error && in_flight.waiter->waits()) {
+        // The error reveals state, so return it only once a committed entry proves that this
+        // replica is still the primary. The entry has no id, so a retry elsewhere is evaluated
+        // again.
         resolving.only_error_left = true;
-        return Step{no_effect(), true};
+        return Step{no_op_mutation(), true};
     }
-    return Step{no_effect(), false};
+    return Step{no_op_mutation(), false};
 }
 
 Status ReplicatedUpdates::resolve(std::uint64_t ticket, replication::Replica& replica,
                                   const ShardData& data, const Params& params) {
-    const auto at = in_flight_.find(ticket);
-    if (at == in_flight_.end()) {
+    const auto found = in_flight_.find(ticket);
+    if (found == in_flight_.end()) {
         replica.resolved(ticket, nullptr);
         return {};
     }
-    if (auto& merge = at->second.merge) {
+    if (auto& merge = found->second.merge) {
         auto entries = catch_out_of_memory([&] { return decide(*merge, data); });
         if (entries.ok()) {
             replica.merged(ticket, std::move(*entries));
             return {};
         }
-        at->second.client_error = entries.error();
+        found->second.client_error = entries.error();
         replica.resolved(ticket, nullptr);
         return entries.error().code == ErrorCode::kChecksum ? Status(std::move(entries).error())
                                                             : Status();
     }
-    auto step = catch_out_of_memory([&] { return next_step(at->second, data, params); });
+    auto step = catch_out_of_memory([&] { return next_step(found->second, data, params); });
     if (step.ok()) {
         replica.resolved(ticket, std::move(step->mutation), step->more);
         return {};
     }
-    at->second.client_error = step.error();
+    found->second.client_error = step.error();
     replica.resolved(ticket, nullptr);
     return step.error().code == ErrorCode::kChecksum ? Status(std::move(step).error()) : Status();
 }
 
-void ReplicatedUpdates::answer(const replication::WriteResponse& answer) {
-    auto node = in_flight_.extract(answer.ticket);
+void ReplicatedUpdates::respond(const replication::WriteResponse& response) {
+    auto node = in_flight_.extract(response.ticket);
     if (node.empty()) return;
-    auto& kept = node.mapped();
-    if (answer.kind == replication::WriteStatus::kDone) {
-        kept.waiter->answer_done(answer.seq, std::move(kept.client_error));
-    } else if (answer.kind == replication::WriteStatus::kNothingToLog && kept.client_error) {
-        kept.waiter->answer(std::move(*kept.client_error));
+    auto& in_flight = node.mapped();
+    if (response.kind == replication::WriteStatus::kDone) {
+        in_flight.waiter->respond_done(response.seq, std::move(in_flight.client_error));
+    } else if (response.kind == replication::WriteStatus::kNothingToLog && in_flight.client_error) {
+        in_flight.waiter->respond(std::move(*in_flight.client_error));
     } else {
-        kept.waiter->answer(failure_of(answer).to_error());
+        in_flight.waiter->respond(failure_of(response).to_error());
     }
 }
 
 void ReplicatedUpdates::fail_all(const WriteFailure& failure) {
-    for (auto& [ticket, kept] : std::exchange(in_flight_, {}))
-        kept.waiter->answer(failure.to_error());
+    for (auto& [ticket, in_flight] : std::exchange(in_flight_, {}))
+        in_flight.waiter->respond(failure.to_error());
 }
 
 }  // namespace qdrantd::shard

@@ -13,34 +13,34 @@ namespace qdrantd::shard {
 
 namespace {
 
-using Kind = WriteFailure::Kind;
 using replication::Role;
-using State = ReadBarrier::State;
+using BarrierState = ReadBarrier::State;
 
 constexpr Duration kOneMs = std::chrono::milliseconds(1);
-/// At the free space of the disk, where nobody writes.
-constexpr std::uint32_t kTicksBetweenLooks = 4;
-/// Without a turn of the lane. A turn comes with every tick, and where a copy rests every two
-/// seconds.
-constexpr Duration kStandsStill = std::chrono::seconds(5);
-/// A primary that rests says so often that it is there; in ticks. A copy that does not answer is
-/// asked again with every usual sign of life, before it counts as silent.
-constexpr std::uint32_t kPrimaryRests = 20;
-/// The others are woken by that, and have nothing to tell by themselves.
-constexpr std::uint32_t kFollowerRests = 50;
-/// Between two turns of the times. A lease that holds after it was asked for behind the one before.
-constexpr Duration kTimesTurn = 5 * replication::kLeaseDurationWithDrift;
+/// How often the free disk space is checked while there are no writes.
+constexpr std::uint32_t kSpaceCheckTicks = 4;
+/// A strand without a step for this long is stalled. Steps come with every tick, or every two
+/// seconds while the replica is quiescent.
+constexpr Duration kStallTimeout = std::chrono::seconds(5);
+/// The heartbeat interval of a quiescent primary, in ticks. A replica that does not respond gets
+/// heartbeats at the normal rate before it counts as unresponsive.
+constexpr std::uint32_t kPrimaryQuiesceTicks = 20;
+/// Quiescent followers have nothing to send, and the primary's heartbeats wake them.
+constexpr std::uint32_t kFollowerQuiesceTicks = 50;
+/// The time between rotations of WriteTimes. It is long enough that a lease which is valid at one
+/// rotation was requested after the previous one.
+constexpr Duration kWriteTimesRotation = 5 * replication::kLeaseDurationWithDrift;
 
-/// Whether nobody is outside of the set who may have taken writes alone.
+/// Returns whether no replica outside the in-sync set may hold writes accepted without quorum.
 bool all_in_sync(const replication::ReplicaSet& set) {
-    return std::all_of(set.replicas.begin(), set.replicas.end(), [](const auto& copy) {
-        return copy.in_sync || copy.state == replication::ReplicaState::kDropped ||
-               copy.state == replication::ReplicaState::kListener;
+    return std::all_of(set.replicas.begin(), set.replicas.end(), [](const auto& replica) {
+        return replica.in_sync || replica.state == replication::ReplicaState::kDropped ||
+               replica.state == replication::ReplicaState::kListener;
     });
 }
 
-Error not_merged() {
-    return {ErrorCode::kTimeout, "the merge was not confirmed in time; it may still be done"};
+Error merge_timed_out() {
+    return {ErrorCode::kTimeout, "the merge did not commit in time; it may still take effect"};
 }
 
 replication::Config config_of(const ReplicationOptions& options) {
@@ -68,7 +68,8 @@ ReplicatedWriter::ReplicatedWriter(Options options)
     : options_(std::move(options)),
       config_(config_of(options_.replication)),
       inbox_(std::make_shared<ReplicatedInbox>(
-          inbox_options(config_, [this] { return options_.run_between_batches([this] { run_step({}); }); }),
+          inbox_options(config_,
+                        [this] { return options_.run_between_batches([this] { run_step({}); }); }),
           options_.replication.set)),
       store_(options_.durability, options_.space, options_.replication.boot_id,
              options_.replication.replaces_lost_files),
@@ -82,12 +83,14 @@ void ReplicatedWriter::install(std::shared_ptr<ShardData> data, Error rejection)
     {
         const std::lock_guard lock(mutex_);
         const bool installed = data && std::exchange(installed_, false);
-        next_ = Next{std::move(data), std::move(rejection), installed};
+        pending_install_ = PendingInstall{std::move(data), std::move(rejection), installed};
         start = !std::exchange(ticking_, true);
     }
     if (start) inbox_->start();
-    // Reads wait for the lane rather than being told that this copy does not serve.
-    if (start && options_.replication.resumes_term) inbox_->mark().publish(0, State::kPending);
+    // Make reads wait for the first step, instead of rejecting them because the replica is not
+    // serving.
+    if (start && options_.replication.resumes_term)
+        inbox_->read_barrier().publish(0, BarrierState::kPending);
     inbox_->wake();
 }
 
@@ -102,18 +105,18 @@ void ReplicatedWriter::set_params(const model::CollectionParams& params) {
     params_ = std::move(shared);
 }
 
-/// A lane that stands still, as one whose disk neither writes nor fails, serves nobody.
+/// A primary whose strand is stalled, for example on a hung disk, reports that it is resigning.
 std::optional<replication::ReplicaReport> ReplicatedWriter::report() const {
     const auto now = SystemClock::instance().now();
     const std::lock_guard lock(mutex_);
     auto report = report_;
-    if (report && is_primary_ && now - reported_at_ >= kStandsStill) report->resigning = true;
+    if (report && is_primary_ && now - reported_at_ >= kStallTimeout) report->resigning = true;
     return report;
 }
 
 bool ReplicatedWriter::idle(const ShardData& data) const {
     const std::lock_guard lock(mutex_);
-    return !next_ && report_ && !report_->fenced && !report_->resigning &&
+    return !pending_install_ && report_ && !report_->fenced && !report_->resigning &&
            report_->applied == report_->appended.seq && data.log().last().seq == report_->applied;
 }
 
@@ -121,16 +124,17 @@ void ReplicatedWriter::commit(std::vector<PendingUpdate> group) { run_step(std::
 
 void ReplicatedWriter::run_step(std::vector<PendingUpdate> group) {
     try {
-        if (const auto done = process_inputs(std::move(group)); !done.ok()) fail_replica(done.error());
+        if (const auto done = process_inputs(std::move(group)); !done.ok())
+            fail_replica(done.error());
     } catch (const std::bad_alloc&) {
-        // What is in memory may be half changed; the disk knows what is true.
+        // In-memory state may be partially updated, so it is rebuilt from the disk.
         fail_replica(out_of_memory());
     }
     inbox_->finish_step(quiesce_ticks());
 }
 
 Status ReplicatedWriter::process_inputs(std::vector<PendingUpdate> group) {
-    take_next();
+    take_install();
     if (replica_) replica_->set_cluster_time(options_.replication.port->now());
     take_inputs();
     if (!group.empty()) store_.space().poll_if_low();
@@ -143,72 +147,73 @@ Status ReplicatedWriter::process_inputs(std::vector<PendingUpdate> group) {
     return {};
 }
 
-/// In how many ticks the copy wants to be looked at again, if nothing comes.
+/// Returns the number of ticks after which the next step is due if no input arrives.
 std::uint32_t ReplicatedWriter::quiesce_ticks() const {
-    if (!replica_ || applying_ || disk_full_ || store_.waits() || !replica_->is_quiescent()) return 1;
-    if (replica_->role() == Role::kFollower) return kFollowerRests;
-    return std::clamp(config_.unresponsive_ticks * 2 / 5, 1U, kPrimaryRests);
+    if (!replica_ || applying_ || disk_full_ || store_.waits() || !replica_->is_quiescent())
+        return 1;
+    if (replica_->role() == Role::kFollower) return kFollowerQuiesceTicks;
+    return std::clamp(config_.unresponsive_ticks * 2 / 5, 1U, kPrimaryQuiesceTicks);
 }
 
-/// Another opening of the shard's files, or none.
-void ReplicatedWriter::take_next() {
-    std::optional<Next> next;
+/// Switches to the data of the latest install(), which may be null.
+void ReplicatedWriter::take_install() {
+    std::optional<PendingInstall> pending;
     {
         const std::lock_guard lock(mutex_);
-        next = std::exchange(next_, std::nullopt);
+        pending = std::exchange(pending_install_, std::nullopt);
     }
-    if (!next) return;
-    release_data(next->rejection.message);
-    rejection_ = next->rejection;
-    if (!next->data) return;
-    if (const auto made = make_replica(*next); !made.ok()) {
-        next->data.reset();
-        fail_replica(made.error());
+    if (!pending) return;
+    release_data(pending->rejection.message);
+    rejection_ = pending->rejection;
+    if (!pending->data) return;
+    if (const auto created = make_replica(*pending); !created.ok()) {
+        pending->data.reset();
+        fail_replica(created.error());
     }
 }
 
-Status ReplicatedWriter::make_replica(const Next& next) {
-    QD_ASSIGN(auto state, store_.open(next.data, next.installed));
+Status ReplicatedWriter::make_replica(const PendingInstall& pending) {
+    QD_ASSIGN(auto state, store_.open(pending.data, pending.installed));
     QD_TRY(load_marker());
     const auto known = *inbox_->newer_set(std::nullopt);
     generation_ = known.generation;
     state.set = known.set;
-    // An earlier life of this copy may have sent entries of the epoch that the disk never had,
-    // unless it ended with all it had on the disk, and had nobody to send to.
+    // An earlier incarnation may have sent entries of its epoch that never reached the disk, so the
+    // term can continue only if that incarnation closed cleanly as the only replica.
     const bool resumes_term = first_incarnation_ && options_.replication.resumes_term;
-    const bool reigned = state.set.primary == config_.self &&
-                         state.set.primary_start == config_.start &&
-                         state.hard_state.epoch >= state.set.epoch;
-    if (!first_incarnation_ || (reigned && !resumes_term))
+    const bool was_primary = state.set.primary == config_.self &&
+                             state.set.primary_start == config_.start &&
+                             state.hard_state.epoch >= state.set.epoch;
+    if (!first_incarnation_ || (was_primary && !resumes_term))
         config_.start = replication::ProcessStart(Random::entropy() | 1);
     first_incarnation_ = false;
     role_ = Role::kFollower;
     log_first_ = state.log_first;
-    // Told after the time, for a reign may begin with it.
+    // Deliver the set after the cluster time, because it may start a primary term.
     state.set.version = replication::SetVersion(0);
     replica_.emplace(config_, state);
     replica_->set_cluster_time(options_.replication.port->now());
-    replica_->set_quorum_available(majority_);
+    replica_->set_quorum_available(quorum_);
     replica_->on_replica_set_changed(known.set);
     write_times_rotated_at_ = SystemClock::instance().now();
-    propose_self_removals(known.set);
-    log_debug("shard", "replica", "folder={} epoch={} log={}..{} applied={}",
+    request_lease_releases(known.set);
+    log_debug("shard", "replica_state", "directory={} epoch={} log={}..{} applied={}",
               store_.data()->directory(), state.hard_state.epoch.value, state.log_first.value,
               state.log_last.seq.value, state.applied.value);
     return {};
 }
 
-/// What removed copies told before this replica began went to nobody. Without it, writes wait until
-/// their leases have run out, as if they had been removed just now.
-void ReplicatedWriter::propose_self_removals(const replication::ReplicaSet& set) {
-    for (const auto& copy : set.replicas) {
-        if (copy.in_sync || copy.lease_ms == 0 || copy.peer == config_.self) continue;
-        replication::Message asked;
-        asked.kind = replication::MessageKind::kReleaseRequest;
-        asked.from = config_.self;
-        asked.to = copy.peer;
-        asked.epoch = set.epoch;
-        options_.replication.port->send(std::move(asked));
+/// Lease releases that removed replicas sent before this Replica existed were lost. Without them,
+/// writes would wait for those leases to expire, as if the removal had just happened.
+void ReplicatedWriter::request_lease_releases(const replication::ReplicaSet& set) {
+    for (const auto& replica : set.replicas) {
+        if (replica.in_sync || replica.lease_ms == 0 || replica.peer == config_.self) continue;
+        replication::Message request;
+        request.kind = replication::MessageKind::kReleaseRequest;
+        request.from = config_.self;
+        request.to = replica.peer;
+        request.epoch = set.epoch;
+        options_.replication.port->send(std::move(request));
     }
 }
 
@@ -221,13 +226,13 @@ void ReplicatedWriter::take_set() {
     if (replica_->set().forced_promotions > forced) store_.forget_times();
 }
 
-/// Forgets what only a merge would ask for, once no copy can have a branch that does not know it.
+/// Forgets write times once no replica can have a divergent log that lacks those writes.
 void ReplicatedWriter::maintain_write_times() {
     const auto now = SystemClock::instance().now();
-    if (now - write_times_rotated_at_ < kTimesTurn || store_.write_times_idle()) return;
+    if (now - write_times_rotated_at_ < kWriteTimesRotation || store_.write_times_idle()) return;
     if (!options_.replication.port->lease_valid()) return;
     take_set();
-    // What was taken alone has one copy, also once consensus is back.
+    // Writes accepted without quorum exist on one replica only, even after quorum is restored.
     if (replica_->report().divergence || !all_in_sync(replica_->set())) return;
     if (!options_.replication.port->may_forget_times()) return;
     write_times_rotated_at_ = now;
@@ -247,8 +252,8 @@ Status ReplicatedWriter::load_marker() {
 
 Status ReplicatedWriter::write_marker(const replication::DivergenceMarker& mark) {
     if (marker_ == mark) return {};
-    QD_TRY(
-        write_unmerged_marker(store_.data()->directory(), {mark, options_.replication.port->ring()}));
+    QD_TRY(write_unmerged_marker(store_.data()->directory(),
+                                 {mark, options_.replication.port->ring()}));
     marker_ = mark;
     return {};
 }
@@ -266,14 +271,14 @@ Status ReplicatedWriter::remove_marker_if_merged() {
 
 void ReplicatedWriter::take_inputs() {
     auto inputs = inbox_->take();
-    majority_ = inputs.majority.value_or(majority_);
+    quorum_ = inputs.quorum.value_or(quorum_);
     if (inputs.ticks > ticks_until_space_check_) {
-        ticks_until_space_check_ = kTicksBetweenLooks;
+        ticks_until_space_check_ = kSpaceCheckTicks;
         store_.space().poll();
     } else {
         ticks_until_space_check_ -= inputs.ticks;
     }
-    // First, for times of what comes now count from the last of them.
+    // Tick first, because timeouts that the following inputs start count from the last tick.
     for (auto left = inputs.ticks; replica_ && left > 0; --left)
         replica_->tick();
     take_set();
@@ -282,50 +287,52 @@ void ReplicatedWriter::take_inputs() {
             log_first_ = first;
             replica_->on_log_compacted(first);
         }
-        if (inputs.majority) replica_->set_quorum_available(*inputs.majority);
+        if (inputs.quorum) replica_->set_quorum_available(*inputs.quorum);
         if (inputs.ticks > 0) maintain_write_times();
         for (const auto& message : inputs.messages) {
-            const auto taken = replica_->step(message);
-            if (!taken.ok())
-                log_warn("shard", "message", "from={} error={:?}", message.from.value,
-                         describe(taken.error()));
+            const auto stepped = replica_->step(message);
+            if (!stepped.ok())
+                log_warn("shard", "replication_message_rejected", "from={} error={:?}",
+                         message.from.value, describe(stepped.error()));
         }
     }
     for (auto& read : inputs.reads)
-        consume_read_options(std::move(read));
+        take_read(std::move(read));
     for (auto& task : inputs.tasks)
         task(replica_ ? &*replica_ : nullptr);
 }
 
-void ReplicatedWriter::consume_read_options(ReplyGuard<bool> read) {
-    const auto note = replica_ ? replica_->begin_read_barrier() : std::nullopt;
+void ReplicatedWriter::take_read(ReplyGuard<bool> read) {
+    const auto barrier = replica_ ? replica_->begin_read_barrier() : std::nullopt;
     const bool leased = options_.replication.port->lease_valid();
-    // The lease may be one that was given after a set that is not known here yet.
+    // The lease may have been granted after a set that the replica has not seen yet.
     take_set();
-    if (!note || !(leased || replica_->degraded_mode())) return read.complete(false);
+    if (!barrier || !(leased || replica_->degraded_mode())) return read.complete(false);
     const auto ticket = next_read_++;
-    if (!replica_->await_read(ticket, *note).ok()) return read.complete(false);
+    if (!replica_->await_read(ticket, *barrier).ok()) return read.complete(false);
     reads_.emplace(ticket, std::move(read));
 }
 
 void ReplicatedWriter::take_update(PendingUpdate update) {
     if (!replica_) {
-        update.waiter->answer(
-            WriteFailure{Kind::kRejected, replication::kNoPeer, rejection_.message}.to_error());
+        update.waiter->respond(
+            WriteFailure{WriteFailure::Kind::kRejected, replication::kNoPeer, rejection_.message}
+                .to_error());
         return;
     }
     if (replica_->role() == Role::kPrimary) {
         auto admitted = store_.space().admit(update.operation, update.bytes);
-        // What another primary has logged before it made way is done, and is told so.
+        // A retry of a write that the previous primary appended needs no space and must succeed.
         if (!admitted.ok() && store_.data()->log().find(update.id)) admitted = {};
-        // Another copy may have room; the controller lets it reign then.
+        // Another replica may have space, and the controller then makes it the primary.
         if (!admitted.ok() && replica_->set().in_sync_count() > 1) {
             const bool quota = admitted.error().code == ErrorCode::kInsufficientStorage;
-            admitted = WriteFailure{quota ? Kind::kOverQuota : Kind::kCannotLog, config_.self,
-                                    admitted.error().message}
+            admitted = WriteFailure{quota ? WriteFailure::Kind::kOverQuota
+                                          : WriteFailure::Kind::kCannotLog,
+                                    config_.self, admitted.error().message}
                            .to_error();
         }
-        if (!admitted.ok()) return update.waiter->answer(std::move(admitted).error());
+        if (!admitted.ok()) return update.waiter->respond(std::move(admitted).error());
     }
     ReplicatedUpdates::Params params;
     {
@@ -335,17 +342,18 @@ void ReplicatedWriter::take_update(PendingUpdate update) {
     updates_.take(std::move(update), *replica_, *store_.data(), params);
 }
 
-/// Carries out what the replica asks for until it asks for nothing.
+/// Processes Ready until the replica has no more work.
 Status ReplicatedWriter::pump() {
-    // What a full disk kept back.
+    // Retry an application that failed because the disk was full.
     if (applying_) QD_TRY(apply());
     std::optional<replication::Write> to_write;
     while (true) {
         if (replica_->has_ready()) {
             auto ready = replica_->ready();
-            // Before anything leaves that rests on what was logged.
+            // Publish before sending anything that depends on the new entries.
             publish();
-            // Last, for everything else takes no time: what is confirmed is applied and told first.
+            // Write last because it is slow, so that committed entries are applied and acknowledged
+            // first.
             if (ready.write) to_write = std::move(ready.write);
             QD_TRY(process_ready(std::move(ready)));
             continue;
@@ -370,8 +378,8 @@ Status ReplicatedWriter::process_ready(replication::Ready ready) {
         applying_ = std::move(ready.apply);
         QD_TRY(apply());
     }
-    for (const auto& answer : ready.responses)
-        updates_.answer(answer);
+    for (const auto& response : ready.responses)
+        updates_.respond(response);
     for (const auto& done : ready.reads) {
         if (auto node = reads_.extract(done.ticket); !node.empty())
             node.mapped().complete(done.settled);
@@ -391,7 +399,7 @@ void ReplicatedWriter::send(std::vector<replication::Message> messages) {
             const auto filled = store_.fill(message, config_.message_bytes_max);
             if (!filled.ok()) {
                 const auto& error = filled.error();
-                log_debug("shard", "fill", "error={:?}", describe(error));
+                log_debug("shard", "log_read_failed", "error={:?}", describe(error));
                 if (error.code == ErrorCode::kChecksum) options_.hooks.on_corruption(error);
             }
             if (!filled.ok() || !*filled) continue;
@@ -402,7 +410,7 @@ void ReplicatedWriter::send(std::vector<replication::Message> messages) {
 
 Status ReplicatedWriter::write(const replication::Write& write) {
     Status status;
-    // A primary's clients were refused before; what it sent is on its way to the others.
+    // A primary checks the space before it appends, and has already sent these entries.
     if (!write.entries.empty() && replica_->role() == Role::kFollower) {
         store_.space().poll_if_low();
         if (!store_.space().admit(write.entries).ok())
@@ -415,7 +423,7 @@ Status ReplicatedWriter::write(const replication::Write& write) {
     const bool full = !status.ok() && status.error().code == ErrorCode::kInsufficientStorage;
     if (full != disk_full_) {
         disk_full_ = full;
-        log_warn("shard", full ? "disk_full" : "disk_takes_writes", "folder={}",
+        log_warn("shard", full ? "disk_full" : "disk_space_recovered", "folder={}",
                  store_.data()->directory());
     }
     if (full) {
@@ -430,7 +438,7 @@ Status ReplicatedWriter::write(const replication::Write& write) {
 
 Status ReplicatedWriter::apply() {
     const auto applied = store_.apply(*applying_);
-    // The log has it; tried again with the next tick.
+    // The entries are in the log, so the next tick retries.
     if (!applied.ok() && applied.error().code == ErrorCode::kInsufficientStorage) return {};
     QD_TRY(applied);
     const auto last = applying_->last;
@@ -440,24 +448,24 @@ Status ReplicatedWriter::apply() {
     return {};
 }
 
-/// Tells reads whether anything that may have been acknowledged waits to be applied.
+/// Publishes to reads whether any entry that may have been acknowledged is not applied yet.
 void ReplicatedWriter::publish() {
     degraded_.store(replica_->degraded_mode());
-    const auto note = replica_->begin_read_barrier();
-    const auto settled = note && note->barrier_seq <= store_.data()->applied().seq;
-    inbox_->mark().publish(*generation_, !note     ? State::kNotServing
-                                         : settled ? State::kCaughtUp
-                                                   : State::kPending);
+    const auto barrier = replica_->begin_read_barrier();
+    const auto caught_up = barrier && barrier->barrier_seq <= store_.data()->applied().seq;
+    inbox_->read_barrier().publish(*generation_, !barrier    ? BarrierState::kNotServing
+                                                 : caught_up ? BarrierState::kCaughtUp
+                                                             : BarrierState::kPending);
 }
 
 void ReplicatedWriter::report_state() {
     const auto role = replica_->role();
     if (role != role_) {
         role_ = role;
-        log_info("shard", role == Role::kPrimary ? "is_primary" : "is_primary_no_more",
-                 "folder={} epoch={}", store_.data()->directory(), replica_->set().epoch.value);
+        log_info("shard", role == Role::kPrimary ? "became_primary" : "stepped_down",
+                 "directory={} epoch={}", store_.data()->directory(), replica_->set().epoch.value);
     }
-    const auto stand_in = current_degraded_status();
+    const auto degraded = current_degraded_status();
     auto report = replica_->report();
     report.full = store_.space().is_low();
     const auto now = SystemClock::instance().now();
@@ -465,7 +473,7 @@ void ReplicatedWriter::report_state() {
     report_ = report;
     is_primary_ = role == Role::kPrimary;
     reported_at_ = now;
-    degraded_status_ = stand_in;
+    degraded_status_ = degraded;
     divergent_log_ = replica_->divergence();
     update_catch_up_progress(replica_->catching_up_replicas());
 }
@@ -474,14 +482,14 @@ std::optional<DegradedStatus> ReplicatedWriter::current_degraded_status() {
     const auto mark = store_.divergence();
     if (!replica_->degraded_mode() || !mark) return std::nullopt;
     const auto& log = store_.data()->log();
-    auto now = degraded_mode().value_or(DegradedStatus{});
-    if (now.since == replication::WriteTime()) {
+    auto status = degraded_mode().value_or(DegradedStatus{});
+    if (status.since == replication::WriteTime()) {
         const OpSeq first(mark->applied.value + 1);
         const auto times = log.times(first, first);
-        now.since = times.ok() ? times->front() : replication::WriteTime();
+        status.since = times.ok() ? times->front() : replication::WriteTime();
     }
-    now.operations = log.last().seq.value - mark->applied.value;
-    return now;
+    status.operations = log.last().seq.value - mark->applied.value;
+    return status;
 }
 
 std::optional<DegradedStatus> ReplicatedWriter::degraded_mode() const {
@@ -494,30 +502,34 @@ std::optional<replication::DivergentRange> ReplicatedWriter::divergence() const 
     return divergent_log_;
 }
 
-/// REQUIRES: the lock is held.
-void ReplicatedWriter::update_catch_up_progress(const std::vector<replication::CatchUpProgress>& now) {
-    auto before = std::exchange(catching_up_replicas_, {});
-    for (const auto& one : now) {
-        const auto known = std::find_if(before.begin(), before.end(), [&](const CatchUpTracker& other) {
-            return other.copy.peer == one.peer && other.from <= one.match;
-        });
-        CatchUpTracker catching_up_replicas = known != before.end() ? *known : CatchUpTracker{{one.peer, reported_at_}, one.match};
-        catching_up_replicas.copy.done = one.match.value - catching_up_replicas.from.value;
-        catching_up_replicas.copy.all = one.last.value - catching_up_replicas.from.value;
-        catching_up_replicas_.push_back(catching_up_replicas);
+/// REQUIRES: `mutex_` is held.
+void ReplicatedWriter::update_catch_up_progress(
+    const std::vector<replication::CatchUpProgress>& current) {
+    auto previous = std::exchange(catching_up_replicas_, {});
+    for (const auto& replica : current) {
+        const auto known =
+            std::find_if(previous.begin(), previous.end(), [&](const CatchUpTracker& other) {
+                return other.progress.peer == replica.peer && other.from <= replica.match;
+            });
+        CatchUpTracker tracker = known != previous.end()
+                                     ? *known
+                                     : CatchUpTracker{{replica.peer, reported_at_}, replica.match};
+        tracker.progress.done = replica.match.value - tracker.from.value;
+        tracker.progress.all = replica.last.value - tracker.from.value;
+        catching_up_replicas_.push_back(tracker);
     }
 }
 
 std::vector<CatchUpProgress> ReplicatedWriter::catching_up_replicas() const {
     const std::lock_guard lock(mutex_);
     std::vector<CatchUpProgress> replicas;
-    for (const auto& one : catching_up_replicas_)
-        replicas.push_back(one.copy);
+    for (const auto& tracker : catching_up_replicas_)
+        replicas.push_back(tracker.progress);
     return replicas;
 }
 
-void ReplicatedWriter::release_data(const std::string& why) {
-    if (generation_) inbox_->mark().publish(*generation_, State::kNotServing);
+void ReplicatedWriter::release_data(const std::string& reason) {
+    if (generation_) inbox_->read_barrier().publish(*generation_, BarrierState::kNotServing);
     {
         const std::lock_guard lock(mutex_);
         report_.reset();
@@ -528,26 +540,26 @@ void ReplicatedWriter::release_data(const std::string& why) {
     replica_.reset();
     applying_.reset();
     store_.close();
-    updates_.fail_all({Kind::kUnknown, replication::kNoPeer, why});
+    updates_.fail_all({WriteFailure::Kind::kUnknown, replication::kNoPeer, reason});
     for (auto& [ticket, read] : std::exchange(reads_, {}))
         read.complete(false);
 }
 
 void ReplicatedWriter::fail_replica(const Error& error) {
     rejection_ = {ErrorCode::kUnavailable, "the shard is being reopened"};
-    // What holds the store is let go first, so that it can be closed and opened anew.
+    // Release the store first, so that it can be closed and reopened.
     release_data(rejection_.message);
     options_.hooks.on_failure(error);
 }
 
 void ReplicatedWriter::wait_until_applied(Reply<bool> reply) {
-    const auto& mark = inbox_->mark();
-    const auto first = mark.poll();
-    if (first.state != State::kPending) {
-        const bool leased = first.state == State::kCaughtUp &&
+    const auto& barrier_state = inbox_->read_barrier();
+    const auto first = barrier_state.poll();
+    if (first.state != BarrierState::kPending) {
+        const bool leased = first.state == BarrierState::kCaughtUp &&
                             (degraded_.load() || options_.replication.port->lease_valid());
-        // A set that came between, and with it perhaps the lease, is looked at on the lane.
-        if (mark.poll().generation == first.generation) return reply(leased);
+        // If the set changed meanwhile, the lease may belong to the new one, so use the strand.
+        if (barrier_state.poll().generation == first.generation) return reply(leased);
     }
     inbox_->put_read(std::move(reply));
 }
@@ -560,44 +572,46 @@ void ReplicatedWriter::merge(std::vector<replication::Entry> entries, OperationI
     merge.id = id;
     merge.waiter =
         std::make_shared<UpdateWaiter>(true, [outcome = merge.outcome, reply = std::move(reply)](
-                                           Result<model::UpdateResult> result) mutable {
+                                                 Result<model::UpdateResult> result) mutable {
             if (result.ok()) return reply(std::move(*outcome));
             reply(std::move(result).error());
         });
-    merge.waiter->start_timer(deadline, not_merged());
+    merge.waiter->start_timer(deadline, merge_timed_out());
     auto task = [this, merge = std::move(merge)](replication::Replica* replica) mutable {
-        if (replica == nullptr) return merge.waiter->answer(rejection_);
+        if (replica == nullptr) return merge.waiter->respond(rejection_);
         std::size_t bytes = 0;
         for (const auto& entry : merge.entries)
             bytes += replication::entry_bytes(entry);
-        if (const auto room = store_.space().admit(bytes); !room.ok()) {
-            return merge.waiter->answer(
-                WriteFailure{Kind::kCannotLog, config_.self, room.error().message}.to_error());
+        if (const auto admitted = store_.space().admit(bytes); !admitted.ok()) {
+            return merge.waiter->respond(
+                WriteFailure{WriteFailure::Kind::kCannotLog, config_.self, admitted.error().message}
+                    .to_error());
         }
         updates_.take(std::move(merge), *replica, *store_.data());
     };
-    ignore_result(inbox_->put(std::move(task)), "told by its end");
+    ignore_result(inbox_->put(std::move(task)), "a dropped task reports its own failure");
 }
 
-void ReplicatedWriter::begin_install(replication::SnapshotPosition mark, Reply<void> reply) {
-    auto task = [this, mark = std::move(mark),
-                 told = ReplyGuard<void>(std::move(reply))](replication::Replica* replica) mutable {
-        if (replica == nullptr) return told.complete(rejection_);
-        if (auto begun = replica->begin_install(mark); !begun.ok())
-            return told.complete(std::move(begun));
-        // It keeps no promise that the disk does not know of, so the next one is made anew.
+void ReplicatedWriter::begin_install(replication::SnapshotPosition position, Reply<void> reply) {
+    auto task = [this, position = std::move(position), guard = ReplyGuard<void>(std::move(reply))](
+                    replication::Replica* replica) mutable {
+        if (replica == nullptr) return guard.complete(rejection_);
+        if (auto begun = replica->begin_install(position); !begun.ok())
+            return guard.complete(std::move(begun));
+        // The replica has no state that is not on disk, so it can be rebuilt after the
+        // installation.
         rejection_ = {ErrorCode::kUnavailable, "the shard is being replaced"};
         release_data(rejection_.message);
-        told.complete({});
+        guard.complete({});
     };
-    ignore_result(inbox_->put(std::move(task)), "told by its end");
+    ignore_result(inbox_->put(std::move(task)), "a dropped task reports its own failure");
 }
 
 void ReplicatedWriter::stop() {
     inbox_->close();
     {
         const std::lock_guard lock(mutex_);
-        next_.reset();
+        pending_install_.reset();
     }
     release_data("the shard stopped");
 }

@@ -20,13 +20,13 @@ void TickClock::start(TimePoint now) {
 std::uint32_t TickClock::take(TimePoint now) {
     if (now < next_) return 0;
     std::uint32_t ticks = 1;
-    // What the last turn handled may have come after its first tick was due.
+    // The inputs of the last step may have arrived after the first of these ticks was due.
     const auto second = std::max(next_ + tick_, after(last_step_end_));
     if (quiesce_ticks_ > 1 && now >= second) {
         const auto more = (now - second) / tick_ + 1;
         ticks += static_cast<std::uint32_t>(std::min<Duration::rep>(more, quiesce_ticks_ - 1));
     }
-    // Not from when it was due: ticks may come late, never early.
+    // Count from now instead of from the due time, because ticks may be late but never early.
     next_ = after(now);
     return ticks;
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a copy's ticks are due. All copies of a process tick at the same instants, so that it wakes
-// seldom, and what they send travels together. A tick that was carried out late is left out rather
-// than made up for; only a copy that rested gets those of its rest at once, in front of whatever
-// woke it. How to use: start(); then in each turn of the lane take() first, carry that many ticks
-// out, handle the inputs, and ask finish_step() at the end. Thread safety: none. Ownership: a value.
-// Invariant: n ticks that follow an event take at least n - 1 periods from it, and n from a tick,
-// but for max_early() over all of them.
+// Schedules the ticks of a replica. All replicas of a process tick at the same instants, so that
+// the process wakes rarely and their messages are batched. Missed ticks are skipped, except that a
+// quiescent replica receives those of its sleep at once, before the input that woke it.
+// Usage: call start() once. In each step call take(), process that many ticks, handle the inputs,
+// and call finish_step().
+// Thread safety: not thread-safe.
+// Invariants: n ticks span at least n - 1 periods after an event, and n periods after a tick, less
+// at most max_early() in total.
 #pragma once
 
 #include <cstdint>
@@ -16,21 +17,21 @@ namespace qdrantd::shard {
 
 class TickClock {
   public:
-    /// `phase`: of the process.
+    /// `phase` is the same for the whole process.
     TickClock(Duration tick, Duration phase) : tick_(tick), phase_(phase) {}
 
-    /// By how much any number of ticks together may come early.
+    /// The most by which any sequence of ticks may be early in total.
     static constexpr Duration max_early(Duration tick) { return tick / 10; }
 
     void start(TimePoint now);
-    /// Ticks to carry out now, before any other input.
+    /// Returns the number of ticks to process now, before any other input.
     std::uint32_t take(TimePoint now);
-    /// The turn ended at `now`. When the next one must come: at the next tick, or where the copy
-    /// rests for up to `quiesce_ticks` ticks (else 1) at the last of them.
+    /// Ends a step and returns when the next one is due: at the next tick if `quiesce_ticks` is 1,
+    /// and otherwise at most that many ticks later.
     TimePoint finish_step(TimePoint now, std::uint32_t quiesce_ticks);
 
   private:
-    /// The first instant for a tick after one that was carried out at `now`.
+    /// Returns the earliest instant for the tick that follows one processed at `now`.
     [[nodiscard]] TimePoint after(TimePoint now) const;
 
     const Duration tick_;

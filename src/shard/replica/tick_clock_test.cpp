@@ -27,7 +27,7 @@ TEST(TickClock, ShardsTickAtTheSameInstants) {
     }
 }
 
-TEST(TickClock, TicksAreOnTimeWhereTheyAreCarriedOutSoon) {
+TEST(TickClock, TicksOnTimeWhenProcessedPromptly) {
     TickClock clock(kTick, kPhase);
     clock.start(at(kPhase));
     auto when = at(kPhase);
@@ -40,31 +40,31 @@ TEST(TickClock, TicksAreOnTimeWhereTheyAreCarriedOutSoon) {
     EXPECT_EQ(clock.finish_step(when, 1), at(kPhase + 51 * kTick));
 }
 
-TEST(TickClock, WhatWakesACopyFindsTheTicksOfItsRest) {
+TEST(TickClock, QuiescentReplicaReceivesItsTicksOnWakeUp) {
     TickClock clock(kTick, kPhase);
     clock.start(at(kPhase));
     EXPECT_EQ(clock.finish_step(at(kPhase), 10), at(seconds(1) + kPhase));
     EXPECT_EQ(clock.take(at(kPhase + milliseconds(350))), 3U);
-    // It rests on until the same instant. The tick after the last one is not due within 50 ms.
+    // It sleeps on until the same instant. The next tick is not due within 50 ms.
     EXPECT_EQ(clock.finish_step(at(kPhase + milliseconds(350)), 10), at(seconds(1) + kPhase));
     EXPECT_EQ(clock.take(at(seconds(1) + kPhase)), 6U);
 }
 
-TEST(TickClock, TicksThatTheLaneHadNoTimeForAreLeftOut) {
+TEST(TickClock, SkipsMissedTicks) {
     TickClock clock(kTick, kPhase);
     clock.start(at(kPhase));
     clock.finish_step(at(kPhase), 1);
     EXPECT_EQ(clock.take(at(seconds(3))), 1U);
-    // Nor does a process that stood still for long make up for more than a rest.
+    // After a long stall, it receives at most the ticks of one quiescent period.
     clock.finish_step(at(seconds(3)), 10);
     EXPECT_EQ(clock.take(at(seconds(60))), 10U);
 }
 
-/// What fences and leases rest on.
-TEST(TickClock, ManyTicksAreTogetherNoEarlierThanOneMayBe) {
+/// Fences and leases depend on this property.
+TEST(TickClock, TicksAreEarlyByAtMostMaxEarlyInTotal) {
     Random random(4711);
-    const auto some = [&](std::uint64_t most) {
-        return milliseconds(static_cast<int>(random.below(most)));
+    const auto random_ms = [&](std::uint64_t bound) {
+        return milliseconds(static_cast<int>(random.below(bound)));
     };
     struct Event {
         TimePoint when;
@@ -73,14 +73,14 @@ TEST(TickClock, ManyTicksAreTogetherNoEarlierThanOneMayBe) {
     };
     for (int run = 0; run < 200; ++run) {
         TickClock clock(kTick, kPhase);
-        auto now = at(some(100));
+        auto now = at(random_ms(100));
         clock.start(now);
         auto due = clock.finish_step(now, 1);
         std::vector<Event> events;
         std::uint32_t ticks = 0;
-        for (int turn = 0; turn < 60; ++turn) {
-            // Something comes, or the timer, which may be late.
-            now = random.below(2) == 0 ? now + some(150) : std::max(now, due + some(30));
+        for (int step = 0; step < 60; ++step) {
+            // Either an input arrives or the timer fires, possibly late.
+            now = random.below(2) == 0 ? now + random_ms(150) : std::max(now, due + random_ms(30));
             if (const auto more = clock.take(now); more > 0) {
                 ticks += more;
                 for (const auto& event : events) {
@@ -89,8 +89,8 @@ TEST(TickClock, ManyTicksAreTogetherNoEarlierThanOneMayBe) {
                 }
                 events.push_back({now, ticks, 0});
             }
-            now += some(random.below(8) == 0 ? 700 : 20);
-            // Handled at the end of a long turn, when the next tick may be due.
+            now += random_ms(random.below(8) == 0 ? 700 : 20);
+            // An input is handled at the end of a long step, when the next tick may be due.
             events.push_back({now, ticks, 1});
             due = clock.finish_step(now, random.below(3) == 0 ? 1 : 10);
         }

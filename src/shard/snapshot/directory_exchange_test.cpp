@@ -18,8 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Steps from the `first`-th on fail, `count` of them. With all of them nothing more reaches the
-/// disk, as after a crash there.
+/// Fails `count` steps, starting with step `first`. Failing all of them simulates a crash.
 class FailingSteps final : public storage::FileObserver {
   public:
     FailingSteps(std::uint64_t first, std::uint64_t count) : first_(first), count_(count) {
@@ -49,7 +48,7 @@ class ExchangeTest : public ::testing::Test {
         fs::create_directories(directory);
         std::ofstream(directory + "/content") << content;
     }
-    /// Two places are taken, one is empty; all three are to be new.
+    /// Stages three directories, of which two have an existing target.
     StagedDirectories begin() const {
         fs::remove_all(root_);
         make(parent_ + "/0", "old 0");
@@ -83,7 +82,7 @@ class ExchangeTest : public ::testing::Test {
     const std::string parent_ = root_ + "/parent";
 };
 
-TEST_F(ExchangeTest, BringsAllAndLeavesNothing) {
+TEST_F(ExchangeTest, ReplacesAllAndCleansUp) {
     const auto outcome = exchange_directories(parent_, begin());
     ASSERT_TRUE(outcome.status.ok()) << describe(outcome.status.error());
     EXPECT_EQ(state(), kNew);
@@ -93,8 +92,8 @@ TEST_F(ExchangeTest, BringsAllAndLeavesNothing) {
     EXPECT_EQ(state(), kNew);
 }
 
-TEST_F(ExchangeTest, AFailedStepLeavesAllOldOnesInPlace) {
-    std::uint64_t refused = 0;
+TEST_F(ExchangeTest, FailedStepKeepsAllOldDirectories) {
+    std::uint64_t failures = 0;
     for (std::uint64_t step = 0;; ++step) {
         SCOPED_TRACE(fmt::format("step {}", step));
         const auto staged = begin();
@@ -105,17 +104,17 @@ TEST_F(ExchangeTest, AFailedStepLeavesAllOldOnesInPlace) {
             if (!failing.reached()) break;
         }
         EXPECT_FALSE(outcome.rollback_failed);
-        if (!outcome.status.ok()) ++refused;
+        if (!outcome.status.ok()) ++failures;
         EXPECT_EQ(state(), outcome.status.ok() ? kNew : kOld);
         ASSERT_TRUE(undo_exchanges(parent_).ok());
         EXPECT_EQ(state(), outcome.status.ok() ? kNew : kOld);
         EXPECT_EQ(entries(), outcome.status.ok() ? 3U : 2U);
     }
-    EXPECT_GT(refused, 15U);
+    EXPECT_GT(failures, 15U);
 }
 
-TEST_F(ExchangeTest, ADiskThatFailsTwiceIsInDoubtUntilTheNextStart) {
-    std::uint64_t doubts = 0;
+TEST_F(ExchangeTest, FailedRollbackIsResolvedAtTheNextStart) {
+    std::uint64_t failed_rollbacks = 0;
     for (std::uint64_t step = 0;; ++step) {
         SCOPED_TRACE(fmt::format("step {}", step));
         const auto staged = begin();
@@ -128,17 +127,17 @@ TEST_F(ExchangeTest, ADiskThatFailsTwiceIsInDoubtUntilTheNextStart) {
         if (!outcome.rollback_failed) {
             EXPECT_EQ(state(), outcome.status.ok() ? kNew : kOld);
         }
-        doubts += outcome.rollback_failed ? 1 : 0;
+        failed_rollbacks += outcome.rollback_failed ? 1 : 0;
         ASSERT_TRUE(undo_exchanges(parent_).ok());
         const auto found = state();
         EXPECT_TRUE(found == kOld || (outcome.rollback_failed && found == kNew) ||
                     (outcome.status.ok() && found == kNew))
             << found;
     }
-    EXPECT_GT(doubts, 0U);
+    EXPECT_GT(failed_rollbacks, 0U);
 }
 
-TEST_F(ExchangeTest, ACrashAnywhereEndsWithAllOldOrAllNew) {
+TEST_F(ExchangeTest, CrashAtAnyStepLeavesAllOldOrAllNew) {
     std::set<std::string> seen;
     for (std::uint64_t step = 0;; ++step) {
         const auto staged = begin();
@@ -149,7 +148,7 @@ TEST_F(ExchangeTest, ACrashAnywhereEndsWithAllOldOrAllNew) {
             done = exchange_directories(parent_, staged).status.ok();
             reached = crash.reached();
         }
-        // And crashes on the way back, too.
+        // Crash at every step of the rollback too.
         for (std::uint64_t again = 0;; ++again) {
             SCOPED_TRACE(fmt::format("steps {}, {}", step, again));
             const FailingSteps crash(again, kAll);
@@ -168,14 +167,14 @@ TEST_F(ExchangeTest, ACrashAnywhereEndsWithAllOldOrAllNew) {
     EXPECT_EQ(seen, (std::set<std::string>{kOld, kNew}));
 }
 
-TEST_F(ExchangeTest, ADamagedRecordRefusesTheStart) {
+TEST_F(ExchangeTest, CorruptRecordFailsTheStart) {
     const auto staged = begin();
     std::string record;
     for (std::uint64_t step = 0; record.empty(); ++step) {
         ASSERT_LT(step, 100U);
         const auto again = begin();
         const FailingSteps crash(step, kAll);
-        ignore_result(exchange_directories(parent_, again).status, "the crash is what is wanted");
+        ignore_result(exchange_directories(parent_, again).status, "the failure is injected");
         for (const auto& entry : fs::recursive_directory_iterator(parent_)) {
             if (entry.path().filename() == "record") record = entry.path().string();
         }

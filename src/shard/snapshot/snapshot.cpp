@@ -19,8 +19,9 @@
 #include <qdrantd/storage/file.hpp>
 
 #include "shard/maintenance/checkpoint.hpp"
-#include "shard/snapshot/directory_exchange.hpp"
 #include "shard/shard_meta.hpp"
+#include "shard/snapshot/directory_exchange.hpp"
+#include "shard/snapshot/join_path.hpp"
 #include "shard/snapshot/snapshot_maker.hpp"
 #include "shard/snapshot/vector_names.hpp"
 
@@ -31,19 +32,19 @@ namespace {
 using segment::kMetaFamily;
 
 constexpr std::size_t kBlockBytes = std::size_t{1} << 20;
-/// Of the list of files, which is read whole.
+/// The file list is read into memory at once, so its size is limited.
 constexpr std::uintmax_t kListBytesMax = std::uintmax_t{64} << 20;
 
-Error corrupt(const std::string& what) {
-    return {ErrorCode::kBadInput, "the snapshot is damaged: " + what};
+Error corrupt_snapshot(const std::string& detail) {
+    return {ErrorCode::kBadInput, "the snapshot is corrupt: " + detail};
 }
 
-/// Errors of reading what came from outside: whatever is wrong with it is wrong input, and a disk
-/// that refuses is not.
-Error from_outside(const Error& error) {
+/// Converts an error from reading an untrusted snapshot. Bad content is the client's error, whereas
+/// a disk failure is not.
+Error as_input_error(const Error& error) {
     if (error.code == ErrorCode::kChecksum || error.code == ErrorCode::kFormat ||
         error.code == ErrorCode::kNotFound) {
-        return corrupt(error.message);
+        return corrupt_snapshot(error.message);
     }
     return error;
 }
@@ -62,11 +63,11 @@ class InputFile {
     ~InputFile() {
         if (file_ >= 0) ::close(file_);
     }
-    /// Fewer than asked for only at the end.
-    Result<std::size_t> read(std::span<std::byte> target) const {
+    /// Fills `target`, unless the file ends first.
+    Result<std::size_t> read(std::span<std::byte> buffer) const {
         std::size_t done = 0;
-        while (done < target.size()) {
-            const auto n = ::read(file_, target.data() + done, target.size() - done);
+        while (done < buffer.size()) {
+            const auto n = ::read(file_, buffer.data() + done, buffer.size() - done);
             if (n < 0 && errno == EINTR) continue;
             if (n < 0) return storage::file_error(errno, "read", path_);
             if (n == 0) break;
@@ -81,7 +82,7 @@ class InputFile {
     std::string path_;
 };
 
-/// Checksum of the first `bytes`; kNotFound where there are not as many.
+/// Returns the checksum of the first `bytes`, or kNotFound if the file is shorter.
 Result<std::uint64_t> checksum_of(const std::string& path, std::uint64_t bytes,
                                   const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto file, InputFile::open(path));
@@ -91,15 +92,15 @@ Result<std::uint64_t> checksum_of(const std::string& path, std::uint64_t bytes,
         if (check_cancelled) QD_TRY(check_cancelled());
         const auto wanted = std::min<std::uint64_t>(kBlockBytes, bytes - done);
         const auto part = std::span(block).first(static_cast<std::size_t>(wanted));
-        QD_ASSIGN(const auto got, file.read(part));
-        if (got != wanted) return Error{ErrorCode::kNotFound, path + " is too short"};
+        QD_ASSIGN(const auto bytes_read, file.read(part));
+        if (bytes_read != wanted) return Error{ErrorCode::kNotFound, path + " is too short"};
         sum = checksum64(part, sum);
         done += wanted;
     }
     return sum;
 }
 
-/// Every regular file below `directory`, relative to it.
+/// Returns the relative path and size of every file below `directory`.
 Result<std::map<std::string, std::uint64_t>> files_below(const std::string& directory) {
     std::map<std::string, std::uint64_t> found;
     std::error_code error;
@@ -118,7 +119,7 @@ Result<std::map<std::string, std::uint64_t>> files_below(const std::string& dire
     return found;
 }
 
-/// What the shard's own rows say. Nothing is written.
+/// The state that the snapshot's metadata rows describe.
 struct StoredState {
     ShardFormat format;
     LogPosition applied;
@@ -142,46 +143,44 @@ Result<StoredState> state_of(const storage::KvStore& store) {
     return state;
 }
 
-std::string in(const std::string& directory, std::string_view name) {
-    return fmt::format("{}/{}", directory, name);
-}
-
 std::string name_in_snapshot(const segment::SegmentManifest& manifest, const std::string& file) {
     return fmt::format("{}/{}/{}", kSegmentsDirectory, manifest.number, file);
 }
 
-/// Another name for each file that the manifest covers.
+/// Hard-links each file of the manifest.
 Status link_segment(const ShardData& data, const segment::SegmentManifest& manifest,
                     const std::string& directory) {
-    const auto inside = in(directory, fmt::format("{}/{}", kSegmentsDirectory, manifest.number));
-    QD_TRY(storage::create_directories_durably(inside));
+    const auto segment_path =
+        join_path(directory, fmt::format("{}/{}", kSegmentsDirectory, manifest.number));
+    QD_TRY(storage::create_directories_durably(segment_path));
     for (const auto& file : manifest.files) {
-        QD_TRY(
-            storage::link_file(fmt::format("{}/{}", data.segment_directory(manifest.number), file.name),
-                             in(directory, name_in_snapshot(manifest, file.name))));
+        QD_TRY(storage::link_file(
+            fmt::format("{}/{}", data.segment_directory(manifest.number), file.name),
+            join_path(directory, name_in_snapshot(manifest, file.name))));
     }
-    return storage::sync_directory(inside);
+    return storage::sync_directory(segment_path);
 }
 
-/// Its mutex, if that is to be had until the deadline.
-Result<std::unique_lock<std::mutex>> keep_files(const ShardData& data, Deadline deadline) {
+/// Acquires the checkpoint mutex, unless the deadline passes first.
+Result<std::unique_lock<std::mutex>> lock_checkpoints(const ShardData& data, Deadline deadline) {
     if (deadline.is_never()) return std::unique_lock(data.checkpointing());
     constexpr auto kPause = std::chrono::milliseconds(1);
     std::unique_lock lock(data.checkpointing(), std::try_to_lock);
     for (; !lock; std::this_thread::sleep_for(kPause)) {
         if (deadline.passed())
-            return Error{ErrorCode::kTimeout, "a checkpoint of the shard takes long just now"};
+            return Error{ErrorCode::kTimeout, "timed out waiting for a checkpoint of the shard"};
         static_cast<void>(lock.try_lock());
     }
     return lock;
 }
 
-/// What the log and the replicas knew of each other goes: all that is left is the last operation,
-/// as one of the home's epoch; and vectors get their names there. REQUIRES: it is applied, the last
-/// in the log, and in the segment's files.
-Status start_new_life(storage::KvStore& store, const SnapshotTarget& home, storage::WriteBatch& batch) {
+/// Discards the log and the replication state. Only the last operation remains, moved to the
+/// target's epoch, and the vectors get the target's stored names.
+/// REQUIRES: that operation is the last in the log, is applied, and is in the segment's files.
+Status start_new_incarnation(storage::KvStore& store, const SnapshotTarget& target,
+                             storage::WriteBatch& batch) {
     QD_ASSIGN(auto state, state_of(store));
-    const auto names = target_vector_names(state.manifest, home.config.params);
+    const auto names = target_vector_names(state.manifest, target.config.params);
     if (!names.empty()) {
         QD_TRY(segment::Segment::rename_vectors(store, state.manifest, names));
         batch.put(kMetaFamily, kManifestKey, encode_manifest(state.manifest));
@@ -195,28 +194,29 @@ Status start_new_life(storage::KvStore& store, const SnapshotTarget& home, stora
     batch.put(kMetaFamily, kFormatKey, encode_format({kShardFormatVersion, state.format.identity}));
     const auto seq = state.applied.seq;
     if (seq == OpSeq(0)) return {};
-    const LogPosition position{home.epoch, seq};
+    const LogPosition position{target.epoch, seq};
     QD_ASSIGN(const auto row, store.get(segment::kLogFamily, log_key(seq)));
-    if (!row) return Error{ErrorCode::kChecksum, "the last operation is missing in the log"};
+    if (!row) return Error{ErrorCode::kChecksum, "the last operation is missing from the log"};
     QD_ASSIGN(const auto record, decode_log_record(state.format.identity, log_key(seq), *row));
     std::string encoded;
     QD_ASSIGN(const auto mutation, rename_mutation_vectors(record.mutation, names));
     encode_log_record(state.format.identity, position, {}, mutation, encoded);
-    // Cutting leaves what is in one piece with the tail: records of other epochs.
+    // Log compaction may have left records of other epochs before the last one.
     batch.erase_range(segment::kLogFamily, log_key(OpSeq(0)), log_key(seq));
     batch.put(segment::kLogFamily, log_key(seq), encoded);
-    batch.put(kMetaFamily, kEpochsKey, encode_epochs({{home.epoch, OpSeq(1)}}));
+    batch.put(kMetaFamily, kEpochsKey, encode_epochs({{target.epoch, OpSeq(1)}}));
     batch.put(kMetaFamily, kAppliedKey, encode_applied(position, state.format.identity));
     return {};
 }
 
-/// Says whose shard it is.
-Status write_place(const std::string& staged, const SnapshotTarget& home, const std::string& place,
-                   bool new_incarnation) {
-    QD_ASSIGN(const auto store, storage::open_rocksdb(in(staged, kStoreDirectory), store_families(),
-                                                    *home.shared, storage::OpenMode::kMustExist));
+/// Records which shard the store belongs to.
+Status write_place(const std::string& staged, const SnapshotTarget& target,
+                   const std::string& place, bool new_incarnation) {
+    QD_ASSIGN(const auto store,
+              storage::open_rocksdb(join_path(staged, kStoreDirectory), store_families(),
+                                    *target.shared, storage::OpenMode::kMustExist));
     storage::WriteBatch batch;
-    if (new_incarnation) QD_TRY(start_new_life(*store, home, batch));
+    if (new_incarnation) QD_TRY(start_new_incarnation(*store, target, batch));
     batch.put(kMetaFamily, kPlaceKey, seal_row(place));
     QD_TRY(store->write(batch, storage::Sync::kSync));
     return store->flush();
@@ -226,27 +226,29 @@ Status write_place(const std::string& staged, const SnapshotTarget& home, const 
 
 Status link_snapshot(ShardData& data, const std::string& directory, Deadline deadline) {
     QD_TRY(storage::create_directories_durably(directory));
-    // Neither the manifest nor its files change meanwhile; writers go on.
-    QD_ASSIGN(const auto lock, keep_files(data, deadline));
+    // The lock keeps the manifest and its files stable, while writes continue.
+    QD_ASSIGN(const auto lock, lock_checkpoints(data, deadline));
     QD_TRY(data.fault_point_step("shard.snapshot.copy"));
-    QD_TRY(data.store().create_checkpoint(in(directory, kStoreDirectory)));
+    QD_TRY(data.store().create_checkpoint(join_path(directory, kStoreDirectory)));
     QD_ASSIGN(const auto manifest, row_of(data.store(), kManifestKey));
     QD_ASSIGN(const auto decoded, decode_manifest(manifest));
     return link_segment(data, decoded, directory);
 }
 
-Result<SnapshotFileList> list_snapshot(const std::string& directory, storage::SharedResources& shared) {
+Result<SnapshotFileList> list_snapshot(const std::string& directory,
+                                       storage::SharedResources& shared) {
     SnapshotFileList list;
     {
-        QD_ASSIGN(const auto copy, storage::open_rocksdb(in(directory, kStoreDirectory), store_families(),
-                                                       shared, storage::OpenMode::kReadOnly));
-        QD_ASSIGN(const auto state, state_of(*copy));
+        QD_ASSIGN(const auto store,
+                  storage::open_rocksdb(join_path(directory, kStoreDirectory), store_families(),
+                                        shared, storage::OpenMode::kReadOnly));
+        QD_ASSIGN(const auto state, state_of(*store));
         list.epoch = state.applied.epoch;
         list.applied = state.applied.seq;
         for (const auto& file : state.manifest.files)
             list.files.push_back({name_in_snapshot(state.manifest, file.name), file.bytes, 0});
     }
-    QD_ASSIGN(const auto found, files_below(in(directory, kStoreDirectory)));
+    QD_ASSIGN(const auto found, files_below(join_path(directory, kStoreDirectory)));
     for (const auto& [name, bytes] : found)
         list.files.push_back({fmt::format("{}/{}", kStoreDirectory, name), bytes, 0});
     return list;
@@ -255,36 +257,38 @@ Result<SnapshotFileList> list_snapshot(const std::string& directory, storage::Sh
 namespace {
 
 Result<SnapshotFileList> fill_snapshot(ShardData& data, const std::string& directory,
-                                   const std::function<Status()>& check_cancelled) {
+                                       const std::function<Status()>& check_cancelled) {
     QD_TRY(link_snapshot(data, directory, Deadline::never()));
     QD_TRY(data.fault_point_step("shard.snapshot.linked"));
     QD_ASSIGN(auto list, list_snapshot(directory, data.shared()));
     for (auto& file : list.files) {
-        QD_ASSIGN(file.checksum, checksum_of(in(directory, file.name), file.bytes, check_cancelled));
+        QD_ASSIGN(file.checksum,
+                  checksum_of(join_path(directory, file.name), file.bytes, check_cancelled));
     }
-    QD_TRY(storage::write_file_durably(in(directory, kSnapshotListFile), list.encode()));
+    QD_TRY(storage::write_file_durably(join_path(directory, kSnapshotListFile), list.encode()));
     return list;
 }
 
 }  // namespace
 
 Result<SnapshotFileList> make_snapshot(ShardData& data, const std::string& directory,
-                                   std::uint64_t log_tail_bytes,
-                                   const std::function<Status()>& check_cancelled) {
-    // What is in files need not be replayed from the log.
+                                       std::uint64_t log_tail_bytes,
+                                       const std::function<Status()>& check_cancelled) {
+    // Checkpoint first, so that a restore has less log to replay.
     QD_TRY(make_checkpoint(data, log_tail_bytes, false));
     auto list = fill_snapshot(data, directory, check_cancelled);
-    if (!list.ok()) ignore_result(storage::remove_tree(directory), "why it failed says more");
+    if (!list.ok())
+        ignore_result(storage::remove_tree(directory), "the original error is more useful");
     return list;
 }
 
 Result<SnapshotFileList> read_snapshot_list(const std::string& directory) {
-    const auto path = in(directory, kSnapshotListFile);
+    const auto path = join_path(directory, kSnapshotListFile);
     std::error_code error;
     const auto size = std::filesystem::file_size(path, error);
-    if (!error && size > kListBytesMax) return corrupt("its list of files is too large");
+    if (!error && size > kListBytesMax) return corrupt_snapshot("its list of files is too large");
     const auto bytes = storage::read_file(path);
-    if (!bytes.ok()) return from_outside(bytes.error());
+    if (!bytes.ok()) return as_input_error(bytes.error());
     return SnapshotFileList::decode(*bytes);
 }
 
@@ -294,94 +298,100 @@ Status verify_snapshot(const std::string& directory, const SnapshotFileList& lis
     found.erase(std::string(kSnapshotListFile));
     for (const auto& file : list.files) {
         const auto at = found.find(file.name);
-        if (at == found.end()) return corrupt(file.name + " is missing");
-        if (at->second != file.bytes) return corrupt(file.name + " has another size");
+        if (at == found.end()) return corrupt_snapshot(file.name + " is missing");
+        if (at->second != file.bytes) return corrupt_snapshot(file.name + " has the wrong size");
         found.erase(at);
     }
-    if (!found.empty()) return corrupt("nobody listed " + found.begin()->first);
+    if (!found.empty()) return corrupt_snapshot(found.begin()->first + " is not in its file list");
     for (const auto& file : list.files) {
-        const auto sum = checksum_of(in(directory, file.name), file.bytes, check_cancelled);
-        if (!sum.ok()) return from_outside(sum.error());
-        if (*sum != file.checksum) return corrupt(file.name + " fails its checksum");
+        const auto sum = checksum_of(join_path(directory, file.name), file.bytes, check_cancelled);
+        if (!sum.ok()) return as_input_error(sum.error());
+        if (*sum != file.checksum) return corrupt_snapshot(file.name + " fails its checksum");
     }
     return {};
 }
 
-Status prepare_snapshot(const std::string& staged, const SnapshotTarget& home,
+Status prepare_snapshot(const std::string& staged, const SnapshotTarget& target,
                         const std::function<Status()>& check_cancelled) {
     QD_ASSIGN(const auto list, read_snapshot_list(staged));
     QD_TRY(verify_snapshot(staged, list, check_cancelled));
     StoredState state;
     {
-        const auto store = storage::open_rocksdb(in(staged, kStoreDirectory), store_families(),
-                                               *home.shared, storage::OpenMode::kReadOnly);
-        if (!store.ok()) return from_outside(store.error());
+        const auto store =
+            storage::open_rocksdb(join_path(staged, kStoreDirectory), store_families(),
+                                  *target.shared, storage::OpenMode::kReadOnly);
+        if (!store.ok()) return as_input_error(store.error());
         auto read = state_of(**store);
-        if (!read.ok()) return from_outside(read.error());
+        if (!read.ok()) return as_input_error(read.error());
         state = *std::move(read);
     }
-    QD_TRY(check_vectors(state.manifest, home.config.params, home.new_incarnation));
+    QD_TRY(check_vectors(state.manifest, target.config.params, target.new_incarnation));
     if (check_cancelled) QD_TRY(check_cancelled());
-    // First without a place, for a trial that writes nothing outside of the folder.
-    QD_TRY(write_place(staged, home, {}, false));
-    QD_TRY(DurableWatermark::create(in(staged, kDurableWatermarkFile), state.format.identity));
-    QD_TRY(storage::remove_file(in(staged, kSnapshotListFile)));
+    // The trial open uses no location or registry, so it writes nothing outside the directory.
+    QD_TRY(write_place(staged, target, {}, false));
+    QD_TRY(
+        DurableWatermark::create(join_path(staged, kDurableWatermarkFile), state.format.identity));
+    QD_TRY(storage::remove_file(join_path(staged, kSnapshotListFile)));
     {
         ShardData::Options options;
         options.directory = staged;
-        options.id = home.id;
+        options.id = target.id;
         options.must_exist = true;
-        options.shared = home.shared;
-        options.schema = {home.new_incarnation ? stored_config(state.manifest, home.config) : home.config,
-                          home.schema};
-        // What was logged and not confirmed is no part of it.
+        options.shared = target.shared;
+        options.schema = {
+            target.new_incarnation ? stored_config(state.manifest, target.config) : target.config,
+            target.schema};
+        // Uncommitted entries must not be applied.
         options.replicated = true;
         options.verifies_log = options.verifies_vectors = true;
         const auto opened = ShardData::open(std::move(options));
-        if (!opened.ok()) return from_outside(opened.error());
-        if (home.new_incarnation) QD_TRY((*opened)->log().truncate_after((*opened)->applied().seq));
-        // With its log cut, where it starts anew: the numbers of other logs mean nothing then.
-        QD_TRY(make_checkpoint(**opened, home.new_incarnation ? 0 : UINT64_MAX, true));
+        if (!opened.ok()) return as_input_error(opened.error());
+        if (target.new_incarnation)
+            QD_TRY((*opened)->log().truncate_after((*opened)->applied().seq));
+        // A new incarnation keeps no log tail, because its positions mean nothing to other
+        // replicas.
+        QD_TRY(make_checkpoint(**opened, target.new_incarnation ? 0 : UINT64_MAX, true));
     }
-    QD_TRY(write_place(staged, home, home.made ? home.made->place_of(home.id) : std::string(),
-                       home.new_incarnation));
+    QD_TRY(write_place(staged, target,
+                       target.made ? target.made->place_of(target.id) : std::string(),
+                       target.new_incarnation));
     return storage::sync_directory(staged);
 }
 
-Status install_snapshots(const std::vector<PreparedSnapshot>& all,
-                         const std::function<Status()>& agree) {
-    if (all.empty()) return {};
-    const auto folder_of = [](const PreparedSnapshot& one) {
-        return std::filesystem::path(one.home.directory);
+Status install_snapshots(const std::vector<PreparedSnapshot>& snapshots,
+                         const std::function<Status()>& confirm) {
+    if (snapshots.empty()) return {};
+    const auto directory_of = [](const PreparedSnapshot& snapshot) {
+        return std::filesystem::path(snapshot.target.directory);
     };
-    const auto parent = folder_of(all.front()).parent_path();
+    const auto parent = directory_of(snapshots.front()).parent_path();
     StagedDirectories staged;
-    for (const auto& one : all) {
-        QD_ASSERT(folder_of(one).parent_path() == parent);
-        staged.emplace(folder_of(one).filename().string(), one.staged);
+    for (const auto& snapshot : snapshots) {
+        QD_ASSERT(directory_of(snapshot).parent_path() == parent);
+        staged.emplace(directory_of(snapshot).filename().string(), snapshot.staged);
     }
     QD_TRY(storage::create_directories_durably(parent.string()));
-    const auto outcome = exchange_directories(parent.string(), staged, agree);
-    for (const auto& [from, home] : all) {
-        if (home.made == nullptr) continue;
-        if (outcome.rollback_failed) home.made->block_opening(home.id);
+    const auto outcome = exchange_directories(parent.string(), staged, confirm);
+    for (const auto& [from, target] : snapshots) {
+        if (target.made == nullptr) continue;
+        if (outcome.rollback_failed) target.made->block_opening(target.id);
         if (!outcome.status.ok()) continue;
-        const auto noted = home.made->add(home.id);
-        // Opening it notes it, too.
-        if (!noted.ok()) {
-            log_warn("shard", "install", "folder={} error={:?}", home.directory,
-                     describe(noted.error()));
+        const auto registered = target.made->add(target.id);
+        // Opening the shard registers it too.
+        if (!registered.ok()) {
+            log_warn("shard", "shard_list_not_updated", "directory={} error={:?}", target.directory,
+                     describe(registered.error()));
         }
     }
     return outcome.status;
 }
 
-Status install_snapshot(const std::string& staged, const SnapshotTarget& home) {
-    return install_snapshots({{staged, home}});
+Status install_snapshot(const std::string& staged, const SnapshotTarget& target) {
+    return install_snapshots({{staged, target}});
 }
 
-Status undo_installs(const std::string& collection_folder) {
-    return undo_exchanges(collection_folder);
+Status undo_installs(const std::string& collection_directory) {
+    return undo_exchanges(collection_directory);
 }
 
 }  // namespace qdrantd::shard

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The list of files that a snapshot carries: from peers and uploads, too.
+// The encoding of a snapshot's file list, which is untrusted because it may be uploaded.
 #include <filesystem>
 #include <set>
 #include <utility>
@@ -18,11 +18,11 @@ namespace {
 
 constexpr std::uint8_t kListVersion = 1;
 
-Error damaged_list(const std::string& what) {
-    return {ErrorCode::kBadInput, "the snapshot is damaged: " + what};
+Error corrupt_list(const std::string& detail) {
+    return {ErrorCode::kBadInput, "the snapshot is corrupt: " + detail};
 }
 
-/// Only what this program writes: store/<name>, segments/<number>/<name>.
+/// Accepts only the paths that a shard writes: store/<name> and segments/<number>/<name>.
 bool is_expected_name(const std::string& name) {
     const std::filesystem::path path(name);
     if (path.is_absolute()) return false;
@@ -67,14 +67,15 @@ Result<SnapshotFileList> SnapshotFileList::decode(std::string_view bytes) {
     ByteReader reader(bytes);
     const auto version = reader.u8();
     const auto checksum = reader.u64();
-    if (!reader.ok()) return damaged_list("its list of files is cut");
+    if (!reader.ok()) return corrupt_list("its file list is truncated");
     if (version != kListVersion) {
         return Error{ErrorCode::kBadInput,
                      fmt::format("the snapshot has format version {}, this build reads {}", version,
                                  kListVersion)};
     }
     const auto body = reader.take(reader.left());
-    if (checksum64(body, kListVersion) != checksum) return damaged_list("its list of files");
+    if (checksum64(body, kListVersion) != checksum)
+        return corrupt_list("its file list fails its checksum");
     ByteReader in(body);
     SnapshotFileList list;
     list.epoch = Epoch(in.u64());
@@ -89,11 +90,11 @@ Result<SnapshotFileList> SnapshotFileList::decode(std::string_view bytes) {
         if (!in.ok()) break;
         if (!is_expected_name(file.name) || !names.insert(file.name).second ||
             names.size() > kSnapshotFilesMax) {
-            return damaged_list("its list names an unexpected file");
+            return corrupt_list("its file list names an unexpected file");
         }
         list.files.push_back(std::move(file));
     }
-    if (!in.ok() || !in.at_end()) return damaged_list("its list of files");
+    if (!in.ok() || !in.at_end()) return corrupt_list("its file list is malformed");
     return list;
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes the snapshot of an open shard. Thread safety: any thread, beside writers, readers and
-// background work, which go on; checkpoints wait while files are linked. Errors: kIo,
-// kInsufficientStorage; nothing is left behind then.
+// Creates the snapshot of an open shard.
+// Thread safety: may run concurrently with writes, reads and background work. Checkpoints wait
+// while the files are being linked.
+// Errors: kIo and kInsufficientStorage, after which make_snapshot() leaves nothing behind.
 #pragma once
 
 #include <string>
@@ -13,14 +14,14 @@
 
 namespace qdrantd::shard {
 
-/// Makes the folder, on the file system of the shard, and fills it. `check_cancelled` is asked between
-/// blocks; its error ends the work.
+/// Creates and fills `directory`, which must be on the shard's file system. `check_cancelled` is
+/// called between blocks, and its error aborts the work.
 Result<SnapshotFileList> make_snapshot(ShardData& data, const std::string& directory,
-                                   std::uint64_t log_tail_bytes,
-                                   const std::function<Status()>& check_cancelled);
+                                       std::uint64_t log_tail_bytes,
+                                       const std::function<Status()>& check_cancelled);
 
-/// The part of it that is short: the files as of one operation, in the new folder. kTimeout where a
-/// checkpoint or rebuilding goes on until the deadline.
+/// The quick part of make_snapshot(), which hard-links the files into the new directory. Returns
+/// kTimeout if a checkpoint or a vacuum holds them until the deadline.
 Status link_snapshot(ShardData& data, const std::string& directory, Deadline deadline);
 
 }  // namespace qdrantd::shard

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 
 constexpr std::uint64_t kIds = 40;
 
-/// The k-th operation, from 1: every seventh removes a point, the others put one.
+/// Returns operation k, counting from 1. Every seventh deletes a point, and the others upsert one.
 model::UpdateOperation operation(std::uint64_t k) {
     const auto id = k % kIds + 1;
     if (k % 7 == 0) {
@@ -27,7 +27,7 @@ model::UpdateOperation operation(std::uint64_t k) {
     return upsert({test_point(id, static_cast<float>(k), fmt::format("{{\"k\":{}}}", k))});
 }
 
-/// What is there after `count` operations: id -> the operation that put it.
+/// Maps each point that exists after `count` operations to the operation that last wrote it.
 std::map<std::uint64_t, std::uint64_t> model_after(std::uint64_t count) {
     std::map<std::uint64_t, std::uint64_t> points;
     for (std::uint64_t k = 1; k <= count; ++k) {
@@ -45,9 +45,9 @@ void expect_state(const Shard& shard, std::uint64_t count) {
     EXPECT_EQ(shard.info().applied.value, count);
     const auto found = all_points(shard);
     ASSERT_TRUE(found.ok()) << describe(found.error());
-    const auto wanted = model_after(count);
-    ASSERT_EQ(found->size(), wanted.size());
-    for (const auto& [id, k] : wanted) {
+    const auto expected = model_after(count);
+    ASSERT_EQ(found->size(), expected.size());
+    for (const auto& [id, k] : expected) {
         const auto at = found->find(model::PointId(id));
         ASSERT_NE(at, found->end()) << id;
         EXPECT_EQ(std::get<model::DenseVector>(at->second.vectors->front().value)[0],
@@ -68,7 +68,7 @@ class SnapshotTest : public ::testing::Test {
         fs::remove_all(root_);
     }
     std::unique_ptr<Shard> open(const std::string& collection, std::uint32_t id = 0) {
-        auto options = home_.options(fmt::format("{}/{}/{}", root_, collection, id));
+        auto options = env_.options(fmt::format("{}/{}/{}", root_, collection, id));
         options.id = ShardId(id);
         options.made = std::make_shared<ShardRegistry>(root_ + "/" + collection);
         auto opened = Shard::open(std::move(options));
@@ -76,29 +76,29 @@ class SnapshotTest : public ::testing::Test {
         return std::move(opened).value();
     }
     SnapshotTarget target(std::uint32_t id = 3) {
-        SnapshotTarget home;
-        home.directory = fmt::format("{}/new/{}", root_, id);
-        home.id = ShardId(id);
-        home.made = std::make_shared<ShardRegistry>(root_ + "/new");
-        home.config = test_config();
-        home.shared = &home_.shared;
-        return home;
+        SnapshotTarget destination;
+        destination.directory = fmt::format("{}/new/{}", root_, id);
+        destination.id = ShardId(id);
+        destination.made = std::make_shared<ShardRegistry>(root_ + "/new");
+        destination.config = test_config();
+        destination.shared = &env_.shared;
+        return destination;
     }
-    /// A snapshot of `count` operations, in `directory`.
+    /// Creates a snapshot after `count` operations in `directory`.
     void make(const std::string& directory, std::uint64_t count) {
         const auto shard = open("old");
         for (std::uint64_t k = 1; k <= count; ++k)
             ASSERT_TRUE(apply(*shard, operation(k)).ok());
-        const auto made = shard->snapshot(directory);
-        ASSERT_TRUE(made.ok()) << describe(made.error());
-        EXPECT_EQ(made->applied.value, count);
+        const auto created = shard->snapshot(directory);
+        ASSERT_TRUE(created.ok()) << describe(created.error());
+        EXPECT_EQ(created->applied.value, count);
         shard->stop();
-        carry(directory, directory + ".carried");
+        copy_listed(directory, directory + ".carried");
         fs::remove_all(directory);
         fs::rename(directory + ".carried", directory);
     }
-    /// What archives carry: the covered part of each file.
-    static void carry(const std::string& from, const std::string& to) {
+    /// Copies what an archive would contain: the listed prefix of each file.
+    static void copy_listed(const std::string& from, const std::string& to) {
         const auto list = read_snapshot_list(from);
         ASSERT_TRUE(list.ok()) << describe(list.error());
         for (const auto& file : list->files) {
@@ -109,55 +109,55 @@ class SnapshotTest : public ::testing::Test {
         }
         fs::copy_file(from + "/snapshot-list", to + "/snapshot-list");
     }
-    Status restore(const std::string& staged, const SnapshotTarget& home) {
-        QD_TRY(prepare_snapshot(staged, home));
-        return install_snapshot(staged, home);
+    Status restore(const std::string& staged, const SnapshotTarget& destination) {
+        QD_TRY(prepare_snapshot(staged, destination));
+        return install_snapshot(staged, destination);
     }
 
     const std::string root_ = ::testing::TempDir() + "/snapshot_test." + std::to_string(::getpid());
     const std::string staged_ = root_ + "/staged";
-    ShardTestEnv home_;
+    ShardTestEnv env_;
 };
 
-TEST_F(SnapshotTest, IsLinkedWhileWritesWait) {
-    home_.pause = WritePause::make();
+TEST_F(SnapshotTest, LinksWhileWritesArePaused) {
+    env_.pause = WritePause::make();
     const auto shard = open("old");
     for (std::uint64_t k = 1; k <= 20; ++k)
         ASSERT_TRUE(apply(*shard, operation(k)).ok());
     ASSERT_TRUE(shard->checkpoint_for_snapshot().ok());
-    const auto begun = home_.pause->begin(std::chrono::minutes(1));
+    const auto begun = env_.pause->begin(std::chrono::minutes(1));
     ASSERT_TRUE(begun.ok());
     auto waits = send(*shard, operation(21));
     const auto linked = shard->link_snapshot(staged_, Deadline::after(std::chrono::seconds(30)));
     ASSERT_TRUE(linked.ok()) << describe(linked.error());
-    EXPECT_TRUE(home_.pause->end(*begun));
+    EXPECT_TRUE(env_.pause->end(*begun));
     EXPECT_TRUE(waits.get().ok());
-    const auto list = list_snapshot(staged_, home_.shared);
+    const auto list = list_snapshot(staged_, env_.shared);
     ASSERT_TRUE(list.ok()) << describe(list.error());
     EXPECT_EQ(list->applied.value, 20);
     EXPECT_GT(list->files.size(), 3);
 }
 
-TEST_F(SnapshotTest, IsTheStateAtItsNumberWhileWritesGoOn) {
+TEST_F(SnapshotTest, MatchesItsPositionDespiteConcurrentWrites) {
     const auto shard = open("old");
     std::atomic<bool> ending{false};
     std::uint64_t written = 0;
     std::thread writer([&] {
         while (!ending.load()) {
-            std::vector<std::future<Result<model::UpdateResult>>> answers;
+            std::vector<std::future<Result<model::UpdateResult>>> responses;
             for (int i = 0; i < 20; ++i)
-                answers.push_back(send(*shard, operation(++written)));
-            for (auto& answer : answers)
-                EXPECT_TRUE(answer.get().ok());
+                responses.push_back(send(*shard, operation(++written)));
+            for (auto& response : responses)
+                EXPECT_TRUE(response.get().ok());
         }
     });
     std::vector<std::uint64_t> numbers;
     for (int i = 0; i < 4; ++i) {
         const auto before = shard->info().applied.value;
         EXPECT_TRUE(wait_until([&] { return shard->info().applied.value > before + 50; }));
-        const auto made = shard->snapshot(fmt::format("{}{}", staged_, i));
-        if (!made.ok()) ADD_FAILURE() << describe(made.error());
-        if (made.ok()) numbers.push_back(made->applied.value);
+        const auto created = shard->snapshot(fmt::format("{}{}", staged_, i));
+        if (!created.ok()) ADD_FAILURE() << describe(created.error());
+        if (created.ok()) numbers.push_back(created->applied.value);
     }
     ending.store(true);
     writer.join();
@@ -166,17 +166,17 @@ TEST_F(SnapshotTest, IsTheStateAtItsNumberWhileWritesGoOn) {
     for (std::size_t i = 0; i < numbers.size(); ++i) {
         SCOPED_TRACE(numbers[i]);
         const auto directory = fmt::format("{}{}.carried", staged_, i);
-        carry(fmt::format("{}{}", staged_, i), directory);
+        copy_listed(fmt::format("{}{}", staged_, i), directory);
         const auto id = static_cast<std::uint32_t>(i);
         const auto restored = restore(directory, target(id));
         ASSERT_TRUE(restored.ok()) << describe(restored.error());
-        const auto copy = open("new", id);
-        expect_state(*copy, numbers[i]);
-        copy->stop();
+        const auto replica = open("new", id);
+        expect_state(*replica, numbers[i]);
+        replica->stop();
     }
 }
 
-TEST_F(SnapshotTest, RestoredShardGoesOnAndComesBack) {
+TEST_F(SnapshotTest, RestoredShardAcceptsWritesAndReopens) {
     make(staged_, 100);
     ASSERT_TRUE(restore(staged_, target()).ok());
     EXPECT_FALSE(fs::exists(staged_));
@@ -192,7 +192,7 @@ TEST_F(SnapshotTest, RestoredShardGoesOnAndComesBack) {
     again->stop();
 }
 
-TEST_F(SnapshotTest, TakesThePlaceOfTheShardThatWasThere) {
+TEST_F(SnapshotTest, ReplacesExistingShard) {
     make(staged_, 30);
     {
         const auto old = open("new", 3);
@@ -203,16 +203,16 @@ TEST_F(SnapshotTest, TakesThePlaceOfTheShardThatWasThere) {
     const auto shard = open("new", 3);
     expect_state(*shard, 30);
     shard->stop();
-    // The old one is gone.
+    // The old shard has been removed.
     EXPECT_FALSE(fs::exists(staged_));
     EXPECT_EQ(std::distance(fs::directory_iterator(root_ + "/new"), {}), 1);
 }
 
-TEST_F(SnapshotTest, ANewLifeBeginsInTheEpochItIsGiven) {
+TEST_F(SnapshotTest, NewIncarnationStartsInTheGivenEpoch) {
     make(staged_, 30);
-    auto home = target();
-    home.epoch = Epoch(9);
-    ASSERT_TRUE(restore(staged_, home).ok());
+    auto destination = target();
+    destination.epoch = Epoch(9);
+    ASSERT_TRUE(restore(staged_, destination).ok());
     const auto shard = open("new", 3);
     expect_state(*shard, 30);
     const auto list = shard->snapshot(root_ + "/again");
@@ -232,13 +232,13 @@ TEST_F(SnapshotTest, EmptyShardCanBeRestored) {
     shard->stop();
 }
 
-TEST_F(SnapshotTest, DamageIsRefusedAndNothingChanges) {
+TEST_F(SnapshotTest, RejectsCorruptionWithoutChangingTheTarget) {
     make(staged_, 60);
     const auto list = read_snapshot_list(staged_);
     ASSERT_TRUE(list.ok());
-    const auto reject = [&](const std::string& what, const auto& corruption) {
-        SCOPED_TRACE(what);
-        const auto copy = root_ + "/damaged";
+    const auto reject = [&](const std::string& description, const auto& corruption) {
+        SCOPED_TRACE(description);
+        const auto copy = root_ + "/corrupt";
         fs::remove_all(copy);
         fs::copy(staged_, copy, fs::copy_options::recursive);
         corruption(copy);
@@ -251,7 +251,7 @@ TEST_F(SnapshotTest, DamageIsRefusedAndNothingChanges) {
         const auto path = "/" + file.name;
         reject("missing " + path, [&](const std::string& at) { fs::remove(at + path); });
         if (file.bytes == 0) continue;
-        reject("cut " + path,
+        reject("truncated " + path,
                [&](const std::string& at) { fs::resize_file(at + path, file.bytes - 1); });
         reject("flipped " + path, [&](const std::string& at) {
             std::fstream stream(at + path, std::ios::in | std::ios::out | std::ios::binary);
@@ -263,19 +263,20 @@ TEST_F(SnapshotTest, DamageIsRefusedAndNothingChanges) {
     }
     reject("one more file", [](const std::string& at) { std::ofstream(at + "/store/more") << 1; });
     reject("no list", [](const std::string& at) { fs::remove(at + "/snapshot-list"); });
-    reject("cut list", [](const std::string& at) { fs::resize_file(at + "/snapshot-list", 30); });
+    reject("truncated list",
+           [](const std::string& at) { fs::resize_file(at + "/snapshot-list", 30); });
 }
 
-TEST_F(SnapshotTest, OtherVectorsAreRefused) {
+TEST_F(SnapshotTest, RejectsIncompatibleVectors) {
     make(staged_, 10);
-    auto home = target();
-    home.config.params.vectors.by_name[""].size = kTestDimension + 1;
-    const auto status = prepare_snapshot(staged_, home);
+    auto destination = target();
+    destination.config.params.vectors.by_name[""].size = kTestDimension + 1;
+    const auto status = prepare_snapshot(staged_, destination);
     ASSERT_FALSE(status.ok());
     EXPECT_NE(status.error().message.find("not compatible"), std::string::npos);
 }
 
-TEST_F(SnapshotTest, StepThatFailsLeavesTheOldShard) {
+TEST_F(SnapshotTest, FailedStepKeepsTheOldShard) {
     for (const auto* step :
          {"shard.checkpoint.begin", "shard.checkpoint.manifest", "shard.checkpoint.end",
           "shard.install.begin", "shard.install.switched"}) {
@@ -300,7 +301,7 @@ TEST_F(SnapshotTest, StepThatFailsLeavesTheOldShard) {
     }
 }
 
-TEST_F(SnapshotTest, FailedMakingLeavesNothing) {
+TEST_F(SnapshotTest, FailedCreationLeavesNothing) {
     const auto shard = open("old");
     ASSERT_TRUE(apply(*shard, operation(1)).ok());
     for (const auto* step : {"shard.snapshot.copy", "shard.snapshot.linked"}) {
@@ -314,13 +315,13 @@ TEST_F(SnapshotTest, FailedMakingLeavesNothing) {
     shard->stop();
 }
 
-TEST_F(SnapshotTest, EndsWhereverItIsToldTo) {
+TEST_F(SnapshotTest, StopsAtEveryCancellationCheck) {
     make(staged_, 60);
-    const auto last_ask = [](const auto& work) {
+    const auto count_checks = [](const auto& work) {
         for (int last = 1;; ++last) {
-            int asked = 0;
-            const auto status = work([&asked, last]() -> Status {
-                if (++asked < last) return {};
+            int checks = 0;
+            const auto status = work([&checks, last]() -> Status {
+                if (++checks < last) return {};
                 return Error{ErrorCode::kCancelled, "enough"};
             });
             if (status.ok()) return last;
@@ -329,14 +330,14 @@ TEST_F(SnapshotTest, EndsWhereverItIsToldTo) {
     };
     const auto shard = open("old");
     const auto copy = root_ + "/copy";
-    EXPECT_GT(last_ask([&](const auto& check_cancelled) -> Status {
+    EXPECT_GT(count_checks([&](const auto& check_cancelled) -> Status {
                   EXPECT_FALSE(fs::exists(copy));
                   QD_TRY(shard->snapshot(copy, check_cancelled));
                   return {};
               }),
               3);
     shard->stop();
-    EXPECT_GT(last_ask([&](const auto& check_cancelled) {
+    EXPECT_GT(count_checks([&](const auto& check_cancelled) {
                   const auto again = root_ + "/again";
                   fs::remove_all(again);
                   fs::copy(staged_, again, fs::copy_options::recursive);
@@ -345,7 +346,7 @@ TEST_F(SnapshotTest, EndsWhereverItIsToldTo) {
               3);
 }
 
-TEST_F(SnapshotTest, SeveralTakeTheirPlacesTogetherOrNotAtAll) {
+TEST_F(SnapshotTest, InstallsSeveralAtomically) {
     make(staged_, 40);
     const auto other = root_ + "/other";
     fs::copy(staged_, other, fs::copy_options::recursive);
@@ -364,15 +365,15 @@ TEST_F(SnapshotTest, SeveralTakeTheirPlacesTogetherOrNotAtAll) {
         const auto old = open("new", 3);
         expect_state(*old, 1);
     }
-    const auto kept = std::make_shared<ShardRegistry>(root_ + "/new");
-    EXPECT_TRUE(*kept->contains(ShardId(3)));
-    EXPECT_FALSE(*kept->contains(ShardId(4)));
-    kept->block_opening(ShardId(3));
-    EXPECT_FALSE(kept->contains(ShardId(3)).ok());
-    EXPECT_FALSE(kept->add(ShardId(3)).ok());
+    const auto shard_registry = std::make_shared<ShardRegistry>(root_ + "/new");
+    EXPECT_TRUE(*shard_registry->contains(ShardId(3)));
+    EXPECT_FALSE(*shard_registry->contains(ShardId(4)));
+    shard_registry->block_opening(ShardId(3));
+    EXPECT_FALSE(shard_registry->contains(ShardId(3)).ok());
+    EXPECT_FALSE(shard_registry->add(ShardId(3)).ok());
 }
 
-TEST_F(SnapshotTest, HugeListIsNotRead) {
+TEST_F(SnapshotTest, RejectsOversizedFileList) {
     std::ofstream(root_ + "/old/snapshot-list") << "x";
     const auto cut = read_snapshot_list(root_ + "/old");
     ASSERT_FALSE(cut.ok());
@@ -384,7 +385,7 @@ TEST_F(SnapshotTest, HugeListIsNotRead) {
     EXPECT_NE(huge.error().message.find("too large"), std::string::npos);
 }
 
-TEST_F(SnapshotTest, ListsWithForeignNamesAreRefused) {
+TEST_F(SnapshotTest, RejectsUnexpectedFileNames) {
     SnapshotFileList list;
     list.files = {{"store/CURRENT", 5, 1}};
     ASSERT_TRUE(SnapshotFileList::decode(list.encode()).ok());

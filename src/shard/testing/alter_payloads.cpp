@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes a payload in a shard's folder as no bug and no disk should, and so that every checksum is
-// right afterwards: for tests that want to see copies that differ. Usage: alter_payloads FOLDER, of
-// a shard that is not open. Prints how many points it changed.
+// Overwrites some payloads of a closed shard with valid checksums, for tests of replicas that have
+// silently diverged. Prints the number of changed points.
+// Usage: alter_payloads DIRECTORY
 #include <cstdio>
 
 #include <fmt/core.h>
@@ -15,9 +15,10 @@ using namespace qdrantd;
 Result<int> alter(const std::string& directory) {
     storage::SharedResources shared(
         {.block_cache_bytes = 8UL << 20, .write_buffer_bytes = 8UL << 20});
-    QD_ASSIGN(const auto store,
-              storage::open_rocksdb(fmt::format("{}/{}", directory, shard::kStoreDirectory),
-                                  shard::store_families(), shared, storage::OpenMode::kMustExist));
+    QD_ASSIGN(
+        const auto store,
+        storage::open_rocksdb(fmt::format("{}/{}", directory, shard::kStoreDirectory),
+                              shard::store_families(), shared, storage::OpenMode::kMustExist));
     storage::WriteBatch batch;
     int altered = 0;
     const auto rows = store->iterate(segment::kPayloadFamily);
@@ -31,12 +32,12 @@ Result<int> alter(const std::string& directory) {
 
 }  // namespace
 
-int main(int count, char** words) {
-    if (count != 2) {
-        fmt::print(stderr, "usage: alter_payloads FOLDER\n");
+int main(int argc, char** argv) {
+    if (argc != 2) {
+        fmt::print(stderr, "usage: alter_payloads DIRECTORY\n");
         return 2;
     }
-    const auto altered = alter(words[1]);
+    const auto altered = alter(argv[1]);
     if (!altered.ok()) fmt::print(stderr, "{}\n", qdrantd::describe(altered.error()));
     if (altered.ok()) fmt::print("{}\n", *altered);
     return altered.ok() ? 0 : 1;

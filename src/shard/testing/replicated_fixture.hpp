@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies of one shard in one process: real stores, joined by a network in memory that loses,
-// doubles and reorders by a seed, and by a consensus that is one set under a lock. For tests only.
+// Runs the replicas of one shard in one process, on real stores. A seeded in-memory network loses,
+// duplicates and reorders their messages, and consensus is one replica set behind a mutex.
 #pragma once
 
 #include <array>
@@ -17,13 +17,21 @@
 
 namespace qdrantd::shard {
 
-/// On a disk in memory where there is one: every write is synced.
+/// Prefers tmpfs, because the tests sync every write.
 inline std::string fast_test_directory(const std::string& name) {
     std::error_code error;
     const auto space = std::filesystem::space("/dev/shm", error);
-    const bool roomy = !error && space.available > (1UL << 28);
-    return fmt::format("{}/qdrantd_{}_{}", roomy ? "/dev/shm" : ::testing::TempDir(), name,
+    const bool has_space = !error && space.available > (1UL << 28);
+    return fmt::format("{}/qdrantd_{}_{}", has_space ? "/dev/shm" : ::testing::TempDir(), name,
                        ::getpid());
+}
+
+/// Calls `start` with a reply and waits for the result.
+template <typename T, typename Start>
+Result<T> await_reply(Start start) {
+    std::promise<Result<T>> promise;
+    start([&](Result<T> result) { promise.set_value(std::move(result)); });
+    return promise.get_future().get();
 }
 
 class ReplicaGroup {
@@ -42,33 +50,33 @@ class ReplicaGroup {
         }
         ReplicaGroup* replicas = nullptr;
         std::atomic<bool> leased{true};
-        std::atomic<std::uint64_t> ahead{0};  // of the others' clock
+        std::atomic<std::uint64_t> ahead{0};  // this peer's clock skew
         std::atomic<int> transfers{0};
     };
     struct Peer {
-        std::unique_ptr<ShardTestEnv> home = std::make_unique<ShardTestEnv>();
+        std::unique_ptr<ShardTestEnv> env = std::make_unique<ShardTestEnv>();
         Port port;
         std::string directory;
         std::unique_ptr<Shard> shard;
         std::string boot_id = "boot";
         std::function<void(ShardOptions&)> change;
-        bool up = false;   // guarded by links_
-        bool cut = false;  // from the others; guarded by links_
+        bool up = false;           // guarded by links_
+        bool partitioned = false;  // guarded by links_
     };
 
     ReplicaGroup(std::size_t count, std::size_t members) : random_(seed_) {
         set_.primary = PeerId(1);
         for (std::size_t i = 1; i <= count; ++i) {
-            auto& one = peers_.at(i - 1);
-            one.port.replicas = this;
-            one.directory = fast_test_directory(fmt::format("replicated_{}", i));
-            replication::ReplicaRecord copy;
-            copy.peer = PeerId(i);
-            copy.in_sync = i <= members;
-            copy.state = i <= members ? replication::ReplicaState::kActive
-                                      : replication::ReplicaState::kCatchingUp;
-            set_.replicas.push_back(copy);
-            std::filesystem::remove_all(one.directory);
+            auto& node = peers_.at(i - 1);
+            node.port.replicas = this;
+            node.directory = fast_test_directory(fmt::format("replicated_{}", i));
+            replication::ReplicaRecord record;
+            record.peer = PeerId(i);
+            record.in_sync = i <= members;
+            record.state = i <= members ? replication::ReplicaState::kActive
+                                        : replication::ReplicaState::kCatchingUp;
+            set_.replicas.push_back(record);
+            std::filesystem::remove_all(node.directory);
         }
         ::testing::Test::RecordProperty("seed", std::to_string(seed_));
     }
@@ -87,15 +95,15 @@ class ReplicaGroup {
         return set_;
     }
 
-    /// A process starts; the first of all is the one that the set was made for.
+    /// Starts a peer. The first start of the initial primary is the one that the set names.
     void start(std::size_t i) {
-        auto& one = peer(i);
-        auto options = one.home->options(one.directory);
+        auto& node = peer(i);
+        auto options = node.env->options(node.directory);
         ReplicationOptions replication;
         replication.self = PeerId(i);
         replication.start = replication::ProcessStart(random() | 1);
-        replication.port = &one.port;
-        replication.boot_id = one.boot_id;
+        replication.port = &node.port;
+        replication.boot_id = node.boot_id;
         replication.limits.tick_ms = 5;
         replication.limits.read_ticks = 400;
         replication.limits.no_quorum_ticks = 20;
@@ -107,42 +115,42 @@ class ReplicaGroup {
             replication.set = set_;
         }
         options.replication = std::move(replication);
-        if (one.change) one.change(options);
+        if (node.change) node.change(options);
         auto opened = Shard::open(std::move(options));
         ASSERT_TRUE(opened.ok()) << describe(opened.error());
-        one.shard = std::move(opened).value();
+        node.shard = std::move(opened).value();
         {
             const std::unique_lock lock(links_);
-            one.up = true;
+            node.up = true;
         }
-        // What was committed since.
-        one.shard->set_replicas(set());
+        // Deliver the changes that were committed while the shard was opening.
+        node.shard->set_replicas(set());
     }
-    /// The process ends. Unclean: without a checkpoint or anything else that is done at the end.
+    /// Stops a peer. An unclean stop skips the checkpoint and the clean shutdown record.
     void stop(std::size_t i, bool unclean) {
-        auto& one = peer(i);
+        auto& node = peer(i);
         {
             const std::unique_lock lock(links_);
-            one.up = false;
+            node.up = false;
         }
-        if (one.shard && unclean) one.shard->abandon();
-        one.shard.reset();
+        if (node.shard && unclean) node.shard->abandon();
+        node.shard.reset();
     }
-    void cut(std::size_t i, bool cut) {
+    void set_partitioned(std::size_t i, bool partitioned) {
         const std::unique_lock lock(links_);
-        peer(i).cut = cut;
+        peer(i).partitioned = partitioned;
     }
     void set_unreliable(double loss, double late) {
-        const std::lock_guard lock(chance_);
+        const std::lock_guard lock(random_mutex_);
         loss_ = loss;
         late_ = late;
     }
 
-    std::atomic<bool> commits{true};  // consensus has a majority
-    /// The peers' common time: goes on with each look at it.
+    std::atomic<bool> commits{true};  // whether consensus has quorum
+    /// Whether there is a cluster time, which advances with each read.
     std::atomic<bool> timed{true};
     std::atomic<std::uint64_t> clock{1'700'000'000'000'000};
-    /// Commits a change; false: void.
+    /// Commits a change. Returns false if it is rejected.
     bool change(const replication::SetChange& change) {
         const std::lock_guard lock(consensus_);
         if (!commits || !replication::apply(set_, change)) return false;
@@ -156,20 +164,21 @@ class ReplicaGroup {
             const std::lock_guard lock(consensus_);
             change.epoch = set_.epoch;
             change.version = set_.version;
-            if (const auto* copy = set_.find(PeerId(i))) change.incarnation = copy->incarnation;
+            if (const auto* record = set_.find(PeerId(i))) change.incarnation = record->incarnation;
         }
         change.peer = PeerId(i);
         change.state = state;
         return this->change(change);
     }
-    /// What the consensus leader does from time to time.
+    /// Runs one round of the failover controller, as the consensus leader does.
     void control() {
         replication::PeerViews views;
         {
             const std::shared_lock lock(links_);
             for (std::size_t i = 1; i <= set_.replicas.size(); ++i) {
-                auto& one = peer(i);
-                const auto report = one.up && !one.cut ? one.shard->report() : std::nullopt;
+                auto& node = peer(i);
+                const auto report =
+                    node.up && !node.partitioned ? node.shard->report() : std::nullopt;
                 if (report) {
                     views[PeerId(i)] = {*report, 0, false, true};
                 } else {
@@ -179,15 +188,16 @@ class ReplicaGroup {
         }
         if (const auto next = replication::plan_failover(set(), views, {})) change(*next);
     }
-    /// Waits for it, while the controller works.
-    bool reach(const std::function<bool()>& condition) {
+    /// Waits for the condition while running the controller.
+    bool drive_until(const std::function<bool()>& condition) {
         return wait_until([&] {
             control();
             return condition();
         });
     }
 
-    /// As a coordinator does: asks the primary, again with the same id, until it is done.
+    /// Writes like a coordinator: retries on the current primary with the same id until it
+    /// succeeds.
     Result<model::UpdateResult> write(const model::UpdateOperation& operation,
                                       OperationId id = {}) {
         if (id.origin == 0) id = {7, ++operations_};
@@ -202,13 +212,14 @@ class ReplicaGroup {
     std::future<Result<model::UpdateResult>> send_to(std::size_t i,
                                                      model::UpdateOperation operation,
                                                      OperationId id = {}, bool wait = true) {
-        auto told = std::make_shared<std::promise<Result<model::UpdateResult>>>();
-        auto answer = told->get_future();
+        auto promise = std::make_shared<std::promise<Result<model::UpdateResult>>>();
+        auto response = promise->get_future();
         WriteOptions options{wait, Deadline::after(std::chrono::seconds(20)), id};
-        shard(i).update(std::move(operation), options, [told](Result<model::UpdateResult> result) {
-            told->set_value(std::move(result));
-        });
-        return answer;
+        shard(i).update(std::move(operation), options,
+                        [promise](Result<model::UpdateResult> result) {
+                            promise->set_value(std::move(result));
+                        });
+        return response;
     }
     Result<model::UpdateResult> try_write(std::size_t i, const model::UpdateOperation& operation,
                                           OperationId id) {
@@ -216,37 +227,39 @@ class ReplicaGroup {
         return send_to(i, operation, id).get();
     }
 
-    [[nodiscard]] bool settled(std::size_t i) {
-        std::promise<bool> told;
-        shard(i).wait_until_applied(Deadline::never(),
-                        [&](Result<bool> result) { told.set_value(result.ok() && *result); });
-        return told.get_future().get();
+    [[nodiscard]] bool can_serve_reads(std::size_t i) {
+        std::promise<bool> promise;
+        shard(i).wait_until_applied(Deadline::never(), [&](Result<bool> result) {
+            promise.set_value(result.ok() && *result);
+        });
+        return promise.get_future().get();
     }
     [[nodiscard]] OpSeq applied(std::size_t i) { return shard(i).info().applied; }
     [[nodiscard]] std::size_t count(std::size_t i) {
         return shard(i).count({}, Deadline::never()).value();
     }
     [[nodiscard]] Result<StateDigest> digest(std::size_t i) {
-        std::promise<Result<StateDigest>> told;
-        shard(i).digest([&](Result<StateDigest> result) { told.set_value(std::move(result)); });
-        return told.get_future().get();
+        std::promise<Result<StateDigest>> promise;
+        shard(i).digest([&](Result<StateDigest> result) { promise.set_value(std::move(result)); });
+        return promise.get_future().get();
     }
-    /// All these become members, have applied the same and hold the same.
-    void expect_equal(const std::vector<std::size_t>& which) {
-        EXPECT_TRUE(reach([&] {
-            for (const auto i : which) {
-                // As the recovery of dead copies does; nothing where it is fed already.
+    /// Expects these replicas to become in sync, with equal positions and content.
+    void expect_equal(const std::vector<std::size_t>& indexes) {
+        EXPECT_TRUE(drive_until([&] {
+            for (const auto i : indexes) {
+                // Revive dead replicas as recovery does. It has no effect on those already catching
+                // up.
                 set_state(i, replication::ReplicaState::kCatchingUp);
                 const auto report = shard(i).report();
-                if (!report || !set().in_sync(PeerId(i)) || applied(i) != applied(which.front()) ||
-                    report->appended.seq != applied(i))
+                if (!report || !set().in_sync(PeerId(i)) ||
+                    applied(i) != applied(indexes.front()) || report->appended.seq != applied(i))
                     return false;
             }
             return true;
         }));
-        const auto first = digest(which.front());
+        const auto first = digest(indexes.front());
         ASSERT_TRUE(first.ok()) << describe(first.error());
-        for (const auto i : which) {
+        for (const auto i : indexes) {
             const auto other = digest(i);
             ASSERT_TRUE(other.ok()) << describe(other.error());
             EXPECT_EQ(first->sum, other->sum) << i;
@@ -256,46 +269,46 @@ class ReplicaGroup {
 
   private:
     std::uint64_t random() {
-        const std::lock_guard lock(chance_);
+        const std::lock_guard lock(random_mutex_);
         return random_.next();
     }
-    /// REQUIRES: the consensus is held.
+    /// REQUIRES: `consensus_` is held.
     void broadcast_set() {
         const std::shared_lock lock(links_);
-        for (auto& one : peers_) {
-            if (one.up) one.shard->set_replicas(set_);
+        for (auto& node : peers_) {
+            if (node.up) node.shard->set_replicas(set_);
         }
     }
     void deliver(replication::Message message) {
-        std::vector<replication::Message> now;
+        std::vector<replication::Message> due;
         {
-            const std::lock_guard lock(chance_);
+            const std::lock_guard lock(random_mutex_);
             if (random_.chance(loss_)) return;
             if (random_.chance(late_) && delayed_.size() < 8) {
                 delayed_.push_back(std::move(message));
                 return;
             }
-            if (random_.chance(loss_)) now.push_back(message);
-            now.push_back(std::move(message));
-            // Behind what was sent after it.
-            std::move(delayed_.begin(), delayed_.end(), std::back_inserter(now));
+            if (random_.chance(loss_)) due.push_back(message);
+            due.push_back(std::move(message));
+            // Delayed messages arrive after one that was sent later.
+            std::move(delayed_.begin(), delayed_.end(), std::back_inserter(due));
             delayed_.clear();
         }
         const std::shared_lock lock(links_);
-        for (auto& one : now) {
-            auto& from = peer(one.from.value);
-            auto& to = peer(one.to.value);
-            if (to.up && !to.cut && !from.cut) to.shard->receive(std::move(one));
+        for (auto& queued : due) {
+            auto& from = peer(queued.from.value);
+            auto& to = peer(queued.to.value);
+            if (to.up && !to.partitioned && !from.partitioned) to.shard->receive(std::move(queued));
         }
     }
 
     const std::uint64_t seed_ = test_seed();
-    std::mutex chance_;
+    std::mutex random_mutex_;
     Random random_;
     double loss_ = 0;
     double late_ = 0;
     std::vector<replication::Message> delayed_;
-    std::mutex consensus_;  // before links_
+    std::mutex consensus_;  // acquired before links_
     replication::ReplicaSet set_;
     std::shared_mutex links_;
     std::array<Peer, 3> peers_;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What tests of a shard share: a folder, pools, store resources, and calls that wait for their
-// answer. For tests only.
+// Shared helpers for shard tests: pools, store resources and synchronous calls.
 #pragma once
 
 #include <cstdlib>
@@ -42,10 +41,10 @@ inline model::UpsertPoints upsert(std::vector<model::Point> points) {
     return operation;
 }
 
-/// From QDRANTD_SEED, or drawn.
+/// Returns QDRANTD_SEED if it is set, and otherwise a random seed.
 inline std::uint64_t test_seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : Random::entropy();
 }
 
 inline std::string replay_command(std::uint64_t seed) {
@@ -54,7 +53,7 @@ inline std::string replay_command(std::uint64_t seed) {
                        test->test_suite_name(), test->name());
 }
 
-/// Pools and store resources; outlives its shards.
+/// The pools and store resources of a test. It must outlive its shards.
 class ShardTestEnv {
   public:
     explicit ShardTestEnv(rocksdb::Env* env = nullptr)
@@ -78,28 +77,28 @@ class ShardTestEnv {
     }
 
     storage::SharedResources shared;
-    std::shared_ptr<WritePause> pause;  // none unless a test sets it
+    std::shared_ptr<WritePause> pause;  // null unless a test sets it
     ThreadPool writers;
     ThreadPool background;
 };
 
-/// Sends an update; the future has the answer.
+/// Sends an update and returns the future of its result.
 inline std::future<Result<model::UpdateResult>> send(Shard& shard, model::UpdateOperation operation,
                                                      bool wait = true,
                                                      Deadline deadline = Deadline::never()) {
     auto promise = std::make_shared<std::promise<Result<model::UpdateResult>>>();
-    auto answer = promise->get_future();
+    auto response = promise->get_future();
     shard.update(
         std::move(operation), {wait, deadline, {}},
         [promise](Result<model::UpdateResult> result) { promise->set_value(std::move(result)); });
-    return answer;
+    return response;
 }
 
 inline Result<model::UpdateResult> apply(Shard& shard, model::UpdateOperation operation) {
     return send(shard, std::move(operation)).get();
 }
 
-/// Every point by id, as a scroll shows it.
+/// Scrolls through all points.
 inline Result<std::map<model::PointId, model::Record>> all_points(const Shard& shard) {
     std::map<model::PointId, model::Record> out;
     model::ScrollRequest request;
@@ -114,10 +113,11 @@ inline Result<std::map<model::PointId, model::Record>> all_points(const Shard& s
     }
 }
 
-/// Flips a bit of an operation in the log of a shard that is closed.
-inline void corrupt_record(const std::string& directory, storage::SharedResources& shared, OpSeq seq) {
+/// Flips a bit of one log record of a closed shard.
+inline void corrupt_record(const std::string& directory, storage::SharedResources& shared,
+                           OpSeq seq) {
     const auto store = storage::open_rocksdb(directory + "/store", store_families(), shared,
-                                           storage::OpenMode::kMustExist);
+                                             storage::OpenMode::kMustExist);
     ASSERT_TRUE(store.ok()) << describe(store.error());
     auto record = (*store)->get(segment::kLogFamily, log_key(seq)).value().value();
     record.back() = static_cast<char>(record.back() ^ 1);
@@ -126,7 +126,7 @@ inline void corrupt_record(const std::string& directory, storage::SharedResource
     ASSERT_TRUE((*store)->write(batch, storage::Sync::kSync).ok());
 }
 
-/// Waits for a condition; no fixed sleep decides anything.
+/// Polls until the condition holds or the time limit passes.
 inline bool wait_until(const std::function<bool()>& condition, int seconds = 20) {
     const auto deadline = Deadline::after(std::chrono::seconds(seconds));
     while (!condition()) {

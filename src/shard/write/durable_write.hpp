@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes one batch of a shard's writer and, where it is synced, moves the durable mark.
-// Thread safety: the shard's writer. Errors: those of the store; kInsufficientStorage means that
-// nothing was written.
+// Writes one batch of a shard's writer and, if it is synced, advances the durable watermark.
+// Thread safety: only the shard's writer may call it.
+// Errors: those of the store. kInsufficientStorage means that nothing was written.
 #pragma once
 
 #include <qdrantd/storage/kv_store.hpp>
@@ -10,7 +10,7 @@
 
 namespace qdrantd::shard {
 
-/// `logged`: the end of the log once the batch is written.
+/// `logged` is the end of the log once the batch is written.
 Status write_durably(ShardData& data, storage::WriteBatch& batch, storage::Sync sync,
                      LogPosition logged);
 

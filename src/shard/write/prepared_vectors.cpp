@@ -20,40 +20,40 @@ Error wrong_kind(const model::VectorValue& value) {
             fmt::format("Wrong usage of {} vectors", multi ? "multi" : "sparse")};
 }
 
-Status check_dimension(std::size_t wanted, std::size_t given) {
-    if (wanted == given) return {};
+Status check_dimension(std::size_t expected, std::size_t actual) {
+    if (expected == actual) return {};
     return Error{ErrorCode::kBadInput,
-                 fmt::format("Vector dimension error: expected dim: {}, got {}", wanted, given)};
+                 fmt::format("Vector dimension error: expected dim: {}, got {}", expected, actual)};
 }
 
 Status prepare(const model::VectorParams& params, model::VectorValue& value) {
-    std::span<float> numbers;
+    std::span<float> components;
     if (params.multivector) {
-        if (auto* row = std::get_if<model::DenseVector>(&value)) {
-            QD_TRY(check_dimension(params.size, row->size()));
-            auto values = std::move(*row);
+        if (auto* single = std::get_if<model::DenseVector>(&value)) {
+            QD_TRY(check_dimension(params.size, single->size()));
+            auto values = std::move(*single);
             value = model::MultiVector{params.size, std::move(values)};
         }
-        auto* rows = std::get_if<model::MultiVector>(&value);
-        if (rows == nullptr) return wrong_kind(value);
-        QD_TRY(check_dimension(params.size, rows->dimension));
-        if (rows->values.empty() || rows->values.size() % params.size != 0)
+        auto* multi = std::get_if<model::MultiVector>(&value);
+        if (multi == nullptr) return wrong_kind(value);
+        QD_TRY(check_dimension(params.size, multi->dimension));
+        if (multi->values.empty() || multi->values.size() % params.size != 0)
             return Error{ErrorCode::kBadInput, "multi vector must not be empty"};
-        numbers = rows->values;
+        components = multi->values;
     } else {
         auto* dense = std::get_if<model::DenseVector>(&value);
         if (dense == nullptr) return wrong_kind(value);
         QD_TRY(check_dimension(params.size, dense->size()));
-        numbers = *dense;
+        components = *dense;
     }
     if (params.distance != model::Distance::kCosine) return {};
     const auto datatype = params.datatype.value_or(model::Datatype::kFloat32);
-    for (; !numbers.empty(); numbers = numbers.subspan(params.size))
-        vec::scale_for_cosine(numbers.first(params.size), datatype);
+    for (; !components.empty(); components = components.subspan(params.size))
+        vec::scale_for_cosine(components.first(params.size), datatype);
     return {};
 }
 
-/// Sorted by index.
+/// Sorts the vector by index, and rejects duplicate indices.
 Status prepare_sparse(model::VectorValue& value) {
     auto* sparse = std::get_if<model::SparseVector>(&value);
     if (sparse == nullptr) return wrong_kind(value);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors as clients send them, made ready to be logged: kinds and dimensions as the configuration
-// has them, rows normalised where the distance asks for it, names as they are stored. Thread
-// safety: free functions. Errors: kBadInput with the text of spec data.md §3.2.
+// Prepares client vectors for the log: checks their kinds and dimensions, normalizes them for
+// cosine distance, and replaces their names with the stored names.
+// Errors: kBadInput, with Qdrant's messages.
 #pragma once
 
 #include <string_view>
@@ -13,7 +13,7 @@
 namespace qdrantd::shard {
 
 Error no_such_vector(std::string_view name);
-/// After an error some may be ready and others not.
+/// After an error, the vectors may be partially prepared.
 Status prepare_vectors(const model::CollectionParams& params, model::NamedVectors& vectors);
 
 }  // namespace qdrantd::shard

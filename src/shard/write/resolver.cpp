@@ -14,8 +14,8 @@ namespace qdrantd::shard {
 
 namespace {
 
-/// Clients are promised that work on explicit ids proceeds in chunks of this many (spec data.md
-/// §3.8).
+/// As in Qdrant, explicit ids are processed in chunks of this size, and an error ends the operation
+/// after its chunk.
 constexpr std::size_t kChunkIds = 32;
 
 template <typename... Fs>
@@ -29,7 +29,7 @@ Error no_such_point(const model::PointId& id) {
     return {ErrorCode::kNotFound, fmt::format("No point with id {} found", id.to_string())};
 }
 
-/// `sent` over `stored`, name by name.
+/// Overlays the `sent` vectors on the `stored` ones, by name.
 void overlay(model::NamedVectors& stored, model::NamedVectors sent) {
     for (auto& vector : sent) {
         const auto same = std::find_if(stored.begin(), stored.end(),
@@ -42,16 +42,16 @@ void overlay(model::NamedVectors& stored, model::NamedVectors sent) {
     }
 }
 
-/// The points of a selector one after the other: explicit ids up to the end of the chunk with the
-/// first one that does not exist, or what a filter selected.
+/// Iterates over the points of a selector. Explicit ids end with the first chunk in which one is
+/// missing, unless missing ids are ignored.
 class Selection {
   public:
-    enum class Missing { kIgnored, kMistake };
+    enum class Missing { kIgnored, kError };
 
     Selection(std::vector<model::PointId> ids, Missing missing)
         : ids_(std::move(ids)), missing_(missing) {}
     explicit Selection(std::unique_ptr<SelectedPoints> selected)
-        : selected_(std::move(selected)), ahead_(selected_->next()) {}
+        : selected_(std::move(selected)), lookahead_(selected_->next()) {}
 
     static Result<Selection> of(model::PointSelector selector, const PointsState& state,
                                 Missing missing) {
@@ -62,24 +62,25 @@ class Selection {
         return Selection(std::move(selected));
     }
 
-    /// The next one that exists; it stays the next one until skip().
+    /// Returns the next existing point, without advancing past it.
     std::optional<model::PointId> peek(const PointsState& state) {
-        if (selected_) return ahead_;
+        if (selected_) return lookahead_;
         for (; !finished(); ++at_) {
             if (state.exists(ids_[at_])) return ids_[at_];
-            if (missing_ == Missing::kMistake && !client_error) client_error = no_such_point(ids_[at_]);
+            if (missing_ == Missing::kError && !client_error)
+                client_error = no_such_point(ids_[at_]);
         }
         return std::nullopt;
     }
     void skip() {
         if (selected_) {
-            ahead_ = selected_->next();
+            lookahead_ = selected_->next();
         } else {
             ++at_;
         }
     }
     [[nodiscard]] bool finished() const {
-        if (selected_) return !ahead_;
+        if (selected_) return !lookahead_;
         return at_ == ids_.size() || (client_error && at_ % kChunkIds == 0);
     }
 
@@ -90,12 +91,12 @@ class Selection {
     std::size_t at_ = 0;
     Missing missing_ = Missing::kIgnored;
     std::unique_ptr<SelectedPoints> selected_;
-    std::optional<model::PointId> ahead_;
+    std::optional<model::PointId> lookahead_;
 };
 
 }  // namespace
 
-/// One kind of operation at work.
+/// The resolution of one kind of operation.
 class Resolution::Steps {
   public:
     Steps(const model::CollectionParams& params, const PointsState& state,
@@ -104,18 +105,18 @@ class Resolution::Steps {
     virtual ~Steps() = default;
     virtual Result<std::optional<segment::Mutation>> next() = 0;
     [[nodiscard]] virtual bool finished() const = 0;
-    virtual std::optional<Error>& client_error() { return mistake_; }
+    virtual std::optional<Error>& client_error() { return client_error_; }
 
   protected:
     const model::CollectionParams& params_;
     const PointsState& state_;
     const MutationLimits limits_;
-    std::optional<Error> mistake_;
+    std::optional<Error> client_error_;
 };
 
 namespace {
 
-using MaybeEffect = std::optional<segment::Mutation>;
+using MaybeMutation = std::optional<segment::Mutation>;
 
 class UpsertSteps final : public Resolution::Steps {
   public:
@@ -124,18 +125,18 @@ class UpsertSteps final : public Resolution::Steps {
     Status start(model::UpsertPoints upsert) {
         points_ = std::move(upsert.points);
         if (!upsert.update_filter && upsert.mode == model::UpdateMode::kUpsert) return {};
-        // Conditions are answered by what is stored, whatever the request says of a point before.
-        unwanted_.resize(points_.size());
+        // Conditions see the stored points, not earlier points of the same request.
+        skipped_.resize(points_.size());
         for (std::size_t i = 0; i < points_.size(); ++i) {
-            QD_ASSIGN(const bool wanted, is_corrupt_in_sync(upsert, points_[i].id));
-            unwanted_[i] = !wanted;
+            QD_ASSIGN(const bool passes, passes_condition(upsert, points_[i].id));
+            skipped_[i] = !passes;
         }
         return {};
     }
 
-    Result<MaybeEffect> next() override {
+    Result<MaybeMutation> next() override {
         segment::PutPoints put;
-        std::unordered_map<model::PointId, std::size_t> place;
+        std::unordered_map<model::PointId, std::size_t> index_by_id;
         std::size_t bytes = 0;
         for (; !finished(); ++at_) {
             auto& point = points_[at_];
@@ -143,25 +144,26 @@ class UpsertSteps final : public Resolution::Steps {
                 sizeof(point) + vectors_bytes(point.vectors) + point.payload.json().size();
             if (!put.points.empty() && bytes + size > limits_.bytes) break;
             if (auto prepared = prepare_vectors(params_, point.vectors); !prepared.ok()) {
-                mistake_ = std::move(prepared).error();
+                client_error_ = std::move(prepared).error();
                 break;
             }
-            if (!unwanted_.empty() && unwanted_[at_]) continue;
+            if (!skipped_.empty() && skipped_[at_]) continue;
             bytes += size;
-            const auto [at, is_new] = place.try_emplace(point.id, put.points.size());
+            const auto [at, is_new] = index_by_id.try_emplace(point.id, put.points.size());
             if (is_new) {
                 put.points.push_back(std::move(point));
             } else {
                 put.points[at->second] = std::move(point);
             }
         }
-        if (put.points.empty()) return MaybeEffect();
-        return MaybeEffect(std::move(put));
+        if (put.points.empty()) return MaybeMutation();
+        return MaybeMutation(std::move(put));
     }
-    [[nodiscard]] bool finished() const override { return at_ == points_.size() || mistake_; }
+    [[nodiscard]] bool finished() const override { return at_ == points_.size() || client_error_; }
 
   private:
-    Result<bool> is_corrupt_in_sync(const model::UpsertPoints& upsert, const model::PointId& id) const {
+    Result<bool> passes_condition(const model::UpsertPoints& upsert,
+                                  const model::PointId& id) const {
         const bool exists = state_.exists(id);
         if (!exists) return upsert.mode != model::UpdateMode::kUpdateOnly;
         if (upsert.mode == model::UpdateMode::kInsertOnly) return false;
@@ -170,7 +172,7 @@ class UpsertSteps final : public Resolution::Steps {
     }
 
     std::vector<model::Point> points_;
-    std::vector<bool> unwanted_;  // empty: all are wanted
+    std::vector<bool> skipped_;  // empty if there is no condition
     std::size_t at_ = 0;
 };
 
@@ -180,7 +182,7 @@ class RemoveSteps final : public Resolution::Steps {
                 const MutationLimits& limits, Selection selection)
         : Steps(params, state, limits), selection_(std::move(selection)) {}
 
-    Result<MaybeEffect> next() override {
+    Result<MaybeMutation> next() override {
         segment::RemovePoints mutation;
         std::unordered_set<model::PointId> seen;
         while (mutation.ids.size() < limits_.removals) {
@@ -189,8 +191,8 @@ class RemoveSteps final : public Resolution::Steps {
             selection_.skip();
             if (seen.insert(*id).second) mutation.ids.push_back(*id);
         }
-        if (mutation.ids.empty()) return MaybeEffect();
-        return MaybeEffect(std::move(mutation));
+        if (mutation.ids.empty()) return MaybeMutation();
+        return MaybeMutation(std::move(mutation));
     }
     [[nodiscard]] bool finished() const override { return selection_.finished(); }
     std::optional<Error>& client_error() override { return selection_.client_error; }
@@ -207,7 +209,7 @@ class PatchSteps final : public Resolution::Steps {
           selection_(std::move(selection)),
           patch_(std::move(patch)) {}
 
-    Result<MaybeEffect> next() override {
+    Result<MaybeMutation> next() override {
         std::vector<model::PointId> ids;
         std::unordered_set<model::PointId> seen;
         std::size_t bytes = 0;
@@ -223,10 +225,10 @@ class PatchSteps final : public Resolution::Steps {
             }
             selection_.skip();
         }
-        if (ids.empty()) return MaybeEffect();
+        if (ids.empty()) return MaybeMutation();
         auto mutation = patch_;
         mutation.ids = std::move(ids);
-        return MaybeEffect(std::move(mutation));
+        return MaybeMutation(std::move(mutation));
     }
     [[nodiscard]] bool finished() const override { return selection_.finished(); }
     std::optional<Error>& client_error() override { return selection_.client_error; }
@@ -241,14 +243,14 @@ class PutVectorsSteps : public Resolution::Steps {
     using Steps::Steps;
 
   protected:
-    /// Of a point that keeps its payload: that is written again, to the new slot.
+    /// The size includes the payload, because that is rewritten to the point's new slot.
     Result<std::size_t> size_of(const model::PointVectors& point) const {
         QD_ASSIGN(const auto payload, state_.payload_bytes(point.id));
         return sizeof(point) + vectors_bytes(point.vectors) + payload;
     }
-    static MaybeEffect effect_of(segment::PutVectors put) {
+    static MaybeMutation mutation_of(segment::PutVectors put) {
         if (put.points.empty()) return {};
-        return MaybeEffect(std::move(put));
+        return MaybeMutation(std::move(put));
     }
 };
 
@@ -259,32 +261,32 @@ class UpdateVectorsSteps final : public PutVectorsSteps {
     Status start(model::UpdateVectors update) {
         points_ = std::move(update.points);
         if (!update.update_filter) return {};
-        unwanted_.resize(points_.size());
+        skipped_.resize(points_.size());
         for (std::size_t i = 0; i < points_.size(); ++i) {
             if (!state_.exists(points_[i].id)) continue;
-            QD_ASSIGN(const bool wanted, state_.matches(points_[i].id, *update.update_filter));
-            unwanted_[i] = !wanted;
+            QD_ASSIGN(const bool passes, state_.matches(points_[i].id, *update.update_filter));
+            skipped_[i] = !passes;
         }
         return {};
     }
 
-    Result<MaybeEffect> next() override {
+    Result<MaybeMutation> next() override {
         segment::PutVectors put;
-        std::unordered_map<model::PointId, std::size_t> place;
+        std::unordered_map<model::PointId, std::size_t> index_by_id;
         std::size_t bytes = 0;
         for (; !finished() && put.points.size() < limits_.points && bytes < limits_.bytes; ++at_) {
             auto& sent = points_[at_];
             if (auto prepared = prepare_vectors(params_, sent.vectors); !prepared.ok()) {
-                mistake_ = std::move(prepared).error();
+                client_error_ = std::move(prepared).error();
                 ended_ = true;
                 break;
             }
             if (!state_.exists(sent.id)) {
-                if (!mistake_) mistake_ = no_such_point(sent.id);
+                if (!client_error_) client_error_ = no_such_point(sent.id);
                 continue;
             }
-            if (!unwanted_.empty() && unwanted_[at_]) continue;
-            const auto [at, is_new] = place.try_emplace(sent.id, put.points.size());
+            if (!skipped_.empty() && skipped_[at_]) continue;
+            const auto [at, is_new] = index_by_id.try_emplace(sent.id, put.points.size());
             if (is_new) {
                 QD_ASSIGN(auto stored, state_.vectors_of(sent.id));
                 put.points.push_back({sent.id, std::move(stored)});
@@ -293,15 +295,15 @@ class UpdateVectorsSteps final : public PutVectorsSteps {
             }
             overlay(put.points[at->second].vectors, std::move(sent.vectors));
         }
-        return effect_of(std::move(put));
+        return mutation_of(std::move(put));
     }
     [[nodiscard]] bool finished() const override {
-        return ended_ || at_ == points_.size() || (mistake_ && at_ % kChunkIds == 0);
+        return ended_ || at_ == points_.size() || (client_error_ && at_ % kChunkIds == 0);
     }
 
   private:
     std::vector<model::PointVectors> points_;
-    std::vector<bool> unwanted_;  // empty: all are wanted
+    std::vector<bool> skipped_;  // empty if there is no condition
     std::size_t at_ = 0;
     bool ended_ = false;
 };
@@ -315,10 +317,10 @@ class DeleteVectorsSteps final : public PutVectorsSteps {
         for (const auto& name : names_) {
             if (params_.vectors.by_name.contains(name) || params_.sparse_vectors.contains(name))
                 continue;
-            mistake_ = no_such_vector(name);
+            client_error_ = no_such_vector(name);
             return {};
         }
-        // As the state has them.
+        // The state uses stored names.
         for (auto& name : names_)
             name = model::stored_name(params_, name);
         if (remove.filter) {
@@ -326,16 +328,17 @@ class DeleteVectorsSteps final : public PutVectorsSteps {
             selections_.emplace_back(std::move(selected));
         }
         if (remove.ids) {
-            selections_.emplace_back(std::move(*remove.ids), Selection::Missing::kMistake);
+            selections_.emplace_back(std::move(*remove.ids), Selection::Missing::kError);
         }
         return {};
     }
 
-    Result<MaybeEffect> next() override {
+    Result<MaybeMutation> next() override {
         segment::PutVectors put;
         std::unordered_set<model::PointId> seen;
         std::size_t bytes = 0;
-        // Each selection in turn; what was named before has none of the vectors left.
+        // Process the selections in turn. A point that appears again has none of these vectors
+        // left.
         while (!finished() && put.points.size() < limits_.points && bytes < limits_.bytes) {
             auto& selection = selections_[selected_];
             const auto id = selection.peek(state_);
@@ -355,7 +358,7 @@ class DeleteVectorsSteps final : public PutVectorsSteps {
             QD_ASSIGN(const auto size, size_of(put.points.back()));
             bytes += size;
         }
-        return effect_of(std::move(put));
+        return mutation_of(std::move(put));
     }
     [[nodiscard]] bool finished() const override {
         for (auto i = selected_; i < selections_.size(); ++i) {
@@ -364,8 +367,8 @@ class DeleteVectorsSteps final : public PutVectorsSteps {
         return true;
     }
     std::optional<Error>& client_error() override {
-        const bool named = !selections_.empty() && selections_.back().client_error;
-        return named ? selections_.back().client_error : mistake_;
+        const bool has_missing_id = !selections_.empty() && selections_.back().client_error;
+        return has_missing_id ? selections_.back().client_error : client_error_;
     }
 
   private:
@@ -378,8 +381,8 @@ bool by_filter(const model::PointSelector& selector) {
     return std::holds_alternative<model::Filter>(selector);
 }
 
-/// Makes the steps of an operation.
-struct Starter {
+/// Creates the Steps for each kind of operation.
+struct StepsFactory {
     using Kind = segment::PatchPayload::Kind;
     using Started = Result<std::unique_ptr<Resolution::Steps>>;
     const model::CollectionParams& params;
@@ -394,7 +397,7 @@ struct Starter {
     }
     [[nodiscard]] Started patch(model::PointSelector selector, segment::PatchPayload patch) const {
         QD_ASSIGN(auto selection,
-                  Selection::of(std::move(selector), state, Selection::Missing::kMistake));
+                  Selection::of(std::move(selector), state, Selection::Missing::kError));
         return std::unique_ptr<Resolution::Steps>(std::make_unique<PatchSteps>(
             params, state, limits, std::move(selection), std::move(patch)));
     }
@@ -440,7 +443,7 @@ Resolution::~Resolution() = default;
 Result<Resolution> Resolution::start(model::UpdateOperation operation,
                                      const model::CollectionParams& params,
                                      const PointsState& state, const MutationLimits& limits) {
-    QD_ASSIGN(auto steps, std::visit(Starter{params, state, limits}, operation));
+    QD_ASSIGN(auto steps, std::visit(StepsFactory{params, state, limits}, operation));
     return Resolution(std::move(steps));
 }
 

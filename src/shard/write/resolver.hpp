@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Turns an update as a client asks for it into effects: filters, conditions and selectors are
-// answered from the shard's state, vectors are normalised and made complete (spec data.md §3.2,
-// §3.7, §3.8). The primary does it once; what is logged and replayed is the effect.
+// Resolves a client's update into mutations. It evaluates filters, conditions and selectors against
+// the shard's state, and normalizes and completes vectors. The primary does this once, and only the
+// mutations are logged and replayed.
 //
-// An update may select any number of points, so its effects are made one at a time, each of bounded
-// size; the filters of the update were answered when it began
-// (docs/decisions/0006-bounded-effects.md). How to use: where needs_published_state() is true,
-// everything staged must be published first; then Resolution::start(), and next() until there is
-// none, each effect staged before the next is asked for, with no other update in between. Thread
-// safety: one thread, the shard's writer. Ownership: borrows state and parameters. Errors: those of
-// reading the state; a mistake of the request is client_error(), beside the effects of what came before
-// it.
+// An update may select any number of points, so its mutations are produced one at a time, each of
+// bounded size. Filters are evaluated once, at the start (decision 0006).
+//
+// Usage: if needs_published_state(), first publish everything that is staged. Then call
+// Resolution::start(), and next() until it is exhausted. Stage each mutation before requesting the
+// next, with no other update in between.
+// Thread safety: only the shard's writer may use it.
+// Ownership: borrows the state and the parameters.
+// Errors: those of reading the state. An invalid request yields client_error(), in addition to the
+// mutations for the points that precede the invalid one.
 #pragma once
 
 #include <memory>
@@ -18,26 +20,26 @@
 #include <vector>
 
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/segment/mutation.hpp>
 
 namespace qdrantd::shard {
 
-/// Points that a filter selected, each once.
+/// The distinct points that a filter selected.
 class SelectedPoints {
   public:
     virtual ~SelectedPoints() = default;
-    /// Nothing at the end.
+    /// Returns nullopt at the end.
     virtual std::optional<model::PointId> next() = 0;
 };
 
-/// What resolving asks of the points; staged operations count, except for filters.
+/// The state that resolution reads. It includes staged operations, except when evaluating filters.
 class PointsState {
   public:
     virtual ~PointsState() = default;
     [[nodiscard]] virtual bool exists(const model::PointId& id) const = 0;
-    /// By stored names (model/vector_generations.hpp), as effects have them. REQUIRES: the point exists.
+    /// Uses stored names (model/config/vector_generations.hpp). REQUIRES: the point exists.
     [[nodiscard]] virtual Result<model::NamedVectors> vectors_of(
         const model::PointId& id) const = 0;
     /// REQUIRES: the point exists.
@@ -50,16 +52,16 @@ class PointsState {
                                                const model::Filter& filter) const = 0;
 };
 
-/// Bounds of one effect, and so of a log record; one point alone may pass them.
+/// The limits of one mutation, and therefore of a log record. A single point may exceed them.
 struct MutationLimits {
-    std::size_t bytes = 4UL << 20;  // of what it writes, points' payloads included
-    std::size_t points = 4096;      // whose payload or vectors it changes
-    std::size_t removals = 16384;   // points it removes
+    std::size_t bytes = 4UL << 20;  // bytes written, including payloads
+    std::size_t points = 4096;      // points whose payload or vectors change
+    std::size_t removals = 16384;   // points deleted
 };
 
 class Resolution {
   public:
-    /// Answers the filters of the operation.
+    /// Evaluates the filters of the operation.
     static Result<Resolution> start(model::UpdateOperation operation,
                                     const model::CollectionParams& params, const PointsState& state,
                                     const MutationLimits& limits = {});
@@ -67,12 +69,12 @@ class Resolution {
     Resolution& operator=(Resolution&&) = delete;
     ~Resolution();
 
-    /// Nothing at the end; an operation that changes nothing has no effect at all. Ids in one
-    /// effect are unique.
+    /// Returns nullopt at the end, which is immediately if the operation changes nothing. The ids
+    /// within one mutation are unique.
     Result<std::optional<segment::Mutation>> next();
-    /// True: next() gives nothing any more. May be false where it does not either.
+    /// If true, next() is exhausted. If false, it may still be.
     [[nodiscard]] bool finished() const;
-    /// Told to the client after the effects were applied. REQUIRES: next() gave nothing.
+    /// The error to return once the mutations are applied. REQUIRES: next() is exhausted.
     [[nodiscard]] std::optional<Error>& client_error();
 
     class Steps;
@@ -82,7 +84,7 @@ class Resolution {
     std::unique_ptr<Steps> steps_;
 };
 
-/// Does the operation ask for a filter to be answered?
+/// Returns whether the operation has a filter to evaluate.
 bool needs_published_state(const model::UpdateOperation& operation);
 
 }  // namespace qdrantd::shard

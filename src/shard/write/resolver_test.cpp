@@ -25,7 +25,7 @@ class FakeSelection final : public SelectedPoints {
     std::set<PointId>::const_iterator at_;
 };
 
-/// Points by id; the filter of a test matches the ids in `selected`.
+/// Holds the points by id. Every filter matches the ids in `selected`.
 class FakeState final : public PointsState {
   public:
     [[nodiscard]] bool exists(const PointId& id) const override { return points.contains(id); }
@@ -113,7 +113,7 @@ class ResolverTest : public ::testing::Test {
     model::CollectionParams params_;
     FakeState state_;
     MutationLimits limits_;
-    bool applies_ = false;  // removals, before the next effect is asked for
+    bool applies_ = false;  // whether deletions are applied between mutations
 };
 
 TEST_F(ResolverTest, UpsertNormalisesCosineOnlyAndKeepsTheLastOfEqualIds) {
@@ -127,7 +127,7 @@ TEST_F(ResolverTest, UpsertNormalisesCosineOnlyAndKeepsTheLastOfEqualIds) {
     EXPECT_EQ(put.points[1].vectors, plain({3, 4}, "a"));
 }
 
-TEST_F(ResolverTest, UpsertKeepsPointsInFrontOfAMistake) {
+TEST_F(ResolverTest, UpsertKeepsPointsBeforeAClientError) {
     model::UpsertPoints upsert;
     upsert.points.push_back({PointId(7), plain({3, 4}), {}});
     upsert.points.push_back({PointId(8), plain({3, 4}, "x"), {}});
@@ -138,7 +138,7 @@ TEST_F(ResolverTest, UpsertKeepsPointsInFrontOfAMistake) {
     EXPECT_EQ(resolved.client_error->code, ErrorCode::kBadInput);
 }
 
-TEST_F(ResolverTest, WrongKindAndDimensionAreMistakes) {
+TEST_F(ResolverTest, WrongKindAndDimensionAreClientErrors) {
     model::UpsertPoints sparse;
     sparse.points.push_back({PointId(7), {{"a", model::SparseVector{{1}, {1}}}}, {}});
     EXPECT_EQ(message(run(sparse)), "Wrong usage of sparse vectors");
@@ -181,7 +181,7 @@ TEST_F(ResolverTest, DeleteIgnoresUnknownIds) {
     only<segment::NoOp>(run(model::DeletePoints{ids({9})}));
 }
 
-TEST_F(ResolverTest, FiltersAreAnsweredOnce) {
+TEST_F(ResolverTest, EvaluatesFiltersOnce) {
     const model::DeletePoints remove{model::Filter{}};
     EXPECT_TRUE(needs_published_state(remove));
     only<segment::NoOp>(run(remove));
@@ -198,9 +198,9 @@ TEST_F(ResolverTest, UpdateVectorsKeepsTheOthers) {
     update.points.push_back({PointId(1), plain({6, 6})});
     const auto put = only<segment::PutVectors>(run(update));
     ASSERT_EQ(put.points.size(), 2U);
-    auto wanted = plain({6, 6});
-    wanted.push_back({"cos", model::DenseVector{0, 1}});
-    EXPECT_EQ(put.points[0].vectors, wanted);
+    auto expected = plain({6, 6});
+    expected.push_back({"cos", model::DenseVector{0, 1}});
+    EXPECT_EQ(put.points[0].vectors, expected);
     EXPECT_EQ(put.points[1].vectors, plain({5, 5}));
 }
 
@@ -259,8 +259,8 @@ TEST_F(ResolverTest, ManyPointsAreSplitOverSeveralRecords) {
     EXPECT_EQ(points, 3000U);
 }
 
-/// Payloads count: they are read and written again.
-TEST_F(ResolverTest, EffectsAreBoundedByBytes) {
+/// Payloads count towards the limit, because they are rewritten.
+TEST_F(ResolverTest, MutationsAreBoundedByBytes) {
     limits_.bytes = 1000;
     state_.payload_size = 300;
     Ids all;
@@ -324,8 +324,8 @@ TEST_F(ResolverTest, PayloadOperations) {
     only<segment::NoOp>(run(model::ClearPayload{model::Filter{}}));
 }
 
-/// Chunks of 32: what comes after the failing chunk is not touched.
-TEST_F(ResolverTest, AMissingIdEndsTheWorkAfterItsChunk) {
+/// Ids are processed in chunks of 32, and those after the failing chunk are untouched.
+TEST_F(ResolverTest, MissingIdEndsTheOperationAfterItsChunk) {
     Ids list;
     for (std::uint64_t n = 100; n < 180; ++n) {
         list.emplace_back(n);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The points of a segment as what a Resolution asks (resolver.hpp). How to use: give it to
-// Resolution::start(); rebind() where the shard's segment was replaced between two effects.
-// Thread safety: one thread, the shard's writer. Ownership: shares the segment; selections keep
-// theirs.
+// Adapts a segment to the PointsState that a Resolution reads (resolver.hpp).
+// Usage: pass it to Resolution::start(). Call rebind() if the segment was replaced between two
+// mutations.
+// Thread safety: only the shard's writer may use it.
+// Ownership: shares the segment. Each selection keeps its own segment alive.
 #pragma once
 
 #include <memory>

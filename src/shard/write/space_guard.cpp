@@ -10,8 +10,8 @@ namespace qdrantd::shard {
 
 namespace {
 
-/// In the log, and in the tables that are written from it.
-constexpr std::uint64_t kCopies = 2;
+/// Data is written twice: to the log, and to the tables.
+constexpr std::uint64_t kWriteAmplification = 2;
 constexpr std::uint64_t kReserveBytesMax = 1ULL << 40;
 
 bool adds_data(const model::UpdateOperation& operation) {
@@ -21,15 +21,15 @@ bool adds_data(const model::UpdateOperation& operation) {
            std::holds_alternative<model::OverwritePayload>(operation);
 }
 
-/// Removing points gives room back; all else writes points anew.
-bool takes_quota(const model::UpdateOperation& operation) {
+/// Deleting points frees space, whereas every other operation rewrites points.
+bool counts_against_quota(const model::UpdateOperation& operation) {
     return !std::holds_alternative<model::DeletePoints>(operation);
 }
 
-bool takes_quota(const replication::Entry& entry) {
+bool counts_against_quota(const replication::Entry& entry) {
     if (!entry.mutation) return false;
     const auto mutation = segment::decode_mutation(*entry.mutation);
-    // One that does not read is for whoever applies it to find.
+    // A malformed mutation is reported when it is applied.
     return mutation.ok() && !std::holds_alternative<segment::NoOp>(*mutation) &&
            !std::holds_alternative<segment::RemovePoints>(*mutation);
 }
@@ -43,10 +43,10 @@ Error disk_full() {
 
 SpaceGuard SpaceGuard::of(const std::string& directory, const model::WalConfig& wal,
                           std::shared_ptr<ResourceQuota> quota,
-                          std::shared_ptr<storage::WriteReserve> kept) {
+                          std::shared_ptr<storage::WriteReserve> write_reserve) {
     const auto mebibytes = std::min(wal.wal_capacity_mb, kReserveBytesMax >> 21U);
     return {(2 * mebibytes) << 20U, [directory] { return storage::free_bytes(directory); },
-            std::move(quota), std::move(kept)};
+            std::move(quota), std::move(write_reserve)};
 }
 
 void SpaceGuard::poll() {
@@ -56,21 +56,23 @@ void SpaceGuard::poll() {
 }
 
 Status SpaceGuard::admit(const model::UpdateOperation& operation, std::size_t bytes) {
-    if (quota_ && takes_quota(operation)) QD_TRY(quota_->admit());
+    if (quota_ && counts_against_quota(operation)) QD_TRY(quota_->admit());
     if (!adds_data(operation)) return {};
     if (is_released()) return disk_full();
     return take(bytes, reserve_);
 }
 
 Status SpaceGuard::admit(std::size_t bytes) {
-    if (is_released() && !write_reserve_->admit_replicated(kCopies * bytes)) return disk_full();
+    if (is_released() && !write_reserve_->admit_replicated(kWriteAmplification * bytes))
+        return disk_full();
     return take(bytes, reserve_ / 2);
 }
 
 Status SpaceGuard::admit(const std::vector<replication::Entry>& entries) {
-    const auto takes = [](const replication::Entry& entry) { return takes_quota(entry); };
-    if (quota_ && !quota_->admits_replicated() && std::any_of(entries.begin(), entries.end(), takes))
-        return Error{ErrorCode::kInsufficientStorage, "this peer is far over a quota"};
+    const auto counts = [](const replication::Entry& entry) { return counts_against_quota(entry); };
+    if (quota_ && !quota_->admits_replicated() &&
+        std::any_of(entries.begin(), entries.end(), counts))
+        return Error{ErrorCode::kInsufficientStorage, "this peer is far above its quota"};
     std::size_t bytes = 0;
     for (const auto& entry : entries)
         bytes += replication::entry_bytes(entry);
@@ -78,9 +80,9 @@ Status SpaceGuard::admit(const std::vector<replication::Entry>& entries) {
 }
 
 Status SpaceGuard::take(std::size_t bytes, std::uint64_t reserve) {
-    const auto taken = kCopies * bytes;
-    if (free_ < reserve || free_ - reserve < taken) return disk_full();
-    free_ -= taken;
+    const auto needed = kWriteAmplification * bytes;
+    if (free_ < reserve || free_ - reserve < needed) return disk_full();
+    free_ -= needed;
     return {};
 }
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the last free space of the disk for what ends well: deletes, checkpoints, the log's last
-// records and a clean stop. Writes that add data are refused while less is free than the reserve
-// (spec operations.md §5.4: twice wal_capacity_mb) and what they take. Quotas of the process are
-// asked first (§5.3), of which more kinds of writes take. A quota of the file system shows only
-// when it is used up: then the peer's reserve is given, and what adds data waits until that is
-// taken back. How to use: poll() once per group of writes, then admit() each. Opens again by itself
-// when there is space. Thread safety: one thread. Errors: kIo with the text of the spec; those of
-// ResourceQuota.
+// Keeps the last free disk space for deletes, checkpoints and a clean shutdown. A write that adds
+// data is rejected if it would leave less free than the reserve, which is twice `wal_capacity_mb`.
+// The process's quotas are checked first, and apply to all writes except point deletions. A file
+// system quota is only noticed once it is exhausted; the peer then releases its WriteReserve, and
+// writes that add data are rejected until it is reacquired.
+// Usage: call poll() once per group of writes, then admit() for each. Writes resume automatically
+// once there is space.
+// Thread safety: not thread-safe.
+// Errors: kIo with Qdrant's message, and those of ResourceQuota.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,7 @@
 
 namespace qdrantd::shard {
 
-/// What a write is refused with when the disk is full, found beforehand or not.
+/// The error for a write on a full disk, whether the guard or the write itself detects it.
 [[nodiscard]] Error disk_full();
 
 class SpaceGuard {
@@ -32,45 +33,47 @@ class SpaceGuard {
 
     SpaceGuard(std::uint64_t reserve_bytes, FreeBytes free_bytes,
                std::shared_ptr<ResourceQuota> quota = nullptr,
-               std::shared_ptr<storage::WriteReserve> kept = nullptr)
+               std::shared_ptr<storage::WriteReserve> write_reserve = nullptr)
         : reserve_(reserve_bytes),
           free_bytes_(std::move(free_bytes)),
           quota_(std::move(quota)),
-          write_reserve_(std::move(kept)) {}
-    /// For the disk below `directory`. `quota`, `kept`: null where there is none.
+          write_reserve_(std::move(write_reserve)) {}
+    /// Guards the file system of `directory`. `quota` and `write_reserve` may be null.
     static SpaceGuard of(const std::string& directory, const model::WalConfig& wal,
                          std::shared_ptr<ResourceQuota> quota = nullptr,
-                         std::shared_ptr<storage::WriteReserve> kept = nullptr);
+                         std::shared_ptr<storage::WriteReserve> write_reserve = nullptr);
 
     void poll();
-    /// Looks only where the last look saw little. REQUIRES: poll() is called now and then.
+    /// Polls only if space was low at the last poll. REQUIRES: poll() is called periodically.
     void poll_if_low() {
         if (is_released() || free_ < reserve_ + kAmpleBytes) poll();
     }
-    /// Whether writes that add data were refused at the last look; with some distance to the time
-    /// when they are not any more.
+    /// Returns whether writes that add data were being rejected at the last poll, with hysteresis.
     [[nodiscard]] bool is_low() const {
         return low_ || is_released() || (quota_ && quota_->reached());
     }
-    /// `bytes` is about what the operation takes in memory.
+    /// `bytes` is the approximate size of the operation in memory.
     Status admit(const model::UpdateOperation& operation, std::size_t bytes);
-    /// For what another copy, whose reserve is about as large, let in: from half of the reserve.
+    /// Admits data that another replica has accepted. It may use half of the reserve, because that
+    /// replica has a similar one.
     Status admit(std::size_t bytes);
-    /// The same, and as far as quotas take it.
+    /// The same for replicated entries, which are also subject to quotas.
     Status admit(const std::vector<replication::Entry>& entries);
 
   private:
-    [[nodiscard]] bool is_released() const { return write_reserve_ && write_reserve_->is_released(); }
+    [[nodiscard]] bool is_released() const {
+        return write_reserve_ && write_reserve_->is_released();
+    }
     Status take(std::size_t bytes, std::uint64_t reserve);
 
-    /// More than a disk takes between two looks.
+    /// More than can be written between two polls.
     static constexpr std::uint64_t kAmpleBytes = 8ULL << 30;
 
     std::uint64_t reserve_;
     FreeBytes free_bytes_;
     std::shared_ptr<ResourceQuota> quota_;
     std::shared_ptr<storage::WriteReserve> write_reserve_;
-    std::uint64_t free_ = 0;  // as of the last look, less what was let in since
+    std::uint64_t free_ = 0;  // at the last poll, minus what was admitted since
     bool low_ = false;
 };
 

@@ -16,10 +16,10 @@ TEST(SpaceGuard, KeepsAReserveForDeletes) {
     guard.poll();
     EXPECT_TRUE(guard.admit(upsert, 100).ok());
     EXPECT_TRUE(guard.admit(model::SetPayload{}, 100).ok());
-    // What the group takes counts, although the disk does not show it yet.
-    const auto refused = guard.admit(upsert, 1);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error(), disk_full());
+    // The group's earlier writes count, although they have not reached the disk yet.
+    const auto rejected = guard.admit(upsert, 1);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error(), disk_full());
     EXPECT_TRUE(guard.admit(removal, 100000).ok());
     EXPECT_TRUE(guard.admit(model::ClearPayload{}, 1).ok());
     guard.poll();
@@ -33,7 +33,7 @@ TEST(SpaceGuard, KeepsAReserveForDeletes) {
     EXPECT_TRUE(guard.admit(upsert, 100).ok());
 }
 
-TEST(SpaceGuard, WhatAnotherCopyLetInTakesHalfOfTheReserve) {
+TEST(SpaceGuard, ReplicatedWritesMayUseHalfOfTheReserve) {
     std::uint64_t free = 500;
     SpaceGuard guard(600, [&free] { return free; });
     guard.poll();
@@ -42,50 +42,51 @@ TEST(SpaceGuard, WhatAnotherCopyLetInTakesHalfOfTheReserve) {
     EXPECT_FALSE(guard.admit(1).ok());
 }
 
-TEST(SpaceGuard, IsShortUntilThereIsMoreThanTheReserve) {
+TEST(SpaceGuard, LowSpaceHasHysteresis) {
     std::uint64_t free = 600;
     SpaceGuard guard(600, [&free] { return free; });
-    const auto short_at = [&](std::uint64_t bytes) {
+    const auto is_low_at = [&](std::uint64_t bytes) {
         free = bytes;
         guard.poll();
         return guard.is_low();
     };
-    EXPECT_FALSE(short_at(600));
-    EXPECT_TRUE(short_at(599));
-    EXPECT_TRUE(short_at(749));
-    EXPECT_FALSE(short_at(750));
-    EXPECT_FALSE(short_at(600));
+    EXPECT_FALSE(is_low_at(600));
+    EXPECT_TRUE(is_low_at(599));
+    EXPECT_TRUE(is_low_at(749));
+    EXPECT_FALSE(is_low_at(750));
+    EXPECT_FALSE(is_low_at(600));
 }
 
-TEST(SpaceGuard, LooksBetweenTimesWhereLittleIsLeft) {
+TEST(SpaceGuard, PollsAgainOnlyIfSpaceIsLow) {
     std::uint64_t free = 1ULL << 40;
-    int looks = 0;
+    int polls = 0;
     SpaceGuard guard(600, [&] {
-        ++looks;
+        ++polls;
         return free;
     });
     guard.poll_if_low();
     guard.poll_if_low();
-    EXPECT_EQ(looks, 1);
+    EXPECT_EQ(polls, 1);
     free = 1ULL << 30;
     guard.poll();
     guard.poll_if_low();
-    EXPECT_EQ(looks, 3);
+    EXPECT_EQ(polls, 3);
 }
 
-TEST(SpaceGuard, AddsNothingWhileTheReserveIsGiven) {
+TEST(SpaceGuard, RejectsGrowthWhileTheWriteReserveIsReleased) {
     const auto directory = ::testing::TempDir() + "/space_guard_test";
     ASSERT_TRUE(storage::remove_tree(directory).ok());
     ASSERT_TRUE(storage::create_directories_durably(directory).ok());
-    const auto kept = std::make_shared<storage::WriteReserve>(
-        directory, storage::WriteReserve::Sizes{.reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
-    kept->start();
-    if (storage::directory_bytes(directory) == 0) GTEST_SKIP() << "the folder is in memory";
+    const auto reserve = std::make_shared<storage::WriteReserve>(
+        directory, storage::WriteReserve::Sizes{
+                       .reserve = 4096, .initial_headroom = 4096, .reacquire_headroom = 4096});
+    reserve->start();
+    if (storage::directory_bytes(directory) == 0) GTEST_SKIP() << "the directory is on tmpfs";
     SpaceGuard guard(
-        600, [] { return 1ULL << 40; }, nullptr, kept);
+        600, [] { return 1ULL << 40; }, nullptr, reserve);
     guard.poll();
     EXPECT_TRUE(guard.admit(model::UpsertPoints{}, 100).ok());
-    ASSERT_TRUE(kept->release_space(0));
+    ASSERT_TRUE(reserve->release_space(0));
     EXPECT_TRUE(guard.is_low());
     EXPECT_FALSE(guard.admit(model::UpsertPoints{}, 0).ok());
     EXPECT_TRUE(guard.admit(model::DeletePoints{}, 100000).ok());
@@ -94,7 +95,7 @@ TEST(SpaceGuard, AddsNothingWhileTheReserveIsGiven) {
     ASSERT_TRUE(storage::remove_tree(directory).ok());
 }
 
-TEST(SpaceGuard, AsksTheDisk) {
+TEST(SpaceGuard, ReadsFreeSpaceFromTheFileSystem) {
     const auto directory = ::testing::TempDir();
     EXPECT_GT(storage::free_bytes(directory), 0U);
     EXPECT_EQ(storage::free_bytes(directory + "/not/there"), UINT64_MAX);

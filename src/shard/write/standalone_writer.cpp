@@ -6,16 +6,16 @@
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/base/random.hpp>
 
+#include "shard/shard_meta.hpp"
 #include "shard/write/durable_write.hpp"
 #include "shard/write/resolver.hpp"
 #include "shard/write/segment_state.hpp"
-#include "shard/shard_meta.hpp"
 
 namespace qdrantd::shard {
 
 namespace {
 
-/// A batch of several operations is written from here on.
+/// A batch of several operations is written once it reaches this size.
 constexpr std::size_t kBatchBytes = 8UL << 20;
 constexpr Epoch kFirstEpoch{1};
 
@@ -23,7 +23,8 @@ Error reopening() { return {ErrorCode::kUnavailable, "the shard is being reopene
 
 }  // namespace
 
-StandaloneWriter::StandaloneWriter(Durability durability, SpaceGuard space, WriterHooks hooks, WriterLimits limits)
+StandaloneWriter::StandaloneWriter(Durability durability, SpaceGuard space, WriterHooks hooks,
+                                   WriterLimits limits)
     : durability_(durability),
       hooks_(std::move(hooks)),
       limits_(limits),
@@ -52,7 +53,7 @@ void StandaloneWriter::commit(std::vector<PendingUpdate> group) {
     }
     if (!open.data) {
         for (auto& update : group)
-            update.waiter->answer(rejection);
+            update.waiter->respond(rejection);
         return;
     }
     open.segment = open.data->segment();
@@ -60,23 +61,23 @@ void StandaloneWriter::commit(std::vector<PendingUpdate> group) {
     space_.poll();
     for (auto& update : group)
         take(open, std::move(update));
-    ignore_result(flush(open), "every waiter was told");
+    ignore_result(flush(open), "every waiter has received the error");
 }
 
 void StandaloneWriter::take(OpenBatch& open, PendingUpdate update) {
     if (open.failed) {
-        update.waiter->answer(reopening());
+        update.waiter->respond(reopening());
         return;
     }
     if (auto admitted = space_.admit(update.operation, update.bytes); !admitted.ok()) {
-        update.waiter->answer(std::move(admitted).error());
+        update.waiter->respond(std::move(admitted).error());
         return;
     }
     // Filters see published points only.
     if (needs_published_state(update.operation)) {
         const auto flushed = flush(open);
         if (open.failed) {
-            update.waiter->answer(flushed.error());
+            update.waiter->respond(flushed.error());
             return;
         }
     }
@@ -87,15 +88,15 @@ void StandaloneWriter::take(OpenBatch& open, PendingUpdate update) {
             reject(open, applied.error());
         }
     } catch (const std::bad_alloc&) {
-        // Something may be staged by half, and so all that is staged goes.
+        // An operation may be partially staged, so discard the whole batch.
         if (!open.failed) discard(open);
-        waiter->answer(out_of_memory());
-        for (auto& answer : std::exchange(open.answers, {}))
-            answer.waiter->answer(out_of_memory());
+        waiter->respond(out_of_memory());
+        for (auto& response : std::exchange(open.responses, {}))
+            response.waiter->respond(out_of_memory());
     }
 }
 
-/// An error was told to the client.
+/// The client has already received any error that this returns.
 Status StandaloneWriter::apply(OpenBatch& open, PendingUpdate update) {
     const SegmentState state(open.segment);
     Status status;
@@ -110,41 +111,43 @@ Status StandaloneWriter::apply(OpenBatch& open, PendingUpdate update) {
     }
     if (status.ok() && mutations == 0) {
         if (client_error && update.waiter->waits()) {
-            // It tells of operations before it, which must be durable and seen by then.
+            // The error reflects earlier operations, which must be durable and visible first.
             const auto flushed = flush(open);
             if (flushed.ok()) {
-                update.waiter->answer(std::move(*client_error));
+                update.waiter->respond(std::move(*client_error));
             } else {
-                update.waiter->answer(flushed.error());
+                update.waiter->respond(flushed.error());
             }
             return {};
         }
         status = stage(open, segment::NoOp{});
     }
     if (!status.ok()) {
-        update.waiter->answer(status.error());
+        update.waiter->respond(status.error());
         return status;
     }
-    open.answers.push_back(
+    open.responses.push_back(
         {std::move(update.waiter), open.last.seq, std::move(client_error), std::move(update.held)});
-    if (open.batch.bytes() >= kBatchBytes) ignore_result(flush(open), "every waiter was told");
+    if (open.batch.bytes() >= kBatchBytes)
+        ignore_result(flush(open), "every waiter has received the error");
     return {};
 }
 
-/// All effects of one operation in one batch, up to limits_.atomic_bytes. After an error none of
-/// those that are not written yet will be.
-Status StandaloneWriter::stage_all(OpenBatch& open, Resolution& resolution, std::size_t& mutations) {
+/// Stages all mutations of one operation in one batch, up to limits_.atomic_bytes. After an error,
+/// the mutations that have not been written are dropped.
+Status StandaloneWriter::stage_all(OpenBatch& open, Resolution& resolution,
+                                   std::size_t& mutations) {
     while (true) {
         auto mutation = resolution.next();
         auto status = mutation.ok() ? Status() : Status(mutation.error());
         if (status.ok() && !*mutation) return {};
         const bool more = !resolution.finished();
-        // With several effects, only this operation's own are staged, so that they can be taken
-        // back without those of others.
+        // An operation with several mutations starts a new batch, so that it can be discarded
+        // without affecting others.
         if (status.ok() && mutations == 0 && more) QD_TRY(flush(open));
         if (status.ok()) status = stage(open, **mutation);
         if (!status.ok()) {
-            if (open.answers.empty()) discard(open);
+            if (open.responses.empty()) discard(open);
             return status;
         }
         ++mutations;
@@ -176,49 +179,51 @@ void StandaloneWriter::discard(OpenBatch& open) {
 Status StandaloneWriter::write(OpenBatch& open) {
     open.batch.put(segment::kMetaFamily, kAppliedKey,
                    encode_applied(open.last, open.data->identity()));
-    const auto sync = durability_ == Durability::kDisk ? storage::Sync::kSync : storage::Sync::kNoSync;
+    const auto sync =
+        durability_ == Durability::kDisk ? storage::Sync::kSync : storage::Sync::kNoSync;
     return write_durably(*open.data, open.batch, sync, open.last);
 }
 
 Status StandaloneWriter::flush(OpenBatch& open) {
     if (open.failed) return reopening();
     if (open.last == open.data->applied()) return {};
-    auto answers = std::exchange(open.answers, {});
+    auto responses = std::exchange(open.responses, {});
     try {
-        return flush(open, answers);
+        return flush(open, responses);
     } catch (const std::bad_alloc&) {
-        // Written, perhaps, and shown by half: the store knows what is true, so it is read again.
+        // The batch may be written but only partially published, so reload the state from the
+        // store.
         reject(open, out_of_memory());
-        for (auto& answer : answers)
-            answer.waiter->answer(out_of_memory());
+        for (auto& response : responses)
+            response.waiter->respond(out_of_memory());
         return out_of_memory();
     }
 }
 
-Status StandaloneWriter::flush(OpenBatch& open, std::vector<PendingResponse>& answers) {
+Status StandaloneWriter::flush(OpenBatch& open, std::vector<PendingResponse>& responses) {
     const auto written = write(open);
     open.batch.clear();
     if (!written.ok()) {
         discard(open);
         const auto& error = written.error();
         const bool full = error.code == ErrorCode::kInsufficientStorage;
-        // First closed, then told: whoever was told and looks sees what will last.
+        // Close before responding, so that a client that reads next sees only what will survive.
         if (!full) reject(open, error);
-        for (auto& answer : answers)
-            answer.waiter->answer(full ? disk_full() : error);
+        for (auto& response : responses)
+            response.waiter->respond(full ? disk_full() : error);
         return full ? disk_full() : error;
     }
     if (fault_point("shard.batch.memory")) throw std::bad_alloc();
     open.data->log().publish();
     open.data->log().set_applied(open.last.seq);
     open.segment->publish(open.last.seq);
-    // Last: who reads this number and then looks must find the operations up to it.
+    // Do this last, so that a reader that sees the position also sees the operations up to it.
     open.data->set_applied(open.last);
     if (fault_point("shard.batch.published")) {
         reject(open, Error{ErrorCode::kIo, "fault: after publication"});
     }
-    for (auto& answer : answers) {
-        answer.waiter->answer_done(*answer.seq, std::move(answer.client_error));
+    for (auto& response : responses) {
+        response.waiter->respond_done(*response.seq, std::move(response.client_error));
     }
     hooks_.on_applied();
     if (open.failed) return reopening();
@@ -229,13 +234,13 @@ void StandaloneWriter::reject(OpenBatch& open, const Error& error) {
     if (open.failed) return;
     if (open.last != open.data->applied()) {
         discard(open);
-        for (auto& answer : open.answers)
-            answer.waiter->answer(error);
-        open.answers.clear();
+        for (auto& response : open.responses)
+            response.waiter->respond(error);
+        open.responses.clear();
     }
     open.failed = true;
     install(nullptr, reopening());
-    // What reads hold is let go first, so that the store can be closed and opened anew.
+    // Release the segment first, so that the store can be closed and reopened.
     open.segment.reset();
     hooks_.on_failure(error);
 }

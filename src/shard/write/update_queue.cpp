@@ -10,13 +10,12 @@ namespace {
 
 Error stopping() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
 
-/// Rounds of tasks and updates before the lane yields to other shards, which may cost a wake-up.
-constexpr std::uint64_t kRoundsInARow = 4;
+/// The strand yields to other shards only after this many rounds, because that may cost a wake-up.
+constexpr std::uint64_t kRoundsBeforeYield = 4;
 
 }  // namespace
 
-/// One who asked for room. Its turn, its deadline or the end of the queue takes the reply; the
-/// first of them has it.
+/// A caller that waits for a permit. The grant, the deadline and stop() race to take its reply.
 class UpdateQueue::PermitRequest : public std::enable_shared_from_this<PermitRequest> {
   public:
     PermitRequest(std::size_t size, ByteBudget::Reservation held, Reply<Permit> reply)
@@ -30,13 +29,14 @@ class UpdateQueue::PermitRequest : public std::enable_shared_from_this<PermitReq
             if (!waiting) return;
             ByteBudget::Reservation held;
             if (auto reply = waiting->take(held)) {
-                reply(Error{ErrorCode::kTimeout, "the update queue had no room in time", 1});
+                reply(Error{ErrorCode::kTimeout, "timed out waiting for the shard's update queue",
+                            1});
             }
         });
         const std::lock_guard lock(mutex_);
         ticket_ = ticket;
     }
-    /// Empty when it was taken.
+    /// Returns an empty reply if it has already been taken.
     Reply<Permit> take(ByteBudget::Reservation& held) {
         const std::lock_guard lock(mutex_);
         if (ticket_.second != 0) Timer::instance().cancel(ticket_);
@@ -44,7 +44,7 @@ class UpdateQueue::PermitRequest : public std::enable_shared_from_this<PermitReq
         held = std::move(held_);
         return std::exchange(reply_, {});
     }
-    [[nodiscard]] bool gone() const {
+    [[nodiscard]] bool is_completed() const {
         const std::lock_guard lock(mutex_);
         return !reply_;
     }
@@ -52,7 +52,7 @@ class UpdateQueue::PermitRequest : public std::enable_shared_from_this<PermitReq
     const std::size_t bytes;
 
   private:
-    mutable std::mutex mutex_;  // after the queue's
+    mutable std::mutex mutex_;  // acquired after the queue's mutex
     Reply<Permit> reply_;
     ByteBudget::Reservation held_;
     Timer::Ticket ticket_{};
@@ -65,7 +65,7 @@ UpdateQueue::UpdateQueue(Options options, Work work)
 
 UpdateQueue::~UpdateQueue() { stop(); }
 
-/// REQUIRES: the lock is held. One update that is larger than the queue is let in alone.
+/// An oversized update is admitted while the queue is empty. REQUIRES: `mutex_` is held.
 bool UpdateQueue::fits(std::size_t bytes) const {
     return updates_.size() + in_progress_ + reserved_ < options_.operations_max &&
            (bytes_ == 0 || bytes_ + bytes <= options_.bytes_max);
@@ -81,43 +81,44 @@ void UpdateQueue::reserve(std::size_t bytes, Deadline deadline, Reply<Permit> re
         }
         held = std::move(*taken);
     }
-    std::optional<Error> refused;
-    Reply<Permit> told;  // of the refusal
+    std::optional<Error> rejection;
+    Reply<Permit> rejected_reply;
     Grants grants;
     {
         const std::lock_guard lock(mutex_);
         if (stopped_) {
-            refused = stopping();
-            told = std::move(reply);
+            rejection = stopping();
+            rejected_reply = std::move(reply);
         } else if (waiting_.empty() && fits(bytes)) {
             ++reserved_;
             bytes_ += bytes;
             grants.emplace_back(std::move(reply), Permit(*this, bytes, std::move(held)));
         } else {
             if (waiting_.size() >= options_.waiting_max)
-                std::erase_if(waiting_, [](const auto& one) { return one->gone(); });
+                std::erase_if(waiting_,
+                              [](const auto& request) { return request->is_completed(); });
             if (waiting_.size() >= options_.waiting_max) {
-                refused = Error{ErrorCode::kUnavailable, "the update queue is full", 1};
-                told = std::move(reply);
+                rejection = Error{ErrorCode::kUnavailable, "the update queue is full", 1};
+                rejected_reply = std::move(reply);
             } else {
                 waiting_.push_back(
                     std::make_shared<PermitRequest>(bytes, std::move(held), std::move(reply)));
                 waiting_.back()->start_timer(deadline);
-                // Those in front may have given up.
+                // The requests ahead of this one may have expired.
                 grants = grant_permits();
             }
         }
     }
-    if (refused) told(std::move(*refused));
+    if (rejection) rejected_reply(std::move(*rejection));
     deliver_permits(std::move(grants));
 }
 
-/// Rooms for those whose turn it is. REQUIRES: the lock is held.
+/// Grants permits in FIFO order. REQUIRES: `mutex_` is held.
 UpdateQueue::Grants UpdateQueue::grant_permits() {
     Grants grants;
     while (!waiting_.empty()) {
         auto& first = *waiting_.front();
-        if (!first.gone() && !fits(first.bytes)) break;
+        if (!first.is_completed() && !fits(first.bytes)) break;
         ByteBudget::Reservation held;
         if (auto reply = first.take(held)) {
             ++reserved_;
@@ -129,13 +130,13 @@ UpdateQueue::Grants UpdateQueue::grant_permits() {
     return grants;
 }
 
-/// Without the lock: who is told may ask the queue again.
+/// Call it without the lock, because a reply may call back into the queue.
 void UpdateQueue::deliver_permits(Grants&& grants) {
-    for (auto& [reply, room] : grants)
-        reply(std::move(room));
+    for (auto& [reply, permit] : grants)
+        reply(std::move(permit));
 }
 
-void UpdateQueue::give_back(std::size_t bytes) {
+void UpdateQueue::release(std::size_t bytes) {
     Grants grants;
     {
         const std::lock_guard lock(mutex_);
@@ -147,21 +148,21 @@ void UpdateQueue::give_back(std::size_t bytes) {
 }
 
 Status UpdateQueue::submit(model::UpdateOperation operation, std::shared_ptr<UpdateWaiter> waiter,
-                           Permit room, OperationId id) {
-    QD_ASSERT(room.queue_ == this);
+                           Permit permit, OperationId id) {
+    QD_ASSERT(permit.queue_ == this);
     const std::lock_guard lock(mutex_);
-    // The room is given back after the lock, on the way out.
+    // On error, the permit's destructor releases it after the lock has been dropped.
     if (stopped_) return stopping();
     QD_TRY(start_strand());
     updates_.push_back(
-        {std::move(operation), std::move(waiter), room.bytes_, std::move(room.held_), id});
+        {std::move(operation), std::move(waiter), permit.bytes_, std::move(permit.held_), id});
     --reserved_;
-    room.queue_ = nullptr;
+    permit.queue_ = nullptr;
     return {};
 }
 
 Status UpdateQueue::run_between_batches(Task task) {
-    // The task is destroyed after the lock where it is not taken.
+    // Declared before the lock, so that a rejected task is destroyed outside it.
     auto held = std::move(task);
     const std::lock_guard lock(mutex_);
     if (stopped_) return stopping();
@@ -170,7 +171,7 @@ Status UpdateQueue::run_between_batches(Task task) {
     return {};
 }
 
-/// REQUIRES: the lock is held, so that the lane finds what is put into the queue next.
+/// REQUIRES: `mutex_` is held, so that the strand sees what the caller queues next.
 Status UpdateQueue::start_strand() {
     if (running_) return {};
     if (!options_.executor->post([this] { run_strand(); }).ok()) {
@@ -213,7 +214,8 @@ void UpdateQueue::commit_group(std::unique_lock<std::mutex>& lock) {
 void UpdateQueue::run_strand() {
     std::unique_lock lock(mutex_);
     for (std::uint64_t rounds = 1;; ++rounds) {
-        // Those that are there; who puts in another one each time does not keep updates waiting.
+        // Run only the tasks queued so far, so that a task that reposts itself cannot starve
+        // updates.
         auto tasks = std::exchange(tasks_, {});
         if (!tasks.empty()) {
             lock.unlock();
@@ -225,8 +227,8 @@ void UpdateQueue::run_strand() {
         }
         if (!updates_.empty()) commit_group(lock);
         if (updates_.empty() && tasks_.empty()) break;
-        if (rounds < kRoundsInARow) continue;
-        // Give other shards a turn; when the executor is full or stopped, go on here.
+        if (rounds < kRoundsBeforeYield) continue;
+        // Yield to other shards. If the executor is full or stopped, continue on this thread.
         if (!stopped_ && options_.executor->post([this] { run_strand(); }).ok()) return;
     }
     running_ = false;
@@ -234,15 +236,15 @@ void UpdateQueue::run_strand() {
 }
 
 void UpdateQueue::stop() {
-    std::deque<std::shared_ptr<PermitRequest>> refused;
+    std::deque<std::shared_ptr<PermitRequest>> rejected;
     {
         const std::lock_guard lock(mutex_);
         stopped_ = true;
-        refused.swap(waiting_);
+        rejected.swap(waiting_);
     }
-    for (const auto& one : refused) {
+    for (const auto& request : rejected) {
         ByteBudget::Reservation held;
-        if (auto reply = one->take(held)) reply(stopping());
+        if (auto reply = request->take(held)) reply(stopping());
     }
     std::unique_lock lock(mutex_);
     idle_.wait(lock, [this] { return !running_; });

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Updates waiting for a shard's writer, and the lane that works them off: one at a time, in order,
-// on a shared executor. How to use: reserve() room from any thread, submit() into it; `work` is
-// called on the lane with the next group, never at the same time as itself. Where the queue is
-// full, those who ask for room wait for it in their order, a bounded number of them, until their
-// deadlines. run_between_batches() puts a task between two groups. stop() refuses new work, lets the lane
-// finish, and returns when it is idle. Thread safety: all methods; stop() not from the lane.
-// Ownership: borrows the executor; rooms borrow the queue. Errors: kUnavailable for a stopped queue
-// and where too many wait already, kTimeout for who found no room in time.
+// The queue of updates for a shard's writer, and the strand that processes them in order on a
+// shared executor.
+// Usage: reserve() a permit, then submit() the update with it. The strand calls `work` with one
+// group of updates at a time. While the queue is full, a bounded number of callers wait for a
+// permit in FIFO order, each until its deadline. stop() rejects new work and waits for the strand
+// to finish.
+// Thread safety: all methods are thread-safe. The strand must not call stop().
+// Ownership: borrows the executor. Permits borrow the queue.
+// Errors: kUnavailable if the queue has stopped or too many callers wait, and kTimeout if no permit
+// became available in time.
 #pragma once
 
 #include <condition_variable>
 #include <deque>
 #include <mutex>
 
-#include <qdrantd/base/memory/byte_budget.hpp>
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
 
 #include "shard/write/update_waiter.hpp"
 
@@ -25,8 +27,9 @@ struct PendingUpdate {
     model::UpdateOperation operation;
     std::shared_ptr<UpdateWaiter> waiter;
     std::size_t bytes = 0;
-    ByteBudget::Reservation held = {};  // of the budget of all shards, until applied or dropped
-    OperationId id = {};         // the client's; origin 0: none
+    /// The update's share of the budget of all shards, until it is applied or dropped.
+    ByteBudget::Reservation held = {};
+    OperationId id = {};  // from the client; origin 0 if there is none
 };
 
 class UpdateQueue {
@@ -35,14 +38,15 @@ class UpdateQueue {
         Executor* executor = nullptr;
         std::size_t operations_max = 200;
         std::size_t bytes_max = 256UL << 20;
-        std::size_t waiting_max = 1000;           // for room; their bytes are bounded by the budget
-        std::shared_ptr<ByteBudget> budget = {};  // of all shards; null: none
+        std::size_t waiting_max = 1000;           // callers that wait for a permit
+        std::shared_ptr<ByteBudget> budget = {};  // shared by all shards; may be null
         std::size_t group_operations_max = 64;
         std::size_t group_bytes_max = 16UL << 20;
     };
     using Work = std::function<void(std::vector<PendingUpdate>)>;
 
-    /// Of one update; given back when it is destroyed unused. The queue outlives it.
+    /// Capacity for one update, which is released if it is destroyed unused. The queue must outlive
+    /// it.
     class Permit {
       public:
         Permit() = default;
@@ -58,7 +62,7 @@ class UpdateQueue {
             return *this;
         }
         ~Permit() {
-            if (queue_ != nullptr) queue_->give_back(bytes_);
+            if (queue_ != nullptr) queue_->release(bytes_);
         }
 
       private:
@@ -73,20 +77,20 @@ class UpdateQueue {
     UpdateQueue(Options options, Work work);
     ~UpdateQueue();
 
-    /// Room for an update of `bytes`: at once, or when its turn comes.
+    /// Replies with a permit for an update of `bytes`, inline if there is capacity.
     void reserve(std::size_t bytes, Deadline deadline, Reply<Permit> reply);
-    /// Answers an error itself; the waiter is then not called.
-    Status submit(model::UpdateOperation operation, std::shared_ptr<UpdateWaiter> waiter, Permit room,
-                  OperationId id = {});
-    /// Runs on the lane after what was submitted before it began, or a part of that. An error when
-    /// the queue stopped or the executor refuses: the task is destroyed.
+    /// If this returns an error, the queue does not call the waiter.
+    Status submit(model::UpdateOperation operation, std::shared_ptr<UpdateWaiter> waiter,
+                  Permit permit, OperationId id = {});
+    /// Runs `task` on the strand between two groups, possibly ahead of queued updates. If the queue
+    /// has stopped or the executor is full, it returns an error and destroys the task.
     Status run_between_batches(Task task);
     void stop();
-    /// Updates queued or being worked on.
+    /// Returns the number of updates that are queued or in progress.
     [[nodiscard]] std::size_t length() const;
-    /// Nothing is queued, being worked on, or reserved.
+    /// Returns whether nothing is queued, in progress or reserved.
     [[nodiscard]] bool idle() const;
-    /// Who waits for room; those whose deadline passed may be counted for a while.
+    /// Returns the number of callers that wait for a permit, which may include expired ones.
     [[nodiscard]] std::size_t waiting() const;
 
   private:
@@ -96,10 +100,10 @@ class UpdateQueue {
     [[nodiscard]] bool fits(std::size_t bytes) const;
     Grants grant_permits();
     static void deliver_permits(Grants&& grants);
-    void give_back(std::size_t bytes);
+    void release(std::size_t bytes);
     Status start_strand();
     void run_strand();
-    /// Releases `lock` while the group is being worked on.
+    /// Releases `lock` while the group is being processed.
     void commit_group(std::unique_lock<std::mutex>& lock);
     std::vector<PendingUpdate> take_group();
 
@@ -110,8 +114,8 @@ class UpdateQueue {
     std::deque<PendingUpdate> updates_;
     std::deque<std::shared_ptr<PermitRequest>> waiting_;
     std::deque<Task> tasks_;
-    std::size_t bytes_ = 0;     // of reserved rooms, updates_ and what is in work
-    std::size_t reserved_ = 0;  // rooms that are not used yet
+    std::size_t bytes_ = 0;     // of permits, queued updates and those in progress
+    std::size_t reserved_ = 0;  // the number of unused permits
     std::size_t in_progress_ = 0;
     bool running_ = false;
     bool stopped_ = false;

@@ -5,7 +5,7 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr std::size_t kOverhead = 128;  // of one operation, point or id in its containers
+constexpr std::size_t kOverhead = 128;  // container overhead per operation, filter or key
 
 struct Bytes {
     std::size_t operator()(const model::NamedVectors& vectors) const {
@@ -63,7 +63,7 @@ struct Bytes {
     }
 };
 
-/// Bytes of values alone.
+/// Counts the bytes of vector values and payloads, without overhead.
 struct Written {
     std::uint64_t vectors = 0;
     std::uint64_t payloads = 0;

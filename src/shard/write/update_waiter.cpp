@@ -5,18 +5,18 @@
 
 namespace qdrantd::shard {
 
-UpdateWaiter::~UpdateWaiter() { answer(Error{ErrorCode::kUnavailable, "the shard stopped"}); }
+UpdateWaiter::~UpdateWaiter() { respond(Error{ErrorCode::kUnavailable, "the shard stopped"}); }
 
 void UpdateWaiter::start_timer(Deadline deadline) {
     if (!wait_) return;
     start_timer(deadline, model::UpdateResult{std::nullopt, model::UpdateStatus::kWaitTimeout});
 }
 
-void UpdateWaiter::start_timer(Deadline deadline, Result<model::UpdateResult> late) {
+void UpdateWaiter::start_timer(Deadline deadline, Result<model::UpdateResult> timeout_response) {
     if (deadline.is_never()) return;
     {
         const std::lock_guard lock(mutex_);
-        timeout_response_ = std::move(late);
+        timeout_response_ = std::move(timeout_response);
     }
     std::weak_ptr<UpdateWaiter> self = weak_from_this();
     const auto ticket = Timer::instance().at(deadline.when(), [self = std::move(self)] {
@@ -26,7 +26,7 @@ void UpdateWaiter::start_timer(Deadline deadline, Result<model::UpdateResult> la
     ticket_ = ticket;
 }
 
-void UpdateWaiter::answer(Result<model::UpdateResult> result) {
+void UpdateWaiter::respond(Result<model::UpdateResult> result) {
     Reply<model::UpdateResult> reply;
     Timer::Ticket ticket;
     {
@@ -40,24 +40,26 @@ void UpdateWaiter::answer(Result<model::UpdateResult> result) {
     reply(std::move(result));
 }
 
-void UpdateWaiter::note_applied(OpSeq seq) {
+void UpdateWaiter::record_applied(OpSeq seq) {
     const std::lock_guard lock(mutex_);
     timeout_response_ = model::UpdateResult{seq.value, model::UpdateStatus::kWaitTimeout};
 }
 
 void UpdateWaiter::respond_timed_out() {
-    std::optional<Result<model::UpdateResult>> late;
+    std::optional<Result<model::UpdateResult>> timeout_response;
     {
         const std::lock_guard lock(mutex_);
-        late = timeout_response_;
+        timeout_response = timeout_response_;
     }
-    if (late) answer(*std::move(late));
+    if (timeout_response) respond(*std::move(timeout_response));
 }
 
-void UpdateWaiter::answer_done(OpSeq seq, std::optional<Error> client_error) {
-    if (client_error && wait_) return answer(std::move(*client_error));
-    if (wait_ && visibility_waiters_ != nullptr && visibility_waiters_->keep(shared_from_this(), seq)) return;
-    answer(model::UpdateResult{
+void UpdateWaiter::respond_done(OpSeq seq, std::optional<Error> client_error) {
+    if (client_error && wait_) return respond(std::move(*client_error));
+    if (wait_ && visibility_waiters_ != nullptr &&
+        visibility_waiters_->keep(shared_from_this(), seq))
+        return;
+    respond(model::UpdateResult{
         seq.value, wait_ ? model::UpdateStatus::kCompleted : model::UpdateStatus::kAcknowledged});
 }
 

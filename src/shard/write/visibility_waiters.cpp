@@ -5,8 +5,8 @@ namespace qdrantd::shard {
 
 bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq seq) {
     if (!active_.load()) return false;
-    if (const auto shown = visible_seq_(); shown && *shown >= seq) return false;
-    waiter->note_applied(seq);
+    if (const auto visible = visible_seq_(); visible && *visible >= seq) return false;
+    waiter->record_applied(seq);
     bool ended = false;
     {
         const std::lock_guard lock(mutex_);
@@ -16,22 +16,22 @@ bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq 
     if (ended) {
         waiter->respond_timed_out();
     } else {
-        poll();  // it may have been shown meanwhile
+        poll();  // it may have become visible meanwhile
     }
     return true;
 }
 
 void VisibilityWaiters::poll() {
-    const auto shown = visible_seq_();
-    Waiting told;
+    const auto visible = visible_seq_();
+    Waiting released;
     {
         const std::lock_guard lock(mutex_);
-        while (!waiting_.empty() && (!shown || waiting_.begin()->first <= *shown))
-            told.insert(waiting_.extract(waiting_.begin()));
+        while (!waiting_.empty() && (!visible || waiting_.begin()->first <= *visible))
+            released.insert(waiting_.extract(waiting_.begin()));
     }
-    for (const auto& [seq, waiter] : told) {
-        if (shown) {
-            waiter->answer(model::UpdateResult{seq.value, model::UpdateStatus::kCompleted});
+    for (const auto& [seq, waiter] : released) {
+        if (visible) {
+            waiter->respond(model::UpdateResult{seq.value, model::UpdateStatus::kCompleted});
         } else {
             waiter->respond_timed_out();
         }
@@ -39,13 +39,13 @@ void VisibilityWaiters::poll() {
 }
 
 void VisibilityWaiters::end() {
-    Waiting told;
+    Waiting released;
     {
         const std::lock_guard lock(mutex_);
         ended_ = true;
-        told.swap(waiting_);
+        released.swap(waiting_);
     }
-    for (const auto& [seq, waiter] : told)
+    for (const auto& [seq, waiter] : released)
         waiter->respond_timed_out();
 }
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writers who wait until readers see what they wrote, where points are hidden until they are
-// indexed (spec data.md §3.12). How to use: keep() a waiter whose operation is applied; poll()
-// whenever more may be shown. Thread safety: all methods. Ownership: shares the waiters, which
-// answer themselves at their deadlines. Errors: none; who is not told before this ends is told that
-// the waiting ended.
+// Holds the responses of `wait` writes until their points are visible, for collections that defer
+// points until they are indexed (`prevent_unoptimized`).
+// Usage: keep() a waiter once its operation is applied, and poll() whenever more may be visible.
+// Thread safety: all methods are thread-safe.
+// Ownership: shares the waiters, which time out by themselves. After end(), or while the shard is
+// not open, they get their timeout response.
 #pragma once
 
 #include <atomic>
@@ -18,16 +19,17 @@ namespace qdrantd::shard {
 
 class VisibilityWaiters {
   public:
-    /// The last operation that readers see; nothing while the shard is not open.
+    /// Returns the last visible operation, or nullopt while the shard is not open.
     using VisibleSeqFunction = std::function<std::optional<OpSeq>()>;
-    explicit VisibilityWaiters(VisibleSeqFunction shown) : visible_seq_(std::move(shown)) {}
+    explicit VisibilityWaiters(VisibleSeqFunction visible_seq)
+        : visible_seq_(std::move(visible_seq)) {}
 
-    /// Whether anything may be hidden.
+    /// Sets whether points may be deferred.
     void set_active(bool active) { active_.store(active); }
-    /// True: the waiter is answered once operation `seq` shows. False: it does.
+    /// Returns true if it takes over the response, and false if `seq` is already visible.
     bool keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq seq);
     void poll();
-    /// Answers everybody, and later ones at once.
+    /// Releases all current and future waiters.
     void end();
 
   private:

@@ -10,69 +10,69 @@ namespace {
 
 using model::UpdateStatus;
 
-class ShownAnswersTest : public ::testing::Test {
+class VisibilityWaitersTest : public ::testing::Test {
   protected:
-    /// The status that whoever wrote operation `seq` is told, once it is.
+    /// Completes a write as operation `seq`, and returns where its status will be stored.
     std::shared_ptr<std::optional<UpdateStatus>> write(std::uint64_t seq) {
-        auto told = std::make_shared<std::optional<UpdateStatus>>();
+        auto status = std::make_shared<std::optional<UpdateStatus>>();
         const auto waiter = std::make_shared<UpdateWaiter>(
             true,
-            [told](Result<model::UpdateResult> result) {
-                if (result.ok()) *told = result->status;
+            [status](Result<model::UpdateResult> result) {
+                if (result.ok()) *status = result->status;
             },
-            answers);
-        waiter->answer_done(OpSeq(seq), {});
-        return told;
+            waiters);
+        waiter->respond_done(OpSeq(seq), {});
+        return status;
     }
 
-    std::optional<OpSeq> shown = OpSeq(0);
-    std::shared_ptr<VisibilityWaiters> answers =
-        std::make_shared<VisibilityWaiters>([this] { return shown; });
+    std::optional<OpSeq> visible = OpSeq(0);
+    std::shared_ptr<VisibilityWaiters> waiters =
+        std::make_shared<VisibilityWaiters>([this] { return visible; });
 };
 
-TEST_F(ShownAnswersTest, WhoWaitsIsToldOnceItShows) {
-    EXPECT_EQ(*write(1), UpdateStatus::kCompleted) << "nothing is hidden";
-    answers->set_active(true);
+TEST_F(VisibilityWaitersTest, RespondsOnceTheWriteIsVisible) {
+    EXPECT_EQ(*write(1), UpdateStatus::kCompleted) << "nothing is deferred";
+    waiters->set_active(true);
     const auto first = write(1);
     const auto second = write(2);
     EXPECT_FALSE(first->has_value());
-    shown = OpSeq(1);
-    answers->poll();
+    visible = OpSeq(1);
+    waiters->poll();
     EXPECT_EQ(*first, UpdateStatus::kCompleted);
     EXPECT_FALSE(second->has_value());
     EXPECT_EQ(*write(1), UpdateStatus::kCompleted);
-    shown.reset();
-    answers->poll();
-    EXPECT_EQ(*second, UpdateStatus::kWaitTimeout) << "the shard failed, the write is there";
+    visible.reset();
+    waiters->poll();
+    EXPECT_EQ(*second, UpdateStatus::kWaitTimeout) << "the shard failed after applying the write";
 }
 
-TEST_F(ShownAnswersTest, NobodyWaitsForAShardThatEnds) {
-    answers->set_active(true);
+TEST_F(VisibilityWaitersTest, EndReleasesCurrentAndFutureWaiters) {
+    waiters->set_active(true);
     const auto before = write(1);
-    answers->end();
+    waiters->end();
     EXPECT_EQ(*before, UpdateStatus::kWaitTimeout);
     EXPECT_EQ(*write(2), UpdateStatus::kWaitTimeout);
 }
 
-TEST(HidingShardTest, AWriteThatIsWaitedForIsSeen) {
-    ShardTestEnv home;
-    const auto directory = ::testing::TempDir() + "/hiding_shard_test";
+TEST(DeferredPointsTest, WaitedWriteIsVisible) {
+    ShardTestEnv env;
+    const auto directory = ::testing::TempDir() + "/deferred_points_test";
     ASSERT_TRUE(Shard::destroy(directory).ok());
-    auto options = home.options(directory);
+    auto options = env.options(directory);
     options.config.optimizers.indexing_threshold = 1;
     options.config.optimizers.prevent_unoptimized = true;
     auto opened = Shard::open(std::move(options));
     ASSERT_TRUE(opened.ok()) << describe(opened.error());
     auto& shard = **opened;
-    constexpr std::uint64_t kAtOnce = 500;
-    for (std::uint64_t from = 0; from < 4 * kAtOnce; from += kAtOnce) {
+    constexpr std::uint64_t kBatchPoints = 500;
+    for (std::uint64_t from = 0; from < 4 * kBatchPoints; from += kBatchPoints) {
         std::vector<model::Point> points;
-        for (auto id = from; id < from + kAtOnce; ++id)
+        for (auto id = from; id < from + kBatchPoints; ++id)
             points.push_back(test_point(id, 1));
         const auto result = apply(shard, upsert(std::move(points)));
         ASSERT_TRUE(result.ok()) << describe(result.error());
         EXPECT_EQ(result->status, UpdateStatus::kCompleted);
-        EXPECT_EQ(shard.count({}, Deadline::never()).value(), from + kAtOnce);
+        EXPECT_EQ(shard.count({}, Deadline::never()).value(), from + kBatchPoints);
     }
     EXPECT_EQ(shard.info().deferred_points, 0U);
     opened->reset();

@@ -9,22 +9,20 @@ namespace qdrantd::shard {
 
 namespace {
 
-using Kind = WriteFailure::Kind;
-
 struct KindRow {
     ErrorCode code;
     ErrorReason reason;
     std::string_view label;
 };
 
-// The rows are in the order of Kind.
+// The rows are in the order of WriteFailure::Kind.
 constexpr std::array<KindRow, 6> kKindRows{{
-    {ErrorCode::kUnavailable, ErrorReason::kWriteRejected, "write refused"},
-    {ErrorCode::kUnavailable, ErrorReason::kWriteOutcomeUnknown, "write not confirmed"},
+    {ErrorCode::kUnavailable, ErrorReason::kWriteRejected, "write rejected"},
+    {ErrorCode::kUnavailable, ErrorReason::kWriteOutcomeUnknown, "write outcome unknown"},
     {ErrorCode::kUnavailable, ErrorReason::kWriteWithoutQuorum,
-     "write not confirmed without a majority of peers"},
+     "write outcome unknown without quorum"},
     {ErrorCode::kIo, ErrorReason::kWriteNotLogged, "write not logged"},
-    {ErrorCode::kUnavailable, ErrorReason::kWriteBackpressure, "write put off"},
+    {ErrorCode::kUnavailable, ErrorReason::kWriteBackpressure, "write throttled"},
     {ErrorCode::kInsufficientStorage, ErrorReason::kWriteOverQuota, "write over quota"},
 }};
 
@@ -43,7 +41,8 @@ std::optional<WriteFailure> WriteFailure::of(const Error& error) {
     for (std::size_t i = 0; i < kKindRows.size(); ++i) {
         const auto& row = kKindRows.at(i);
         if (error.reason == row.reason && error.code == row.code)
-            return WriteFailure{static_cast<Kind>(i), error.primary, std::string(cause_of(error))};
+            return WriteFailure{static_cast<WriteFailure::Kind>(i), error.primary,
+                                std::string(cause_of(error))};
     }
     return std::nullopt;
 }

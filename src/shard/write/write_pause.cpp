@@ -7,14 +7,14 @@
 
 namespace qdrantd::shard {
 
-Result<std::uint64_t> WritePause::begin(Duration most) {
+Result<std::uint64_t> WritePause::begin(Duration duration_max) {
     const std::lock_guard lock(mutex_);
     if (active_.load())
-        return Error{ErrorCode::kUnavailable, "writes are held for another backup just now", 1};
+        return Error{ErrorCode::kUnavailable, "writes are already paused for another backup", 1};
     const auto pause = ++number_;
     active_.store(true);
-    Timer::instance().after(most, [held = weak_from_this(), pause] {
-        if (const auto self = held.lock()) self->end(pause);
+    Timer::instance().after(duration_max, [weak = weak_from_this(), pause] {
+        if (const auto self = weak.lock()) self->end(pause);
     });
     return pause;
 }
@@ -45,8 +45,8 @@ void WritePause::pass(const void* shard, Task write) {
 void WritePause::drain(const void* shard) {
     Lock lock(mutex_);
     for (;;) {
-        const auto of_shard = [shard](const auto& one) { return one.first == shard; };
-        const auto found = std::find_if(waiting_.begin(), waiting_.end(), of_shard);
+        const auto is_of_shard = [shard](const auto& entry) { return entry.first == shard; };
+        const auto found = std::find_if(waiting_.begin(), waiting_.end(), is_of_shard);
         if (found == waiting_.end()) break;
         auto write = std::move(found->second);
         waiting_.erase(found);
@@ -55,7 +55,7 @@ void WritePause::drain(const void* shard) {
     ran_.wait(lock, [&] { return !running_.contains(shard); });
 }
 
-/// The lock is given up meanwhile.
+/// Releases the lock while the write runs.
 void WritePause::run(Lock& lock, const void* shard, Task write) {
     ++running_[shard];
     lock.unlock();

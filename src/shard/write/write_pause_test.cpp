@@ -28,7 +28,7 @@ TEST(WritePauseTest, HoldsWritesUntilItsEnd) {
     EXPECT_FALSE(pause->end(*begun));
 }
 
-TEST(WritePauseTest, OneAtATime) {
+TEST(WritePauseTest, RejectsSecondPause) {
     const auto pause = WritePause::make();
     const auto first = pause->begin(kLong);
     ASSERT_TRUE(first.ok());
@@ -37,11 +37,11 @@ TEST(WritePauseTest, OneAtATime) {
     EXPECT_EQ(second.error().code, ErrorCode::kUnavailable);
     EXPECT_TRUE(pause->end(*first));
     EXPECT_TRUE(pause->begin(kLong).ok());
-    EXPECT_FALSE(pause->end(*first)) << "an old number ends nothing";
+    EXPECT_FALSE(pause->end(*first)) << "a stale id does not end the new pause";
     EXPECT_TRUE(pause->is_active());
 }
 
-TEST(WritePauseTest, EndsByItself) {
+TEST(WritePauseTest, ExpiresByItself) {
     const auto pause = WritePause::make();
     const auto begun = pause->begin(std::chrono::milliseconds(1));
     ASSERT_TRUE(begun.ok());
@@ -51,20 +51,20 @@ TEST(WritePauseTest, EndsByItself) {
     EXPECT_FALSE(pause->end(*begun));
 }
 
-TEST(WritePauseTest, AShardThatGoesTakesItsWritesAlong) {
+TEST(WritePauseTest, DrainRunsOnlyTheWritesOfOneShard) {
     const auto pause = WritePause::make();
     const auto begun = pause->begin(kLong);
     ASSERT_TRUE(begun.ok());
-    int gone = 0;
-    int stays = 0;
-    pause->pass(&gone, [&] { ++gone; });
-    pause->pass(&stays, [&] { ++stays; });
-    pause->drain(&gone);
-    EXPECT_EQ(gone, 1);
-    EXPECT_EQ(stays, 0);
+    int drained = 0;
+    int other = 0;
+    pause->pass(&drained, [&] { ++drained; });
+    pause->pass(&other, [&] { ++other; });
+    pause->drain(&drained);
+    EXPECT_EQ(drained, 1);
+    EXPECT_EQ(other, 0);
     EXPECT_TRUE(pause->end(*begun));
-    EXPECT_EQ(gone, 1);
-    EXPECT_EQ(stays, 1);
+    EXPECT_EQ(drained, 1);
+    EXPECT_EQ(other, 1);
 }
 
 }  // namespace
