@@ -129,7 +129,8 @@ void Purger::run(Duration pause) {
             log_warn("shard", "purge_failed", "directory={} error={:?}", data->directory(),
                      describe(purged.error()));
             again = code == ErrorCode::kInsufficientStorage ||
-                    (code == ErrorCode::kUnavailable && purged.error() != out_of_memory());
+                    (code == ErrorCode::kUnavailable &&
+                     purged.error().reason != ErrorReason::kOutOfMemory);
             if (!again) options_.on_error(purged.error());
         }
     }
