@@ -54,6 +54,11 @@ void UpdateWaiter::respond_timed_out() {
     if (timeout_response) respond(*std::move(timeout_response));
 }
 
+bool UpdateWaiter::has_responded() const {
+    const std::lock_guard lock(mutex_);
+    return !reply_;
+}
+
 void UpdateWaiter::respond_done(OpSeq seq, std::optional<Error> client_error) {
     if (client_error && wait_) return respond(std::move(*client_error));
     if (wait_ && visibility_waiters_ != nullptr &&

@@ -46,11 +46,12 @@ class UpdateWaiter : public std::enable_shared_from_this<UpdateWaiter> {
     void record_applied(OpSeq seq);
     /// Responds as if the deadline had passed.
     void respond_timed_out();
+    [[nodiscard]] bool has_responded() const;
 
   private:
     const bool wait_;
     const std::shared_ptr<VisibilityWaiters> visibility_waiters_;
-    std::mutex mutex_;
+    mutable std::mutex mutex_;
     std::optional<Result<model::UpdateResult>> timeout_response_;
     Reply<model::UpdateResult> reply_;
     Timer::Ticket ticket_{};

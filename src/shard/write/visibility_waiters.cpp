@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/write/visibility_waiters.hpp"
 
+#include <algorithm>
+
 namespace qdrantd::shard {
 
 bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq seq) {
@@ -11,7 +13,10 @@ bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq 
     {
         const std::lock_guard lock(mutex_);
         ended = ended_;
-        if (!ended) waiting_.emplace(seq, waiter);
+        if (!ended) {
+            sweep_timed_out();
+            waiting_.emplace(seq, waiter);
+        }
     }
     if (ended) {
         waiter->respond_timed_out();
@@ -19,6 +24,12 @@ bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq 
         poll();  // it may have become visible meanwhile
     }
     return true;
+}
+
+void VisibilityWaiters::sweep_timed_out() {
+    if (waiting_.size() < sweep_size_) return;
+    std::erase_if(waiting_, [](const auto& entry) { return entry.second->has_responded(); });
+    sweep_size_ = std::max(kSweepSizeMin, 2 * waiting_.size());
 }
 
 void VisibilityWaiters::poll() {

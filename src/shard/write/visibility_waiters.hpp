@@ -8,6 +8,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -34,12 +35,19 @@ class VisibilityWaiters {
 
   private:
     using Waiting = std::multimap<OpSeq, std::shared_ptr<UpdateWaiter>>;
+    static constexpr std::size_t kSweepSizeMin = 64;
+
+    /// Drops the waiters that have timed out, because their points may stay deferred indefinitely.
+    /// It scans only when the map has doubled since the last scan, so the amortized cost is
+    /// constant. REQUIRES: `mutex_` is held.
+    void sweep_timed_out();
 
     const VisibleSeqFunction visible_seq_;
     std::atomic<bool> active_{false};
     std::mutex mutex_;
     bool ended_ = false;
     Waiting waiting_;
+    std::size_t sweep_size_ = kSweepSizeMin;
 };
 
 }  // namespace qdrantd::shard

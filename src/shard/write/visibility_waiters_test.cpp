@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/write/visibility_waiters.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "shard/testing/shard_fixture.hpp"
@@ -52,6 +54,26 @@ TEST_F(VisibilityWaitersTest, EndReleasesCurrentAndFutureWaiters) {
     waiters->end();
     EXPECT_EQ(*before, UpdateStatus::kWaitTimeout);
     EXPECT_EQ(*write(2), UpdateStatus::kWaitTimeout);
+}
+
+TEST_F(VisibilityWaitersTest, DropsWaitersThatHaveTimedOut) {
+    waiters->set_active(true);
+    const auto pending = write(1);
+    std::vector<std::weak_ptr<UpdateWaiter>> timed_out;
+    for (std::uint64_t seq = 2; seq <= 1000; ++seq) {
+        const auto waiter = std::make_shared<UpdateWaiter>(
+            true, [](const Result<model::UpdateResult>&) {}, waiters);
+        waiter->respond_done(OpSeq(seq), {});
+        waiter->respond_timed_out();
+        timed_out.push_back(waiter);
+    }
+    const auto retained = std::count_if(timed_out.begin(), timed_out.end(),
+                                        [](const auto& weak) { return !weak.expired(); });
+    EXPECT_LT(retained, 100);
+    EXPECT_FALSE(pending->has_value());
+    visible = OpSeq(1000);
+    waiters->poll();
+    EXPECT_EQ(*pending, UpdateStatus::kCompleted);
 }
 
 TEST(DeferredPointsTest, WaitedWriteIsVisible) {
