@@ -23,9 +23,9 @@ using Digest = std::array<unsigned char, 32>;
 
 Digest digest_of(std::string_view text) {
     Digest digest{};
-    const int done =
+    const int status =
         EVP_Digest(text.data(), text.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
-    QD_ASSERT(done == 1);
+    QD_ASSERT(status == 1);
     return digest;
 }
 
@@ -45,8 +45,8 @@ std::string_view bearer_credential(std::string_view header) {
     return header.substr(std::min(header.find_first_not_of(' ', kBearer.size()), header.size()));
 }
 
-/// Looks at all of them, so that the time does not tell which one it was.
-bool any_is(const std::vector<SecretText>& keys, std::string_view text) {
+/// Compares with every key, so that the timing does not reveal which one matched.
+bool matches_any(const std::vector<SecretText>& keys, std::string_view text) {
     return std::count_if(keys.begin(), keys.end(),
                          [text](const SecretText& key) { return key.is(text); }) > 0;
 }
@@ -72,19 +72,19 @@ Authenticator::Authenticator(Keys keys)
 
 Result<CallerPtr> Authenticator::admit(const Credential& credential) const {
     if (!is_enabled()) return unrestricted_caller();
-    auto word = credential.api_key;
-    if (word.empty()) word = bearer_credential(credential.authorization);
-    if (word.empty()) {
+    auto secret = credential.api_key;
+    if (secret.empty()) secret = bearer_credential(credential.authorization);
+    if (secret.empty()) {
         return Error{ErrorCode::kUnauthenticated,
                      "Must provide an API key or an Authorization bearer token"};
     }
-    const bool full = any_is(full_access_keys_, word);
-    const bool reads = any_is(read_only_keys_, word);
-    if (full) return manager_;
-    if (reads) return reader_;
+    const bool is_full_access = matches_any(full_access_keys_, secret);
+    const bool is_read_only = matches_any(read_only_keys_, secret);
+    if (is_full_access) return manager_;
+    if (is_read_only) return reader_;
     if (signing_keys_.empty()) return unknown_credential();
-    return verify_token(std::string(word), signing_keys_,
-                      SystemClock::instance().wall_micros() / 1'000'000);
+    return verify_token(std::string(secret), signing_keys_,
+                        SystemClock::instance().wall_micros() / 1'000'000);
 }
 
 }  // namespace qdrantd::access

@@ -25,59 +25,60 @@ std::string signed_by(std::string_view key, const std::string& claims,
                           static_cast<int>(secret.size())),
               0);
     char* text = jwt_encode_str(token);
-    std::string written(text);
+    std::string encoded(text);
     std::free(text);
     jwt_free(token);
-    return written;
+    return encoded;
 }
 
-Result<CallerPtr> read(const std::string& token) {
+Result<CallerPtr> verify(const std::string& token) {
     return verify_token(token, {"another key", std::string(kKey)}, kNow);
 }
 
-void expect_refused(const Result<CallerPtr>& caller, ErrorCode code, const std::string& text) {
+void expect_rejected(const Result<CallerPtr>& caller, ErrorCode code, const std::string& text) {
     ASSERT_FALSE(caller.ok());
     EXPECT_EQ(caller.error().code, code);
     EXPECT_NE(caller.error().message.find(text), std::string::npos) << caller.error().message;
 }
 
-TEST(Authenticator, WithoutKeysNobodyIsAsked) {
+TEST(Authenticator, AdmitsEveryRequestWithoutKeys) {
     const Authenticator authenticator({});
     EXPECT_FALSE(authenticator.is_enabled());
     EXPECT_EQ((*authenticator.admit({"whatever", ""}))->auth_method, AuthMethod::kNone);
 }
 
-TEST(Authenticator, KnowsItsKeysInEitherHeader) {
+TEST(Authenticator, AcceptsKeysInEitherHeader) {
     const Authenticator authenticator({"full", "other", "reads", false});
     EXPECT_EQ((*authenticator.admit({"full", ""}))->global_access, GlobalAccess::kManage);
     EXPECT_EQ((*authenticator.admit({"", "Bearer other"}))->global_access, GlobalAccess::kManage);
     EXPECT_EQ((*authenticator.admit({"reads", ""}))->global_access, GlobalAccess::kReadAll);
     const auto unknown = "Invalid API key or JWT";
     const auto none = "Must provide an API key or an Authorization bearer token";
-    expect_refused(authenticator.admit({"wrong", "Bearer full"}), ErrorCode::kUnauthenticated,
-                   unknown);
-    expect_refused(authenticator.admit({"ful", ""}), ErrorCode::kUnauthenticated, unknown);
+    expect_rejected(authenticator.admit({"wrong", "Bearer full"}), ErrorCode::kUnauthenticated,
+                    unknown);
+    expect_rejected(authenticator.admit({"ful", ""}), ErrorCode::kUnauthenticated, unknown);
     for (const auto* header : {"bearer full", "BEARER full", "Bearer   full"})
         EXPECT_TRUE(authenticator.admit({"", header}).ok()) << header;
-    expect_refused(authenticator.admit({"", "bearer FULL"}), ErrorCode::kUnauthenticated, unknown);
+    expect_rejected(authenticator.admit({"", "bearer FULL"}), ErrorCode::kUnauthenticated, unknown);
     for (const auto* header : {"Basic full", "Bearerfull", "Bearer", "Bearer  "})
-        expect_refused(authenticator.admit({"", header}), ErrorCode::kUnauthenticated, none);
-    expect_refused(authenticator.admit({}), ErrorCode::kUnauthenticated, none);
+        expect_rejected(authenticator.admit({"", header}), ErrorCode::kUnauthenticated, none);
+    expect_rejected(authenticator.admit({}), ErrorCode::kUnauthenticated, none);
 }
 
-TEST(Authenticator, TakesTokensOnlyWhereTheyAreWanted) {
+TEST(Authenticator, AcceptsTokensOnlyWhenEnabled) {
     const auto token = signed_by(kKey, R"({"access":"r"})");
-    expect_refused(Authenticator({std::string(kKey), "", "", false}).admit({token, ""}),
-                   ErrorCode::kUnauthenticated, "Invalid API key or JWT");
+    expect_rejected(Authenticator({std::string(kKey), "", "", false}).admit({token, ""}),
+                    ErrorCode::kUnauthenticated, "Invalid API key or JWT");
     const Authenticator authenticator({"", std::string(kKey), "", true});
-    EXPECT_EQ((*authenticator.admit({"", "Bearer " + token}))->global_access, GlobalAccess::kReadAll);
+    EXPECT_EQ((*authenticator.admit({"", "Bearer " + token}))->global_access,
+              GlobalAccess::kReadAll);
 }
 
-TEST(Token, SaysWhatItsBearerMayDo) {
-    EXPECT_EQ((*read(signed_by(kKey, "{}")))->global_access, GlobalAccess::kManage);
-    EXPECT_EQ((*read(signed_by(kKey, R"({"access":"m","iat":9999999999})")))->global_access,
+TEST(Token, ClaimsDefineTheCallersAccess) {
+    EXPECT_EQ((*verify(signed_by(kKey, "{}")))->global_access, GlobalAccess::kManage);
+    EXPECT_EQ((*verify(signed_by(kKey, R"({"access":"m","iat":9999999999})")))->global_access,
               GlobalAccess::kManage);
-    const auto listed = read(signed_by(
+    const auto listed = verify(signed_by(
         kKey, R"({"access":[{"collection":"a","access":"r"},{"collection":"b","access":"prw"}],
                   "sub":"tenant","subject":"ann","more":1})"));
     ASSERT_TRUE(listed.ok());
@@ -89,46 +90,47 @@ TEST(Token, SaysWhatItsBearerMayDo) {
     EXPECT_EQ(caller.subject, "ann");
 }
 
-TEST(Token, IsRefusedWithTheReason) {
+TEST(Token, RejectsInvalidTokensWithAReason) {
     const auto unknown = "Invalid API key or JWT";
-    expect_refused(read("no token"), ErrorCode::kUnauthenticated, unknown);
-    expect_refused(read(signed_by(kKey, "{}", JWT_ALG_HS512)), ErrorCode::kUnauthenticated,
-                   unknown);
-    expect_refused(read(signed_by("nobody's", "{}")), ErrorCode::kTokenRejected, "InvalidSignature");
+    expect_rejected(verify("no token"), ErrorCode::kUnauthenticated, unknown);
+    expect_rejected(verify(signed_by(kKey, "{}", JWT_ALG_HS512)), ErrorCode::kUnauthenticated,
+                    unknown);
+    expect_rejected(verify(signed_by("nobody's", "{}")), ErrorCode::kTokenRejected,
+                    "InvalidSignature");
     for (const auto* claims : {R"({"access":"rw"})", R"({"access":[{"collection":"a"}]})",
                                R"({"access":5})", R"({"exp":"soon"})", R"({"nbf":"soon"})",
                                R"({"sub":1})", R"({"value_exists":{"collection":"a"}})"})
-        expect_refused(read(signed_by(kKey, claims)), ErrorCode::kUnauthenticated, unknown);
-    expect_refused(read(signed_by(kKey, R"({"access":[{"collection":"a","access":"r"},
+        expect_rejected(verify(signed_by(kKey, claims)), ErrorCode::kUnauthenticated, unknown);
+    expect_rejected(verify(signed_by(kKey, R"({"access":[{"collection":"a","access":"r"},
                                                        {"collection":"a","access":"rw"}]})")),
-                   ErrorCode::kUnauthenticated, "listed twice");
-    expect_refused(
-        read(signed_by(kKey, R"({"access":[{"collection":"a","access":"r","payload":{"t":1}}]})")),
-        ErrorCode::kUnauthenticated, "payload");
+                    ErrorCode::kUnauthenticated, "listed twice");
+    expect_rejected(verify(signed_by(
+                        kKey, R"({"access":[{"collection":"a","access":"r","payload":{"t":1}}]})")),
+                    ErrorCode::kUnauthenticated, "payload");
 }
 
-TEST(Token, EndsHalfAMinuteAfterItsTime) {
-    const auto ends = [](std::int64_t at) {
-        return read(signed_by(kKey, "{\"exp\":" + std::to_string(at) + "}"));
+TEST(Token, ExpiresAfterThirtySecondsOfLeeway) {
+    const auto expiring_at = [](std::int64_t at) {
+        return verify(signed_by(kKey, "{\"exp\":" + std::to_string(at) + "}"));
     };
-    EXPECT_TRUE(ends(kNow + 1).ok());
-    EXPECT_TRUE(ends(kNow - 30).ok());
-    expect_refused(ends(kNow - 31), ErrorCode::kTokenRejected, "ExpiredSignature");
+    EXPECT_TRUE(expiring_at(kNow + 1).ok());
+    EXPECT_TRUE(expiring_at(kNow - 30).ok());
+    expect_rejected(expiring_at(kNow - 31), ErrorCode::kTokenRejected, "ExpiredSignature");
 }
 
-TEST(Token, IsRejectedUntilHalfAMinuteBeforeItsStart) {
-    const auto starts = [](std::int64_t at) {
-        return read(signed_by(kKey, "{\"nbf\":" + std::to_string(at) + "}"));
+TEST(Token, IsRejectedMoreThanThirtySecondsBeforeItsStart) {
+    const auto valid_from = [](std::int64_t at) {
+        return verify(signed_by(kKey, "{\"nbf\":" + std::to_string(at) + "}"));
     };
-    EXPECT_TRUE(starts(kNow - 1).ok());
-    EXPECT_TRUE(starts(kNow + 30).ok());
-    expect_refused(starts(kNow + 31), ErrorCode::kTokenRejected, "ImmatureSignature");
+    EXPECT_TRUE(valid_from(kNow - 1).ok());
+    EXPECT_TRUE(valid_from(kNow + 30).ok());
+    expect_rejected(valid_from(kNow + 31), ErrorCode::kTokenRejected, "ImmatureSignature");
 }
 
-TEST(Token, NamesThePointThatMustBeThere) {
-    const auto caller = read(
+TEST(Token, ParsesTheValueExistsClaim) {
+    const auto caller = verify(
         signed_by(kKey, R"({"value_exists":{"collection":"users","matches":[{"key":"id","value":7},
-                                                                   {"key":"role","value":"admin"}]}})"));
+            {"key":"role","value":"admin"}]}})"));
     ASSERT_TRUE(caller.ok());
     ASSERT_TRUE((*caller)->required);
     EXPECT_EQ((*caller)->required->collection, "users");

@@ -9,20 +9,24 @@ namespace {
 
 Error forbidden(std::string text) { return {ErrorCode::kForbidden, std::move(text)}; }
 
-bool changes(Permission right) {
-    return right == Permission::kManage || right == Permission::kWritePoints || right == Permission::kWrite;
+bool is_mutating(Permission permission) {
+    return permission == Permission::kManage || permission == Permission::kWritePoints ||
+           permission == Permission::kWrite;
 }
 
-Status check_share(CollectionAccess share, Permission right, std::string_view collection) {
-    const bool more = right == Permission::kReadExtras || right == Permission::kWrite;
-    if (share == CollectionAccess::kPoints && more) {
+Status check_collection_access(CollectionAccess granted, Permission permission,
+                               std::string_view collection) {
+    const bool needs_extras =
+        permission == Permission::kReadExtras || permission == Permission::kWrite;
+    if (granted == CollectionAccess::kPoints && needs_extras) {
         return forbidden(
             fmt::format("Only points access is allowed for collection {}", collection));
     }
-    if (share == CollectionAccess::kRead && changes(right)) {
+    if (granted == CollectionAccess::kRead && is_mutating(permission)) {
         return forbidden(fmt::format("Write access to collection {} is required", collection));
     }
-    if (right == Permission::kManage) return forbidden("Manage access for this operation is required");
+    if (permission == Permission::kManage)
+        return forbidden("Manage access for this operation is required");
     return {};
 }
 
@@ -33,20 +37,22 @@ const CallerPtr& unrestricted_caller() {
     return caller;
 }
 
-Status check(const Caller& caller, Permission right, std::string_view collection) {
-    if (right == Permission::kOpen || right == Permission::kAny || caller.global_access == GlobalAccess::kManage) return {};
+Status check(const Caller& caller, Permission permission, std::string_view collection) {
+    if (permission == Permission::kOpen || permission == Permission::kAny ||
+        caller.global_access == GlobalAccess::kManage)
+        return {};
     if (caller.global_access == GlobalAccess::kReadAll) {
-        if (!changes(right)) return {};
+        if (!is_mutating(permission)) return {};
         return forbidden("Global manage access is required");
     }
-    if (collection.empty() || right == Permission::kReadAll) {
+    if (collection.empty() || permission == Permission::kReadAll) {
         return forbidden("Global access is required");
     }
     const auto found = caller.collections.find(collection);
     if (found == caller.collections.end()) {
         return forbidden(fmt::format("Access to collection {} is required", collection));
     }
-    return check_share(found->second, right, collection);
+    return check_collection_access(found->second, permission, collection);
 }
 
 bool can_see(const Caller& caller, std::string_view collection) {

@@ -17,8 +17,8 @@ namespace {
 
 using nlohmann::json;
 
-/// Clocks of who signs and who checks may differ by so many seconds.
-constexpr std::int64_t kLeeway = 30;
+/// The tolerated clock skew between the issuer of a token and this server.
+constexpr std::int64_t kLeewaySec = 30;
 constexpr std::size_t kTokenBytesMax = std::size_t{32} * 1024;
 
 struct FreeToken {
@@ -26,8 +26,8 @@ struct FreeToken {
 };
 using Token = std::unique_ptr<jwt_t, FreeToken>;
 
-/// Null: it cannot be read, or the key did not sign it. Without a key the signature is not looked
-/// at.
+/// Returns null if the token is malformed or was not signed with `key`. If `key` is null, the
+/// signature is not checked.
 Token parse(const std::string& text, const std::string* key) {
     jwt_t* token = nullptr;
     const auto* bytes = key == nullptr ? nullptr : key->data();
@@ -37,44 +37,48 @@ Token parse(const std::string& text, const std::string* key) {
     return Token(failed == 0 ? token : nullptr);
 }
 
-Error refused(std::string why) { return {ErrorCode::kUnauthenticated, std::move(why)}; }
+Error unauthenticated(std::string message) {
+    return {ErrorCode::kUnauthenticated, std::move(message)};
+}
 
-/// Null: the claim is absent.
+/// Returns null if the claim is absent.
 const json* claim(const json& claims, const char* name) {
     const auto found = claims.find(name);
     return found == claims.end() || found->is_null() ? nullptr : &*found;
 }
 
-Status read_text(const json& claims, const char* name, std::string& into) {
+Status read_text(const json& claims, const char* name, std::string& out) {
     const auto* value = claim(claims, name);
     if (value == nullptr) return {};
     if (!value->is_string()) return unknown_credential();
-    into = value->get<std::string>();
+    out = value->get<std::string>();
     return {};
 }
 
-std::optional<CollectionAccess> share_of(const json& word) {
-    if (word == "r") return CollectionAccess::kRead;
-    if (word == "rw") return CollectionAccess::kWrite;
-    if (word == "prw") return CollectionAccess::kPoints;
+std::optional<CollectionAccess> parse_collection_access(const json& level) {
+    if (level == "r") return CollectionAccess::kRead;
+    if (level == "rw") return CollectionAccess::kWrite;
+    if (level == "prw") return CollectionAccess::kPoints;
     return std::nullopt;
 }
 
-Status read_listed(const json& access, Caller& caller) {
+Status read_collection_list(const json& access, Caller& caller) {
     caller.global_access = GlobalAccess::kListed;
-    for (const auto& one : access) {
-        const auto* name = one.is_object() ? claim(one, "collection") : nullptr;
-        const auto* word = one.is_object() ? claim(one, "access") : nullptr;
-        const auto share = word == nullptr ? std::nullopt : share_of(*word);
-        if (name == nullptr || !name->is_string() || !share) return unknown_credential();
+    for (const auto& entry : access) {
+        const auto* name = entry.is_object() ? claim(entry, "collection") : nullptr;
+        const auto* level = entry.is_object() ? claim(entry, "access") : nullptr;
+        const auto granted = level == nullptr ? std::nullopt : parse_collection_access(*level);
+        if (name == nullptr || !name->is_string() || !granted) return unknown_credential();
         const auto collection = name->get<std::string>();
-        // It once narrowed a token to some points; without it the token would reach all of them.
-        if (claim(one, "payload") != nullptr) {
-            return refused(fmt::format(
+        // This claim restricts a token to some points. Ignoring it would grant access to all of
+        // them.
+        if (claim(entry, "payload") != nullptr) {
+            return unauthenticated(fmt::format(
                 "Invalid JWT: the claim `payload` of collection {} is not supported", collection));
         }
-        if (!caller.collections.emplace(collection, *share).second)
-            return refused(fmt::format("Invalid JWT: collection {} is listed twice", collection));
+        if (!caller.collections.emplace(collection, *granted).second)
+            return unauthenticated(
+                fmt::format("Invalid JWT: collection {} is listed twice", collection));
     }
     return {};
 }
@@ -86,7 +90,7 @@ Status read_access(const json& claims, Caller& caller) {
     } else if (*access == "r") {
         caller.global_access = GlobalAccess::kReadAll;
     } else if (access->is_array()) {
-        return read_listed(*access, caller);
+        return read_collection_list(*access, caller);
     } else {
         return unknown_credential();
     }
@@ -99,25 +103,25 @@ Result<model::Condition> condition_of(const json& match) {
     if (key == nullptr || !key->is_string() || value == nullptr) return unknown_credential();
     auto path = model::JsonPath::parse(key->get<std::string>());
     if (!path.ok()) return unknown_credential();
-    model::MatchValue wanted;
+    model::MatchValue expected;
     if (value->is_string()) {
-        wanted.value = value->get<std::string>();
+        expected.value = value->get<std::string>();
     } else if (value->is_boolean()) {
-        wanted.value = value->get<bool>();
+        expected.value = value->get<bool>();
     } else if (value->is_number_integer()) {
-        wanted.value = value->get<std::int64_t>();
+        expected.value = value->get<std::int64_t>();
     } else {
         return unknown_credential();
     }
     return model::Condition(
-        model::FieldCondition{*std::move(path), model::Match(std::move(wanted))});
+        model::FieldCondition{*std::move(path), model::Match(std::move(expected))});
 }
 
-Status read_required(const json& claims, Caller& caller) {
-    const auto* wanted = claim(claims, "value_exists");
-    if (wanted == nullptr) return {};
-    const auto* name = wanted->is_object() ? claim(*wanted, "collection") : nullptr;
-    const auto* matches = wanted->is_object() ? claim(*wanted, "matches") : nullptr;
+Status read_required_point(const json& claims, Caller& caller) {
+    const auto* value_exists = claim(claims, "value_exists");
+    if (value_exists == nullptr) return {};
+    const auto* name = value_exists->is_object() ? claim(*value_exists, "collection") : nullptr;
+    const auto* matches = value_exists->is_object() ? claim(*value_exists, "matches") : nullptr;
     if (name == nullptr || !name->is_string() || matches == nullptr || !matches->is_array())
         return unknown_credential();
     auto required = std::make_shared<RequiredPoint>();
@@ -130,11 +134,11 @@ Status read_required(const json& claims, Caller& caller) {
     return {};
 }
 
-Status check_age(const json& claims, std::int64_t now) {
-    const auto* end = claim(claims, "exp");
-    if (end == nullptr) return {};
-    if (!end->is_number()) return unknown_credential();
-    if (end->get<double>() >= static_cast<double>(now - kLeeway)) return {};
+Status check_expiry(const json& claims, std::int64_t now) {
+    const auto* expiry = claim(claims, "exp");
+    if (expiry == nullptr) return {};
+    if (!expiry->is_number()) return unknown_credential();
+    if (expiry->get<double>() >= static_cast<double>(now - kLeewaySec)) return {};
     return Error{ErrorCode::kTokenRejected, "ExpiredSignature"};
 }
 
@@ -142,7 +146,7 @@ Status check_not_before(const json& claims, std::int64_t now) {
     const auto* start = claim(claims, "nbf");
     if (start == nullptr) return {};
     if (!start->is_number()) return unknown_credential();
-    if (start->get<double>() <= static_cast<double>(now + kLeeway)) return {};
+    if (start->get<double>() <= static_cast<double>(now + kLeewaySec)) return {};
     return Error{ErrorCode::kTokenRejected, "ImmatureSignature"};
 }
 
@@ -168,18 +172,18 @@ Result<json> claims_of(const std::string& text, const std::vector<std::string>& 
 
 }  // namespace
 
-Error unknown_credential() { return refused("Invalid API key or JWT"); }
+Error unknown_credential() { return unauthenticated("Invalid API key or JWT"); }
 
 Result<CallerPtr> verify_token(const std::string& token, const std::vector<std::string>& keys,
-                             std::int64_t now) {
+                               std::int64_t now) {
     QD_ASSIGN(const auto claims, claims_of(token, keys));
     Caller caller;
     caller.auth_method = AuthMethod::kJwt;
     QD_TRY(read_text(claims, "sub", caller.inference_user));
     QD_TRY(read_text(claims, "subject", caller.subject));
     QD_TRY(read_access(claims, caller));
-    QD_TRY(read_required(claims, caller));
-    QD_TRY(check_age(claims, now));
+    QD_TRY(read_required_point(claims, caller));
+    QD_TRY(check_expiry(claims, now));
     QD_TRY(check_not_before(claims, now));
     return std::make_shared<const Caller>(std::move(caller));
 }

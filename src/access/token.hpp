@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON web tokens, signed with HS256 by one of the operator's keys (spec operations.md §2.3).
-// Thread safety: pure functions. Errors: see access/authenticator.hpp. Units: seconds since the
-// Unix epoch.
+// Verifies JSON web tokens that are signed with HS256 by one of the API keys.
+// Thread safety: pure functions.
+// Errors: see access/authenticator.hpp.
+// Units: seconds since the Unix epoch.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,6 @@ namespace qdrantd::access {
 
 Error unknown_credential();
 Result<CallerPtr> verify_token(const std::string& token, const std::vector<std::string>& keys,
-                             std::int64_t now);
+                               std::int64_t now);
 
 }  // namespace qdrantd::access

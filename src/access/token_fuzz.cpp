@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Text that no key signed, and claims that one did.
+// Fuzzes token verification with unsigned input, and with arbitrary claims that are validly signed.
 #include <cstdlib>
 #include <memory>
 
@@ -13,19 +13,19 @@ namespace {
 
 constexpr std::int64_t kFuzzedAt = 1'700'000'000;
 
-/// Empty where the claims are no object.
+/// Returns an empty string if the claims are not a JSON object.
 std::string token_of(const std::string& claims) {
     const std::string key = "the key that signs what is tried here";
-    jwt_t* made = nullptr;
-    if (jwt_new(&made) != 0) return {};
-    const std::unique_ptr<jwt_t, void (*)(jwt_t*)> token(made, jwt_free);
-    if (jwt_add_grants_json(made, claims.c_str()) != 0) return {};
+    jwt_t* jwt = nullptr;
+    if (jwt_new(&jwt) != 0) return {};
+    const std::unique_ptr<jwt_t, void (*)(jwt_t*)> token(jwt, jwt_free);
+    if (jwt_add_grants_json(jwt, claims.c_str()) != 0) return {};
     const auto* bytes = reinterpret_cast<const unsigned char*>(key.data());
-    if (jwt_set_alg(made, JWT_ALG_HS256, bytes, static_cast<int>(key.size())) != 0) return {};
-    char* text = jwt_encode_str(made);
-    std::string written(text == nullptr ? "" : text);
+    if (jwt_set_alg(jwt, JWT_ALG_HS256, bytes, static_cast<int>(key.size())) != 0) return {};
+    char* text = jwt_encode_str(jwt);
+    std::string encoded(text == nullptr ? "" : text);
     std::free(text);
-    return written;
+    return encoded;
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds out who calls by the key or token that came with a request (spec operations.md §2.1-2.3).
-// How to use: one for the process, whose doors ask admit() for each request. Thread safety: all
-// methods. Errors, with the texts of the specification: kUnauthenticated without a credential that
-// is known, kTokenRejected for tokens that are too old or that no key signed.
+// Authenticates a request by its API key or JSON web token (JWT).
+// How to use: the API front ends call admit() for each request.
+// Thread safety: all methods are thread-safe.
+// Errors: kUnauthenticated for a missing or unknown credential; kTokenRejected for a token that is
+// outside its validity period or has an invalid signature. The messages match Qdrant's.
 #pragma once
 
 #include <array>
@@ -15,20 +16,20 @@
 
 namespace qdrantd::access {
 
-/// Of the operator; an empty key is none.
+/// The keys that the operator configured. An empty key counts as not set.
 struct Keys {
-    std::string api_key, alt_api_key;  // may do everything, and sign tokens
+    std::string api_key, alt_api_key;  // these grant full access and sign tokens
     std::string read_only_api_key;
-    bool tokens = false;  // JSON web tokens are taken, too
+    bool tokens = false;  // whether JWTs are accepted too
 };
 
-/// As the request has them; empty: it lacks the header.
+/// The authentication headers of a request. A missing header is empty.
 struct Credential {
-    std::string_view api_key;        // `api-key`, which counts where both are there
+    std::string_view api_key;        // `api-key`, which wins if both headers are present
     std::string_view authorization;  // `authorization`: `Bearer …`
 };
 
-/// Compares in a time that does not depend on where texts differ.
+/// A secret that is compared in constant time, to prevent timing attacks.
 class SecretText {
   public:
     explicit SecretText(std::string_view text);
@@ -42,13 +43,15 @@ class Authenticator {
   public:
     explicit Authenticator(Keys keys);
 
-    /// False: no key is set, and nobody is asked for one.
-    [[nodiscard]] bool is_enabled() const { return !full_access_keys_.empty() || !read_only_keys_.empty(); }
+    /// Returns false if no key is set, in which case every request is admitted.
+    [[nodiscard]] bool is_enabled() const {
+        return !full_access_keys_.empty() || !read_only_keys_.empty();
+    }
     [[nodiscard]] Result<CallerPtr> admit(const Credential& credential) const;
 
   private:
     std::vector<SecretText> full_access_keys_, read_only_keys_;
-    std::vector<std::string> signing_keys_;  // keys of tokens; empty: none are taken
+    std::vector<std::string> signing_keys_;  // empty if tokens are not accepted
     const CallerPtr manager_, reader_;
 };
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a request needs to be allowed, and what its caller has (spec operations.md §2.4).
-// How to use: a door finds out who calls, then asks check() with the right of the route or method,
-// before anything tells whether the collection exists. Thread safety: values and pure functions.
-// Errors: kForbidden with the texts of the specification.
+// Authorization: the permission that a request needs, and the access that its caller has.
+// How to use: an API front end authenticates the caller, then calls check() with the permission of
+// the route or method, before anything can reveal whether the collection exists.
+// Thread safety: value types and pure functions.
+// Errors: kForbidden, with Qdrant's messages.
 #pragma once
 
 #include <cstdint>
@@ -16,27 +17,27 @@
 
 namespace qdrantd::access {
 
-/// Classes of operations; in brackets as the specification names them.
+/// The permission that a class of operations requires.
 enum class Permission : std::uint8_t {
-    kOpen,         // nobody is asked who he is
-    kAny,          // any credential; the answer shows what the caller may see
-    kReadAll,      // of the whole server (Gr)
-    kManage,       // of the whole server (Gm)
-    kRead,         // of one collection (Cr)
-    kReadExtras,     // the same, but not for callers who have its points only (Cx)
-    kWritePoints,  // of one collection (Cw)
-    kWrite,        // its points, indexes, vectors and snapshots (Cxw)
+    kOpen,         // no authentication
+    kAny,          // any credential; the response lists only what the caller may see
+    kReadAll,      // read the whole server
+    kManage,       // manage the whole server
+    kRead,         // read one collection
+    kReadExtras,   // like kRead, but denied to callers with points-only access
+    kWritePoints,  // write the points of one collection
+    kWrite,        // write the points, indexes, vectors and snapshots of one collection
 };
 
-/// What a caller may do everywhere.
+/// Server-wide access. kListed limits the caller to the collections that its token lists.
 enum class GlobalAccess : std::uint8_t { kListed, kReadAll, kManage };
 
-/// What he may do with a collection that his token lists.
+/// Access to one collection that a token lists.
 enum class CollectionAccess : std::uint8_t { kRead, kPoints, kWrite };  // r, prw, rw
 
 enum class AuthMethod : std::uint8_t { kNone, kApiKey, kJwt };
 
-/// A point that must exist for a token to count (its claim `value_exists`).
+/// A point that must exist for a token to be valid (the claim `value_exists`).
 struct RequiredPoint {
     std::string collection;
     model::Filter filter;
@@ -45,19 +46,19 @@ struct RequiredPoint {
 struct Caller {
     AuthMethod auth_method = AuthMethod::kNone;
     GlobalAccess global_access = GlobalAccess::kManage;
-    std::map<std::string, CollectionAccess, std::less<>> collections;  // where reach is kListed
-    std::string subject;                                    // of a token, for the audit log
-    std::string inference_user;  // of a token (`sub`), told to services that make vectors
-    std::shared_ptr<const RequiredPoint> required;  // looked for with every request; null: none
+    std::map<std::string, CollectionAccess, std::less<>> collections;  // used with kListed only
+    std::string subject;         // from the token, for the audit log
+    std::string inference_user;  // the token's `sub`, sent to the inference service
+    std::shared_ptr<const RequiredPoint> required;  // checked on every request; may be null
 };
 using CallerPtr = std::shared_ptr<const Caller>;
 
-/// May do everything: who calls while no keys are set.
+/// The caller of every request while no key is set. It has full access.
 const CallerPtr& unrestricted_caller();
 
-/// `collection`: as the request names it, aliases unresolved; empty where it names none.
-Status check(const Caller& caller, Permission right, std::string_view collection);
-/// Whether an answer for all may tell of it.
+/// `collection` is the name in the request, with aliases unresolved, or empty if there is none.
+Status check(const Caller& caller, Permission permission, std::string_view collection);
+/// Whether a response that covers all collections may include `collection`.
 [[nodiscard]] bool can_see(const Caller& caller, std::string_view collection);
 
 }  // namespace qdrantd::access
