@@ -16,29 +16,30 @@ namespace qdrantd::audit {
 
 namespace {
 
-/// How long lines gather before they are written.
-constexpr auto kGatherTime = std::chrono::milliseconds(20);
-constexpr auto kTellEvery = std::chrono::seconds(10);
-constexpr std::size_t kProofs = 3;
-static_assert(static_cast<std::size_t>(access::AuthMethod::kJwt) == kProofs - 1);
+/// How long events are batched before they are written.
+constexpr auto kBatchDelay = std::chrono::milliseconds(20);
+constexpr auto kLostWarningInterval = std::chrono::seconds(10);
+constexpr std::size_t kAuthMethodCount = 3;
+static_assert(static_cast<std::size_t>(access::AuthMethod::kJwt) == kAuthMethodCount - 1);
 
 Counter& lost_records() {
-    static auto& lost = counter("qdrantd_audit_lost_total",
-                                "Requests that the audit log lacks: its queue was full, or the "
-                                "disk refused them.");
+    static auto& lost =
+        counter("qdrantd_audit_lost_total",
+                "Audit events that were lost because the queue was full or a write failed.");
     return lost;
 }
 
 }  // namespace
 
-AuditLog::AuditLog(Options options) : options_(std::move(options)), rejection_limiters_(kProofs) {
+AuditLog::AuditLog(Options options)
+    : options_(std::move(options)), rejection_limiters_(kAuthMethodCount) {
     if (options_.to_files) files_ = std::make_unique<Files>(options_);
 }
 
 Result<std::unique_ptr<AuditLog>> AuditLog::open(Options options) {
     auto log = std::unique_ptr<AuditLog>(new AuditLog(std::move(options)));
     if (log->files_) QD_TRY(log->files_->open(SystemClock::instance().wall_micros() / kSecond));
-    lost_records();  // shown from the start, as 0
+    lost_records();  // registers the metric, so that it is exported as 0 from the start
     log->thread_ = std::thread([raw = log.get()] {
         ::pthread_setname_np(::pthread_self(), "audit");
         raw->run();
@@ -56,20 +57,20 @@ void AuditLog::record(Event event) {
         lock.unlock();
         return lost_records().add();
     }
-    bool wakes = false;
-    auto& rejections = rejection_limiters_[static_cast<std::size_t>(event.auth_method)];
-    if (event.denied && !rejections.should_log(event.remote, SystemClock::instance().now())) {
-        wakes = rejections.suppressed() == 1;  // for then it is due at some time
+    bool wake_writer = false;
+    auto& limiter = rejection_limiters_[static_cast<std::size_t>(event.auth_method)];
+    if (event.denied && !limiter.should_log(event.remote, SystemClock::instance().now())) {
+        wake_writer = limiter.suppressed() == 1;  // the writer has to schedule the summary
     } else {
-        take(std::move(event));
-        wakes = waiting_.size() == 1 || waiting_.size() == options_.queue_max / 2;
+        enqueue(std::move(event));
+        wake_writer = waiting_.size() == 1 || waiting_.size() == options_.queue_max / 2;
     }
     lock.unlock();
-    if (wakes) work_ready_.notify_one();
+    if (wake_writer) work_ready_.notify_one();
 }
 
-void AuditLog::take(Event event) {
-    // Under the lock, so that lines are in the order of their times.
+void AuditLog::enqueue(Event event) {
+    // The timestamp is taken under the lock, so that lines are in chronological order.
     event.time = SystemClock::instance().wall_micros();
     waiting_.push_back(std::move(event));
     ++accepted_;
@@ -78,13 +79,13 @@ void AuditLog::take(Event event) {
 void AuditLog::add_rejection_summaries() {
     const auto now = SystemClock::instance().now();
     for (std::size_t auth_method = 0; auth_method < rejection_limiters_.size(); ++auth_method) {
-        auto& rejections = rejection_limiters_[auth_method];
-        if (rejections.suppressed() == 0 || (now < rejections.due() && !stopped_)) continue;
+        auto& limiter = rejection_limiters_[auth_method];
+        if (limiter.suppressed() == 0 || (now < limiter.due() && !stopped_)) continue;
         Event event;
         event.auth_method = static_cast<access::AuthMethod>(auth_method);
         event.denied = true;
-        event.error = rejections.take();
-        take(std::move(event));
+        event.error = limiter.take();
+        enqueue(std::move(event));
     }
 }
 
@@ -113,8 +114,8 @@ void AuditLog::stop() {
 void AuditLog::wait_for_events(std::unique_lock<std::mutex>& lock) {
     while (!stopped_ && waiting_.empty()) {
         auto due = TimePoint::max();
-        for (const auto& rejections : rejection_limiters_)
-            due = std::min(due, rejections.due());
+        for (const auto& limiter : rejection_limiters_)
+            due = std::min(due, limiter.due());
         if (due <= SystemClock::instance().now()) return;
         if (due == TimePoint::max()) {
             work_ready_.wait(lock);
@@ -133,8 +134,8 @@ void AuditLog::run() {
             events.clear();
             written_.notify_all();
             wait_for_events(lock);
-            // Many lines are written at once.
-            work_ready_.wait_for(lock, kGatherTime, [this] {
+            // Wait briefly, so that many events share one write.
+            work_ready_.wait_for(lock, kBatchDelay, [this] {
                 return stopped_ || flush_requested_ || waiting_.size() >= options_.queue_max / 2;
             });
             flush_requested_ = false;
@@ -150,58 +151,59 @@ void AuditLog::run() {
 void AuditLog::write(const std::vector<Event>& events) {
     std::string stream;
     std::string lines;
-    std::uint64_t held = 0;  // in `lines`
-    std::uint64_t missed = 0;
-    Status failed;
+    std::uint64_t buffered = 0;  // the number of events in `lines`
+    std::uint64_t dropped = 0;
+    Status status;
     const auto flush = [&] {
-        if (held == 0) return;
+        if (buffered == 0) return;
         if (auto written = files_->write(lines); !written.ok()) {
-            missed += held;
-            failed = std::move(written);
+            dropped += buffered;
+            status = std::move(written);
         }
         lines.clear();
-        held = 0;
+        buffered = 0;
     };
     for (const auto& event : events) {
         const auto line = format_line(event) + "\n";
         if (options_.stream != nullptr) stream += line;
         if (!files_) continue;
-        if (!failed.ok()) {
-            ++missed;
+        if (!status.ok()) {
+            ++dropped;
             continue;
         }
         const auto seconds = event.time / kSecond;
-        if (!files_->takes(seconds)) {
+        if (!files_->covers(seconds)) {
             flush();
             if (auto opened = files_->open(seconds); !opened.ok()) {
-                ++missed;
-                failed = std::move(opened);
+                ++dropped;
+                status = std::move(opened);
                 continue;
             }
         }
         lines += line;
-        ++held;
+        ++buffered;
     }
     flush();
     if (options_.stream != nullptr) {
-        // One call, so that lines of the log do not fall between.
+        // A single call keeps the server's log lines from interleaving with these.
         std::fwrite(stream.data(), 1, stream.size(), options_.stream);
         std::fflush(options_.stream);
     }
-    if (!failed.ok() && !failing_)
-        log_error("audit", "not_written", "error={:?}", describe(failed.error()));
-    failing_ = !failed.ok();
-    lost_records().add(missed);
+    if (!status.ok() && !failing_)
+        log_error("audit", "audit_write_failed", "error={:?}", describe(status.error()));
+    failing_ = !status.ok();
+    lost_records().add(dropped);
     const std::lock_guard lock(mutex_);
-    lost_ += missed;
+    lost_ += dropped;
 }
 
 void AuditLog::log_lost_events(bool at_end) {
     const auto lost = this->lost();
     const auto now = SystemClock::instance().now();
-    if (lost == lost_logged_ || (!at_end && lost_logged_at_ != TimePoint() && now - lost_logged_at_ < kTellEvery))
+    if (lost == lost_logged_ ||
+        (!at_end && lost_logged_at_ != TimePoint() && now - lost_logged_at_ < kLostWarningInterval))
         return;
-    log_warn("audit", "records_lost", "count={} of_all={}", lost - lost_logged_, lost);
+    log_warn("audit", "audit_records_lost", "count={} total={}", lost - lost_logged_, lost);
     lost_logged_ = lost;
     lost_logged_at_ = now;
 }

@@ -39,7 +39,7 @@ class AuditLogTest : public ::testing::Test {
     Options options_{::testing::TempDir() + "qdrantd_audit_log_test/log"};
 };
 
-TEST_F(AuditLogTest, WritesWhatWasNotedBeforeItStops) {
+TEST_F(AuditLogTest, StopWritesAllRecordedEvents) {
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok()) << describe(log.error());
     for (int i = 0; i < 1000; ++i)
@@ -53,7 +53,7 @@ TEST_F(AuditLogTest, WritesWhatWasNotedBeforeItStops) {
     EXPECT_EQ((*log)->lost(), 1U);
 }
 
-TEST_F(AuditLogTest, WhatWasNotedCanBeWaitedFor) {
+TEST_F(AuditLogTest, WaitsUntilRecordedEventsAreWritten) {
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok());
     (*log)->record(event("soon"));
@@ -61,7 +61,7 @@ TEST_F(AuditLogTest, WhatWasNotedCanBeWaitedFor) {
     EXPECT_NE(written().find("soon"), std::string::npos);
 }
 
-TEST_F(AuditLogTest, GoesOnAfterHalfALine) {
+TEST_F(AuditLogTest, StartsANewLineAfterATornWrite) {
     std::filesystem::create_directories(options_.directory);
     std::ofstream(path()) << R"({"kind":"audit","timest)";
     {
@@ -72,7 +72,7 @@ TEST_F(AuditLogTest, GoesOnAfterHalfALine) {
     EXPECT_NE(written().find("timest\n{\"kind\":\"audit\""), std::string::npos) << written();
 }
 
-TEST_F(AuditLogTest, KeepsSoManyFilesAndThoseOfOthers) {
+TEST_F(AuditLogTest, RemovesExpiredFilesAndKeepsUnrelatedOnes) {
     std::filesystem::create_directories(options_.directory);
     for (const auto* name :
          {"audit.2001-01-01.log", "audit.2001-01-02.log", "audit.2001-01-03-07.log", "notes.txt"})
@@ -86,7 +86,7 @@ TEST_F(AuditLogTest, KeepsSoManyFilesAndThoseOfOthers) {
     EXPECT_TRUE(std::filesystem::exists(options_.directory + "/notes.txt"));
 }
 
-TEST_F(AuditLogTest, LosesAndCountsWhatFindsNoRoom) {
+TEST_F(AuditLogTest, CountsEventsLostToAFullQueue) {
     options_.queue_max = 2;
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok());
@@ -99,37 +99,38 @@ TEST_F(AuditLogTest, LosesAndCountsWhatFindsNoRoom) {
               20'000);
 }
 
-TEST_F(AuditLogTest, RefusedRequestsThatAreTooManyShareALine) {
-    auto refused = event("c");
-    refused.denied = true;
-    refused.remote = "10.0.0.1";
-    auto known = refused;
-    known.auth_method = access::AuthMethod::kApiKey;
+TEST_F(AuditLogTest, SummarizesRejectionsAboveTheRateLimit) {
+    auto anonymous = event("c");
+    anonymous.denied = true;
+    anonymous.remote = "10.0.0.1";
+    auto authenticated = anonymous;
+    authenticated.auth_method = access::AuthMethod::kApiKey;
     auto log = AuditLog::open(options_);
     ASSERT_TRUE(log.ok());
     for (int i = 0; i < 5000; ++i) {
-        (*log)->record(refused);
+        (*log)->record(anonymous);
         (*log)->record(event("let_in"));
     }
-    (*log)->record(known);
+    (*log)->record(authenticated);
     (*log)->stop();
     EXPECT_EQ((*log)->lost(), 0U);
     std::istringstream lines(written());
-    int all = 0, denied = 0, known_ones = 0, told = 0;
-    for (std::string line; std::getline(lines, line); ++all) {
+    int total = 0, denied = 0, authenticated_lines = 0, summaries = 0;
+    for (std::string line; std::getline(lines, line); ++total) {
         if (line.find(format_field("result", "denied")) != std::string::npos) ++denied;
-        if (line.find(format_field("auth_type", "ApiKey")) != std::string::npos) ++known_ones;
-        if (line.find(" more requests were refused") != std::string::npos) ++told;
+        if (line.find(format_field("auth_type", "ApiKey")) != std::string::npos)
+            ++authenticated_lines;
+        if (line.find(" more requests were refused") != std::string::npos) ++summaries;
     }
-    // Should a minute end meanwhile, a few more.
-    EXPECT_GE(all, 5000 + 62);
-    EXPECT_LE(all, 5000 + 200);
-    EXPECT_EQ(denied, all - 5000);
-    EXPECT_EQ(known_ones, 1);
-    EXPECT_GE(told, 1);
+    // There are a few more lines if a rate-limit window ends during the test.
+    EXPECT_GE(total, 5000 + 62);
+    EXPECT_LE(total, 5000 + 200);
+    EXPECT_EQ(denied, total - 5000);
+    EXPECT_EQ(authenticated_lines, 1);
+    EXPECT_GE(summaries, 1);
 }
 
-TEST_F(AuditLogTest, AStreamGetsTheSameLines) {
+TEST_F(AuditLogTest, WritesToAStream) {
     std::FILE* stream = std::tmpfile();
     ASSERT_NE(stream, nullptr);
     options_.stream = stream;
@@ -147,7 +148,7 @@ TEST_F(AuditLogTest, AStreamGetsTheSameLines) {
     EXPECT_NE(text.find(R"("collection":"here")"), std::string::npos) << text;
 }
 
-TEST_F(AuditLogTest, AFolderThatIsNoneStopsTheStart) {
+TEST_F(AuditLogTest, OpenFailsIfTheDirectoryIsAFile) {
     const auto parent = std::filesystem::path(options_.directory).parent_path();
     std::filesystem::create_directories(parent);
     std::ofstream(options_.directory) << "a file";

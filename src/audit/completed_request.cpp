@@ -3,22 +3,22 @@
 
 namespace qdrantd::audit {
 
-std::optional<Event> make_event(const CompletedRequest& answered, const Options& options) {
-    const bool denied = !answered.rejection.empty();
-    if (answered.operation.empty() && !denied) return std::nullopt;
-    // Whoever it was did not get as far as to ask for an operation.
-    const bool stranger = denied && answered.caller.auth_method == access::AuthMethod::kNone;
-    const bool forwarded = options.trust_forwarded && !answered.forwarded.empty();
+std::optional<Event> make_event(const CompletedRequest& request, const Options& options) {
+    const bool denied = !request.rejection.empty();
+    if (request.operation.empty() && !denied) return std::nullopt;
+    // A request that failed authentication never reached an operation.
+    const bool unauthenticated = denied && request.caller.auth_method == access::AuthMethod::kNone;
+    const bool forwarded = options.trust_forwarded && !request.forwarded.empty();
     Event event;
-    if (!stranger) event.method = answered.operation;
-    if (stranger || options.log_api) event.api = answered.api;
-    event.auth_method = answered.caller.auth_method;
-    event.subject = answered.caller.subject;
-    event.remote = forwarded ? answered.forwarded : answered.remote;
-    event.collection = answered.collection;
-    event.tracing_id = answered.tracing_id;
+    if (!unauthenticated) event.method = request.operation;
+    if (unauthenticated || options.log_api) event.api = request.api;
+    event.auth_method = request.caller.auth_method;
+    event.subject = request.caller.subject;
+    event.remote = forwarded ? request.forwarded : request.remote;
+    event.collection = request.collection;
+    event.tracing_id = request.tracing_id;
     event.denied = denied;
-    event.error = answered.rejection;
+    event.error = request.rejection;
     return event;
 }
 

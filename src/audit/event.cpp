@@ -11,17 +11,17 @@ namespace qdrantd::audit {
 
 namespace {
 
-constexpr std::size_t kShortText = 256;
-constexpr std::size_t kLongText = 1024;
-constexpr std::string_view kStart = R"({"kind":"audit","timestamp":")";
+constexpr std::size_t kShortFieldBytesMax = 256;
+constexpr std::size_t kLongFieldBytesMax = 1024;
+constexpr std::string_view kLinePrefix = R"({"kind":"audit","timestamp":")";
 constexpr std::size_t kTimeBytes = 27;  // 2026-01-01T12:00:00.123456Z
 
-/// At most so many bytes, and no part of a character at the end.
-void cut(std::string& text, std::size_t most) {
-    if (text.size() <= most) return;
-    while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xC0U) == 0x80U)
-        --most;
-    text.resize(most);
+/// Truncates `text` at a UTF-8 character boundary.
+void truncate_utf8(std::string& text, std::size_t bytes_max) {
+    if (text.size() <= bytes_max) return;
+    while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xC0U) == 0x80U)
+        --bytes_max;
+    text.resize(bytes_max);
 }
 
 void append_quoted(std::string& out, std::string_view text) {
@@ -44,7 +44,7 @@ void append_field(std::string& line, std::string_view name, std::string_view val
     line += format_field(name, value);
 }
 
-std::string_view word_of(access::AuthMethod auth_method) {
+std::string_view auth_type_name(access::AuthMethod auth_method) {
     switch (auth_method) {
         case access::AuthMethod::kJwt:
             return "Jwt";
@@ -60,18 +60,18 @@ std::string_view word_of(access::AuthMethod auth_method) {
 
 void truncate_fields(Event& event) {
     for (auto* text : {&event.subject, &event.remote, &event.collection, &event.tracing_id})
-        cut(*text, kShortText);
+        truncate_utf8(*text, kShortFieldBytesMax);
     for (auto* text : {&event.api, &event.error})
-        cut(*text, kLongText);
+        truncate_utf8(*text, kLongFieldBytesMax);
 }
 
 std::string format_line(const Event& event) {
-    std::string line(kStart);
+    std::string line(kLinePrefix);
     line += format_time(event.time);
     line.push_back('"');
     append_field(line, "method", event.method);
     append_field(line, "api", event.api);
-    append_field(line, "auth_type", word_of(event.auth_method));
+    append_field(line, "auth_type", auth_type_name(event.auth_method));
     append_field(line, "subject", event.subject);
     append_field(line, "remote", event.remote);
     append_field(line, "collection", event.collection);
@@ -103,8 +103,8 @@ std::string format_time(std::int64_t micros) {
 }
 
 std::string_view line_timestamp(std::string_view line) {
-    if (!line.starts_with(kStart) || line.size() < kStart.size() + kTimeBytes) return {};
-    const auto time = line.substr(kStart.size(), kTimeBytes);
+    if (!line.starts_with(kLinePrefix) || line.size() < kLinePrefix.size() + kTimeBytes) return {};
+    const auto time = line.substr(kLinePrefix.size(), kTimeBytes);
     return time.back() == 'Z' ? time : std::string_view();
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kNewYear = 1'767'225'600;  // 2026-01-01T00:00:00Z
 
-access::Caller of_token() {
+access::Caller token_caller() {
     access::Caller caller;
     caller.auth_method = access::AuthMethod::kJwt;
     caller.subject = "ann";
@@ -47,7 +47,7 @@ TEST(Event, NoFieldCanBeForgedByTheValueOfAnother) {
     EXPECT_NE(line.find(format_field("tracing_id", event.tracing_id)), std::string::npos);
 }
 
-TEST(Event, LongTextsAreCutBetweenCharacters) {
+TEST(Event, TruncatesLongFieldsAtACharacterBoundary) {
     Event event;
     event.tracing_id = std::string(255, 'x') + "\xC3\xA9";
     event.api = std::string(30'000, '\x01');
@@ -57,7 +57,7 @@ TEST(Event, LongTextsAreCutBetweenCharacters) {
 }
 
 TEST(Event, OperationsAreRecordedAndProbesAreNot) {
-    const auto caller = of_token();
+    const auto caller = token_caller();
     Options options;
     const CompletedRequest search{
         "query_batch", "/collections/c/points/query", caller, "c", "10.0.0.1", "for=1.2.3.4", "id"};
@@ -76,19 +76,19 @@ TEST(Event, OperationsAreRecordedAndProbesAreNot) {
     EXPECT_FALSE(make_event({"", "/metrics", caller}, options));
 }
 
-TEST(Event, RefusalsAreAlwaysRecorded) {
+TEST(Event, RejectionsAreAlwaysRecorded) {
     Options options;
     options.log_api = false;
-    CompletedRequest asked{"", "/metrics", *access::unrestricted_caller()};
-    asked.rejection = "Invalid API key or JWT";
-    auto event = make_event(asked, options);
+    CompletedRequest anonymous{"", "/metrics", *access::unrestricted_caller()};
+    anonymous.rejection = "Invalid API key or JWT";
+    auto event = make_event(anonymous, options);
     ASSERT_TRUE(event);
     EXPECT_TRUE(event->denied);
     EXPECT_EQ(event->method, "");
     EXPECT_EQ(event->api, "/metrics");
     EXPECT_EQ(event->error, "Invalid API key or JWT");
-    // Who is known and may not is told of with what he asked for.
-    const auto caller = of_token();
+    // The event for an authenticated but unauthorized caller names the operation.
+    const auto caller = token_caller();
     CompletedRequest denied{"delete_collection", "/collections/c", caller, "c"};
     denied.rejection = "Global manage access is required";
     event = make_event(denied, options);
@@ -96,7 +96,7 @@ TEST(Event, RefusalsAreAlwaysRecorded) {
     EXPECT_EQ(event->api, "");
 }
 
-TEST(FileNames, AreOfDaysOrHours) {
+TEST(FileNames, EncodeTheDayOrTheHour) {
     const auto noon = kNewYear + 12 * 3600 + 5;
     const LogFile day{"audit.2026-01-01.log", kNewYear, kNewYear + 86'400};
     const LogFile hour{"audit.2026-01-01-12.log", noon - 5, noon - 5 + 3600};
@@ -111,7 +111,7 @@ TEST(FileNames, AreOfDaysOrHours) {
     }
 }
 
-TEST(FileNames, TheOldestAreTooMany) {
+TEST(FileNames, TheOldestFilesExpire) {
     std::vector<LogFile> files;
     for (const int day : {2, 0, 1})
         files.push_back(file_at(Rotation::kDaily, kNewYear + day * 86'400));

@@ -62,7 +62,7 @@ std::optional<LogFile> read_file_name(std::string_view name) {
     if (!date.ok()) return std::nullopt;
     const auto days = std::chrono::sys_days(date).time_since_epoch().count();
     auto file = file_at(hourly ? Rotation::kHourly : Rotation::kDaily, days * kDay + *hour * kHour);
-    // Signs, wrong separators and hours after the 23rd give another name.
+    // The round trip rejects signs, wrong separators and hours above 23.
     return file.name == name ? std::optional(std::move(file)) : std::nullopt;
 }
 
@@ -72,23 +72,23 @@ void sort_files(std::vector<LogFile>& files) {
     });
 }
 
-std::vector<LogFile> expired_files(const std::vector<LogFile>& files, std::size_t most) {
-    if (files.size() <= most) return {};
-    return {files.begin() + static_cast<std::ptrdiff_t>(most), files.end()};
+std::vector<LogFile> expired_files(const std::vector<LogFile>& files, std::size_t files_max) {
+    if (files.size() <= files_max) return {};
+    return {files.begin() + static_cast<std::ptrdiff_t>(files_max), files.end()};
 }
 
 Result<std::vector<LogFile>> find_files(const std::string& directory) {
     std::vector<LogFile> files;
     std::error_code error;
-    std::filesystem::directory_iterator at(directory, error);
-    while (!error && at != std::filesystem::directory_iterator()) {
-        if (auto file = read_file_name(at->path().filename().string()))
+    std::filesystem::directory_iterator entry(directory, error);
+    while (!error && entry != std::filesystem::directory_iterator()) {
+        if (auto file = read_file_name(entry->path().filename().string()))
             files.push_back(*std::move(file));
-        at.increment(error);
+        entry.increment(error);
     }
     if (error) {
         return Error{ErrorCode::kIo,
-                     fmt::format("cannot read the folder {}: {}", directory, error.message())};
+                     fmt::format("cannot read the directory {}: {}", directory, error.message())};
     }
     sort_files(files);
     return files;

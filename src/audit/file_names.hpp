@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names of the files of the audit log: one for each day or hour, UTC. Thread safety: pure
-// functions. Units: seconds since 1970.
+// Names the audit log files. There is one file per UTC day or hour.
+// Thread safety: stateless functions.
+// Units: seconds since the Unix epoch.
 #pragma once
 
 #include <cstddef>
@@ -14,9 +15,9 @@
 
 namespace qdrantd::audit {
 
-inline constexpr std::int64_t kSecond = 1'000'000;  // in microseconds, as lines have them
+inline constexpr std::int64_t kSecond = 1'000'000;  // in microseconds, the unit of event times
 
-/// A file has the lines from `begin` until before `end`.
+/// A file holds the lines with a timestamp in [begin, end).
 struct LogFile {
     std::string name;
     std::int64_t begin = 0;
@@ -25,14 +26,14 @@ struct LogFile {
 };
 
 LogFile file_at(Rotation rotation, std::int64_t seconds);
-/// Nothing for files of others.
+/// Returns nullopt if `name` is not the name of an audit log file.
 std::optional<LogFile> read_file_name(std::string_view name);
-/// Newest first.
+/// Sorts newest first.
 void sort_files(std::vector<LogFile>& files);
-/// Those that are too many, the oldest ones. REQUIRES: sorted.
-std::vector<LogFile> expired_files(const std::vector<LogFile>& files, std::size_t most);
+/// Returns all but the newest `files_max` files. REQUIRES: `files` is sorted.
+std::vector<LogFile> expired_files(const std::vector<LogFile>& files, std::size_t files_max);
 
-/// What a folder has, newest first.
+/// Lists the audit log files in `directory`, newest first.
 Result<std::vector<LogFile>> find_files(const std::string& directory);
 
 }  // namespace qdrantd::audit

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files that the audit log is written to: the one of now, and the older ones until they are too
-// many. Thread safety: none; one thread writes. Errors: kIo; the next write tries again.
+// Writes the current audit log file, rotates it and removes expired files.
+// Thread safety: not thread-safe; only the writer thread uses it.
+// Errors: kIo. The next write tries again.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +22,13 @@ class AuditLog::Files {
     Files(const Files&) = delete;
     Files& operator=(const Files&) = delete;
 
-    /// Makes the folder, and opens the file for lines of this time.
+    /// Creates the directory if necessary, and opens the file that covers the time `seconds`.
     Status open(std::int64_t seconds);
-    /// Whether lines of this time belong to the open file.
-    [[nodiscard]] bool takes(std::int64_t seconds) const {
+    /// Whether the open file covers the time `seconds`.
+    [[nodiscard]] bool covers(std::int64_t seconds) const {
         return file_ >= 0 && current_.begin <= seconds && seconds < current_.end;
     }
-    /// Appends whole lines, each with its end. REQUIRES: a file is open.
+    /// Appends complete, newline-terminated lines. REQUIRES: a file is open.
     Status write(std::string_view lines);
     void close();
 
@@ -38,8 +39,8 @@ class AuditLog::Files {
     const Options& options_;
     LogFile current_;
     int file_ = -1;
-    std::uint64_t older_bytes_ = 0;  // of the other files
-    std::uint64_t bytes_ = 0;        // of the open one
+    std::uint64_t older_bytes_ = 0;  // the total size of the other files
+    std::uint64_t bytes_ = 0;        // the size of the open file
 };
 
 }  // namespace qdrantd::audit

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which refused requests get a line of their own: so many a minute, since whoever has no key can be
-// refused as often as he likes. The others are counted, and told of by one line. Thread safety:
-// none. Limits: remembers kAddressesMax addresses. Times are arguments.
+// Rate-limits the audit lines of rejected requests, because a client without a key can cause any
+// number of them. Rejections above the limit are counted and summarized in one line.
+// Thread safety: not thread-safe. The caller supplies the time.
+// Limits: remembers at most kAddressesMax addresses.
 #pragma once
 
 #include <cstddef>
@@ -17,24 +18,24 @@ namespace qdrantd::audit {
 
 class RejectionLimiter {
   public:
-    static constexpr std::uint64_t kLoggedMax = 60;  // within kWindow
+    static constexpr std::uint64_t kLoggedMax = 60;  // per kWindow
     static constexpr Duration kWindow = std::chrono::minutes(1);
     static constexpr std::size_t kAddressesMax = 1000;
 
-    /// Whether the request gets a line. If not, it is counted.
+    /// Returns whether the rejection gets its own line. If not, it is counted as suppressed.
     bool should_log(std::string_view remote, TimePoint now);
-    /// When take() has something to tell; TimePoint::max() while nothing is counted.
+    /// When the summary is due, or TimePoint::max() while nothing is suppressed.
     [[nodiscard]] TimePoint due() const { return due_; }
     [[nodiscard]] std::uint64_t suppressed() const { return suppressed_; }
-    /// What the line says of those counted, which are forgotten with that. REQUIRES: there are any.
+    /// Returns the summary and resets the count. REQUIRES: suppressed() > 0.
     std::string take();
 
   private:
-    TimePoint begin_{};  // of the window
+    TimePoint begin_{};  // the start of the current window
     std::uint64_t logged_ = 0;
     TimePoint due_ = TimePoint::max();
     std::uint64_t suppressed_ = 0;
-    std::unordered_set<std::string> addresses_;  // of those counted
+    std::unordered_set<std::string> addresses_;  // the sources of the suppressed rejections
 };
 
 }  // namespace qdrantd::audit

@@ -19,9 +19,9 @@ namespace {
 
 constexpr std::uint64_t kBlockBytes = 256U << 10;
 
-Error cannot_read(const std::string& path, int reason) {
-    return {reason == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
-            fmt::format("cannot read {}: {}", path, std::strerror(reason))};
+Error cannot_read(const std::string& path, int error_number) {
+    return {error_number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
+            fmt::format("cannot read {}: {}", path, std::strerror(error_number))};
 }
 
 }  // namespace
@@ -29,13 +29,13 @@ Error cannot_read(const std::string& path, int reason) {
 Result<ReverseLineReader> ReverseLineReader::open(const std::string& path) {
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) return cannot_read(path, errno);
-    struct stat facts {};
-    if (::fstat(file, &facts) != 0) {
-        const int reason = errno;
+    struct stat file_stat {};
+    if (::fstat(file, &file_stat) != 0) {
+        const int error_number = errno;
         ::close(file);
-        return cannot_read(path, reason);
+        return cannot_read(path, error_number);
     }
-    return ReverseLineReader(file, path, static_cast<std::uint64_t>(facts.st_size));
+    return ReverseLineReader(file, path, static_cast<std::uint64_t>(file_stat.st_size));
 }
 
 ReverseLineReader::ReverseLineReader(ReverseLineReader&& other) noexcept
@@ -70,12 +70,12 @@ Result<std::optional<std::string_view>> ReverseLineReader::next() {
 Status ReverseLineReader::read_more() {
     const auto bytes = std::min(buffer_offset_, kBlockBytes);
     std::string block(bytes, '\0');
-    for (std::size_t got = 0; got < bytes;) {
-        const auto done = ::pread(file_, block.data() + got, bytes - got,
-                                  static_cast<off_t>(buffer_offset_ - bytes + got));
-        if (done < 0 && errno == EINTR) continue;
-        if (done <= 0) return cannot_read(path_, done < 0 ? errno : EIO);
-        got += static_cast<std::size_t>(done);
+    for (std::size_t filled = 0; filled < bytes;) {
+        const auto count = ::pread(file_, block.data() + filled, bytes - filled,
+                                   static_cast<off_t>(buffer_offset_ - bytes + filled));
+        if (count < 0 && errno == EINTR) continue;
+        if (count <= 0) return cannot_read(path_, count < 0 ? errno : EIO);
+        filled += static_cast<std::size_t>(count);
     }
     buffer_offset_ -= bytes;
     block.append(buffer_, 0, std::min(left_, kLineBytesMax));

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lines of a file, the last one first. What is written to it meanwhile is left out. Thread
-// safety: none. Errors: kNotFound where the file is not there, kIo. Limits: one block and the line
-// that reaches into it are in memory; longer lines than kLineBytesMax come cut.
+// Reads the lines of a file from last to first. Data appended after open() is ignored.
+// Thread safety: not thread-safe.
+// Errors: kNotFound if the file does not exist; kIo.
+// Limits: buffers one block and the line that crosses its boundary. Lines longer than kLineBytesMax
+// may be truncated.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +22,8 @@ class ReverseLineReader {
     ReverseLineReader(ReverseLineReader&& other) noexcept;
     ReverseLineReader& operator=(ReverseLineReader&&) = delete;
 
-    /// Without its end; valid until the next call. Nothing after the first line of the file.
+    /// Returns a line without its newline, or nullopt after the first line of the file. The view is
+    /// valid until the next call.
     Result<std::optional<std::string_view>> next();
 
   private:
@@ -30,9 +33,9 @@ class ReverseLineReader {
 
     int file_;
     std::string path_;
-    std::uint64_t buffer_offset_;  // bytes in front of the buffer
+    std::uint64_t buffer_offset_;  // the file offset of the buffer
     std::string buffer_;
-    std::size_t left_ = 0;  // bytes of the buffer that were not given out
+    std::size_t left_ = 0;  // bytes in the buffer that were not returned yet
     bool ended_ = false;
 };
 

@@ -15,33 +15,34 @@ namespace qdrantd::audit {
 
 namespace {
 
-/// So far lines may stand behind later ones, where the clock was set back.
-constexpr std::int64_t kDisorder = 60 * kSecond;
-/// Lines between two looks at the clock.
-constexpr std::size_t kLookEvery = 1024;
+/// How far timestamps may be out of order in a file after the clock was set back.
+constexpr std::int64_t kClockStepMax = 60 * kSecond;
+/// The number of lines between two deadline checks.
+constexpr std::size_t kDeadlineCheckInterval = 1024;
 
-/// The conditions, as texts that can be compared with those of lines.
-class Condition {
+/// The conditions of a query, formatted so that they can be compared with unparsed lines.
+class LineMatcher {
   public:
-    explicit Condition(const Query& query) {
+    explicit LineMatcher(const Query& query) {
         if (query.from) from_ = format_time(*query.from);
         if (query.to) to_ = format_time(*query.to);
-        if (query.from) oldest_ = format_time(std::max<std::int64_t>(0, *query.from - kDisorder));
+        if (query.from)
+            oldest_ = format_time(std::max<std::int64_t>(0, *query.from - kClockStepMax));
         for (const auto& [name, value] : query.filters)
             fields_.push_back(format_field(name, value));
     }
 
-    [[nodiscard]] bool holds(std::string_view line) const {
+    [[nodiscard]] bool matches(std::string_view line) const {
         const auto time = line_timestamp(line);
         if (time.empty() || time < from_ || (!to_.empty() && time >= to_)) return false;
         const bool has_all = std::all_of(fields_.begin(), fields_.end(), [&](const auto& field) {
             return line.find(field) != std::string_view::npos;
         });
-        // Half a line, of a process that was killed, would spoil the answer.
+        // An incomplete line from a killed process would make the response invalid JSON.
         return has_all && nlohmann::json::accept(line);
     }
-    /// Whether no line in front of this one can be late enough.
-    [[nodiscard]] bool ends_at(std::string_view line) const {
+    /// Whether this line is so old that no earlier line can match.
+    [[nodiscard]] bool is_before_range(std::string_view line) const {
         const auto time = line_timestamp(line);
         return !time.empty() && time < oldest_;
     }
@@ -51,34 +52,33 @@ class Condition {
     std::vector<std::string> fields_;
 };
 
-bool may_have(const LogFile& file, const Query& query) {
+bool overlaps(const LogFile& file, const Query& query) {
     if (query.from && file.end * kSecond <= *query.from) return false;
     return !query.to || file.begin * kSecond < *query.to;
 }
 
-/// What was found so far.
-struct Found {
+struct SearchResult {
     std::vector<std::string> lines;
     std::size_t bytes = 0;
 };
 
-Status search_file(const std::string& path, const Query& query, const Condition& condition,
-                   Deadline deadline, Found& found) {
+Status search_file(const std::string& path, const Query& query, const LineMatcher& matcher,
+                   Deadline deadline, SearchResult& result) {
     QD_ASSIGN(auto lines, ReverseLineReader::open(path));
-    for (std::size_t seen = 0; found.lines.size() < query.limit; ++seen) {
-        if (seen % kLookEvery == 0 && deadline.passed())
-            return Error{ErrorCode::kTimeout, "the audit log could not be searched in time"};
+    for (std::size_t seen = 0; result.lines.size() < query.limit; ++seen) {
+        if (seen % kDeadlineCheckInterval == 0 && deadline.passed())
+            return Error{ErrorCode::kTimeout, "timed out searching the audit log"};
         QD_ASSIGN(const auto line, lines.next());
-        if (!line || condition.ends_at(*line)) break;
-        if (!condition.holds(*line)) continue;
-        found.bytes += line->size() + 1;
-        if (found.bytes > kResultBytesMax) {
-            return Error{ErrorCode::kBadRequest,
-                         fmt::format("the entries found take more than {} bytes: ask for fewer "
-                                     "by `limit`",
-                                     kResultBytesMax)};
+        if (!line || matcher.is_before_range(*line)) break;
+        if (!matcher.matches(*line)) continue;
+        result.bytes += line->size() + 1;
+        if (result.bytes > kResultBytesMax) {
+            return Error{
+                ErrorCode::kBadRequest,
+                fmt::format("the matching audit log entries exceed {} bytes; lower `limit`",
+                            kResultBytesMax)};
         }
-        found.lines.emplace_back(*line);
+        result.lines.emplace_back(*line);
     }
     return {};
 }
@@ -88,28 +88,28 @@ Status search_file(const std::string& path, const Query& query, const Condition&
 Result<std::vector<std::string>> search(const std::string& directory, const Query& query,
                                         Deadline deadline) {
     QD_ASSIGN(const auto files, find_files(directory));
-    const Condition condition(query);
-    Found found;
+    const LineMatcher matcher(query);
+    SearchResult result;
     for (const auto& file : files) {
-        if (found.lines.size() >= query.limit) break;
-        if (!may_have(file, query)) continue;
-        auto searched = search_file(directory + "/" + file.name, query, condition, deadline, found);
-        // Removed since the folder was read: it was too old to be kept.
-        if (!searched.ok() && searched.error().code != ErrorCode::kNotFound)
-            return std::move(searched).error();
+        if (result.lines.size() >= query.limit) break;
+        if (!overlaps(file, query)) continue;
+        auto status = search_file(directory + "/" + file.name, query, matcher, deadline, result);
+        // A file may have expired and been removed since the directory was listed.
+        if (!status.ok() && status.error().code != ErrorCode::kNotFound)
+            return std::move(status).error();
     }
-    return std::move(found.lines);
+    return std::move(result.lines);
 }
 
-std::vector<std::string> merge(std::vector<std::vector<std::string>> found, std::size_t limit) {
-    std::vector<std::string> all;
-    for (auto& lines : found)
-        std::move(lines.begin(), lines.end(), std::back_inserter(all));
-    std::stable_sort(all.begin(), all.end(), [](const std::string& a, const std::string& b) {
+std::vector<std::string> merge(std::vector<std::vector<std::string>> results, std::size_t limit) {
+    std::vector<std::string> merged;
+    for (auto& lines : results)
+        std::move(lines.begin(), lines.end(), std::back_inserter(merged));
+    std::stable_sort(merged.begin(), merged.end(), [](const std::string& a, const std::string& b) {
         return line_timestamp(a) > line_timestamp(b);
     });
-    if (all.size() > limit) all.resize(limit);
-    return all;
+    if (merged.size() > limit) merged.resize(limit);
+    return merged;
 }
 
 std::string encode(const Query& query) {
@@ -129,7 +129,7 @@ Result<Query> decode_query(std::string_view bytes) {
         if (json.contains("to")) query.to = json["to"].get<std::int64_t>();
         return query;
     } catch (const nlohmann::json::exception& error) {
-        return Error{ErrorCode::kFormat, fmt::format("no audit query: {}", error.what())};
+        return Error{ErrorCode::kFormat, fmt::format("malformed audit query: {}", error.what())};
     }
 }
 

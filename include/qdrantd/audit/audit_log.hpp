@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The audit log of this process (docs/security.md): files for each day or hour, and a stream where
-// that is wanted. How to use: open(), record() each request once it was answered, stop() after the
-// last one. Thread safety: all methods. Ownership: owns one thread, which alone writes. Errors:
-// open() gives kIo for a folder that cannot be written to; later ones are logged, and what could
-// not be written counts as lost. Limits: record() never waits; what finds no room in the queue is
-// lost, and counted. Of refused requests, those that are too many for a minute share a line.
+// The audit log of this process (docs/operations/security.md). It writes to daily or hourly files,
+// to a standard stream, or to both.
+// How to use: open() the log, record() each request after its response, and stop() after the last
+// request.
+// Thread safety: all methods are thread-safe.
+// Ownership: owns the thread that does all writing.
+// Errors: open() returns kIo if the directory is not writable. Later errors are logged, and the
+// affected events are counted as lost.
+// Limits: record() never blocks; if the queue is full, it drops the event and counts it as lost.
+// Rejected requests above a per-minute limit are summarized in one line.
 #pragma once
 
 #include <condition_variable>
@@ -32,9 +36,9 @@ struct Options {
     Rotation rotation = Rotation::kDaily;
     std::size_t files_max = 7;  // at least 1
     bool to_files = true;
-    std::FILE* stream = nullptr;   // stdout or stderr; null: none
-    bool trust_forwarded = false;  // for the doors: headers tell the caller's address
-    bool log_api = true;           // for the doors: also of requests that were let in
+    std::FILE* stream = nullptr;   // stdout, stderr, or null for no stream
+    bool trust_forwarded = false;  // take the client address from proxy headers
+    bool log_api = true;           // log the path or gRPC method of authenticated requests too
     std::size_t queue_max = 16384;
 };
 
@@ -46,9 +50,9 @@ class AuditLog {
     AuditLog& operator=(const AuditLog&) = delete;
 
     void record(Event event);
-    /// Returns once all that was noted before is written, or at the deadline.
+    /// Blocks until every event recorded so far is written, or until the deadline.
     void wait_until_written(Deadline deadline);
-    /// Writes what waits; takes nothing any more. May be called more than once.
+    /// Writes the queued events and stops accepting new ones. It is idempotent.
     void stop();
 
     [[nodiscard]] const Options& options() const { return options_; }
@@ -58,31 +62,33 @@ class AuditLog {
     class Files;
     explicit AuditLog(Options options);
     void run();
-    /// REQUIRES: the lock is held; it is let go meanwhile. Until there is something to write.
+    /// Blocks until there is something to write. REQUIRES: the lock is held.
     void wait_for_events(std::unique_lock<std::mutex>& lock);
-    /// REQUIRES: the lock is held. Tells of refused requests that got no line.
+    /// Queues the summaries of suppressed rejections that are due. REQUIRES: the lock is held.
     void add_rejection_summaries();
     /// REQUIRES: the lock is held.
-    void take(Event event);
+    void enqueue(Event event);
     void write(const std::vector<Event>& events);
-    /// Says so in the log, not too often.
+    /// Warns about lost events. The warning is rate-limited unless `at_end` is set.
     void log_lost_events(bool at_end);
 
     const Options options_;
-    std::unique_ptr<Files> files_;  // of the thread; null: there are none
+    std::unique_ptr<Files> files_;  // used by the writer thread only; null without file output
 
-    mutable std::mutex mutex_;  // guards what follows
+    mutable std::mutex mutex_;  // guards the members below
     std::condition_variable work_ready_;
     std::condition_variable written_;
     std::vector<Event> waiting_;
-    std::vector<RejectionLimiter> rejection_limiters_;  // for each access::Proof: nobody uses up the lines of others
-    std::uint64_t accepted_ = 0;         // events that were taken
-    std::uint64_t done_ = 0;          // of them, those that are written
+    /// One per access::AuthMethod, so that anonymous clients cannot use up the limit of
+    /// authenticated ones.
+    std::vector<RejectionLimiter> rejection_limiters_;
+    std::uint64_t accepted_ = 0;  // events that were queued
+    std::uint64_t done_ = 0;      // queued events that the writer has processed
     std::uint64_t lost_ = 0;
     bool flush_requested_ = false;
     bool stopped_ = false;
 
-    // Of the thread.
+    // Only the writer thread uses these members.
     bool failing_ = false;
     std::uint64_t lost_logged_ = 0;
     TimePoint lost_logged_at_{};

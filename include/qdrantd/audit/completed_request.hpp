@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a door knows of a request that it answered, and what the audit log says of it. Thread
-// safety: pure functions. Ownership: texts are borrowed for the call.
+// Converts a request that an API front end has completed into an audit event.
+// Thread safety: pure functions.
+// Ownership: the strings are borrowed for the duration of the call.
 #pragma once
 
 #include <array>
@@ -12,22 +13,22 @@
 namespace qdrantd::audit {
 
 struct CompletedRequest {
-    std::string_view operation;  // empty: recorded only where it was refused
-    std::string_view api;        // the path of REST, or the method of gRPC
+    std::string_view operation;  // if empty, the request is recorded only when rejected
+    std::string_view api;        // the REST path or the gRPC method
     const access::Caller& caller;
     std::string_view collection = {};
-    std::string_view remote = {};     // the address at the other end of the connection
-    std::string_view forwarded = {};  // the header in which a proxy tells whom it speaks for
+    std::string_view remote = {};     // the remote address of the connection
+    std::string_view forwarded = {};  // the client address that a proxy reported
     std::string_view tracing_id = {};
-    std::string_view rejection = {};  // why the caller may not; empty: he may
+    std::string_view rejection = {};  // why access was denied; empty if it was granted
 };
 
-/// Headers whose first one that is there is the tracing id, and those for `forwarded`.
+/// The headers that supply `tracing_id` and `forwarded`. The first one that is present wins.
 inline constexpr std::array<const char*, 3> kTracingHeaders{"x-request-id", "x-tracing-id",
                                                             "traceparent"};
 inline constexpr std::array<const char*, 2> kForwardedHeaders{"forwarded", "x-forwarded-for"};
 
-/// Nothing for what is not recorded.
-std::optional<Event> make_event(const CompletedRequest& answered, const Options& options);
+/// Returns nullopt for a request that is not audited.
+std::optional<Event> make_event(const CompletedRequest& request, const Options& options);
 
 }  // namespace qdrantd::audit
