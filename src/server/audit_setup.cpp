@@ -30,11 +30,11 @@ Result<std::shared_ptr<audit::AuditLog>> open_audit_log(const AuditSettings& set
     auto opened = audit::AuditLog::open(to_audit_options(settings));
     if (!opened.ok()) {
         auto error = std::move(opened).error();
-        error.message = fmt::format("there is no audit log: {} (audit.dir)", error.message);
+        error.message = fmt::format("cannot open the audit log: {} (audit.dir)", error.message);
         return error;
     }
     const bool files = (*opened)->options().to_files;
-    log_info("audit", "recording", "folder={:?}", files ? settings.dir : std::string());
+    log_info("audit", "audit_enabled", "directory={:?}", files ? settings.dir : std::string());
     return std::shared_ptr<audit::AuditLog>(*std::move(opened));
 }
 

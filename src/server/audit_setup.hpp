@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// From settings to the audit log. Thread safety: free functions. Errors: kIo with the setting to
-// look at.
+// Opens the audit log from its settings.
+// Thread safety: stateless functions.
+// Errors: kIo, with the name of the setting to check.
 #pragma once
 
 #include <memory>
@@ -10,7 +11,7 @@
 namespace qdrantd {
 
 audit::Options to_audit_options(const AuditSettings& settings);
-/// Null where it is off.
+/// Returns null if auditing is disabled.
 Result<std::shared_ptr<audit::AuditLog>> open_audit_log(const AuditSettings& settings);
 
 }  // namespace qdrantd

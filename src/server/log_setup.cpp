@@ -13,8 +13,8 @@ namespace qdrantd {
 
 namespace {
 
-std::optional<LogLevel> level_word(std::string_view text) {
-    static constexpr std::array<std::pair<std::string_view, LogLevel>, 6> kWords = {{
+std::optional<LogLevel> parse_level_name(std::string_view text) {
+    static constexpr std::array<std::pair<std::string_view, LogLevel>, 6> kLevelNames = {{
         {"trace", LogLevel::kTrace},
         {"debug", LogLevel::kDebug},
         {"info", LogLevel::kInfo},
@@ -25,7 +25,7 @@ std::optional<LogLevel> level_word(std::string_view text) {
     std::string word(text);
     for (char& c : word)
         c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    for (const auto& [name, level] : kWords) {
+    for (const auto& [name, level] : kLevelNames) {
         if (word == name) return level;
     }
     return std::nullopt;
@@ -43,9 +43,9 @@ std::string_view trim(std::string_view text) {
 
 std::optional<LogLevels> parse_log_levels(std::string_view directives) {
     constexpr std::string_view kProgram = "qdrantd";
-    constexpr std::string_view kOurs = "qdrantd::";
+    constexpr std::string_view kTargetPrefix = "qdrantd::";
     LogLevels levels;
-    std::optional<LogLevel> of_program;
+    std::optional<LogLevel> program_level;
     while (!directives.empty()) {
         const auto comma = std::min(directives.find(','), directives.size());
         const auto item = trim(directives.substr(0, comma));
@@ -53,18 +53,18 @@ std::optional<LogLevels> parse_log_levels(std::string_view directives) {
         if (item.empty()) continue;
         const auto equals = item.rfind('=');
         const bool bare = equals == std::string_view::npos;
-        const auto word = level_word(bare ? item : item.substr(equals + 1));
-        if (!word || equals == 0) return std::nullopt;
+        const auto level = parse_level_name(bare ? item : item.substr(equals + 1));
+        if (!level || equals == 0) return std::nullopt;
         const auto target = item.substr(0, equals);
         if (bare) {
-            levels.level = *word;
+            levels.level = *level;
         } else if (target == kProgram) {
-            of_program = word;
-        } else if (target.starts_with(kOurs)) {
-            levels.targets[std::string(target.substr(kOurs.size()))] = *word;
+            program_level = level;
+        } else if (target.starts_with(kTargetPrefix)) {
+            levels.targets[std::string(target.substr(kTargetPrefix.size()))] = *level;
         }
     }
-    levels.level = of_program.value_or(levels.level);
+    levels.level = program_level.value_or(levels.level);
     return levels;
 }
 
@@ -96,8 +96,8 @@ std::string banner(const ServiceSettings& settings, bool terminal) {
                        settings.host == "127.0.0.1" || settings.host == "::1";
     auto host = local ? std::string("localhost") : settings.host;
     if (!local && host.find(':') != std::string::npos) host = "[" + host + "]";
-    const std::string_view strong = terminal ? "\x1b[1m" : "";
-    const std::string_view plain = terminal ? "\x1b[0m" : "";
+    const std::string_view bold = terminal ? "\x1b[1m" : "";
+    const std::string_view reset = terminal ? "\x1b[0m" : "";
     return fmt::format(
         "{}"
         "             _                 _      _ \n"
@@ -110,7 +110,7 @@ std::string banner(const ServiceSettings& settings, bool terminal) {
         "Version: {}, qdrantd {}\n"
         "REST API at {}://{}:{}\n"
         "\n",
-        strong, plain, kApiVersion, kProgramVersion, settings.enable_tls ? "https" : "http", host,
+        bold, reset, kApiVersion, kProgramVersion, settings.enable_tls ? "https" : "http", host,
         settings.http_port);
 }
 

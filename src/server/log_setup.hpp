@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// From settings to the log, and what the program prints before it logs.
-//
-// Thread safety: all functions. Errors: parse_log_levels() gives none for text that is no level.
+// Configures the log from its settings, and formats the start-up banner.
+// Thread safety: all functions are thread-safe.
+// Errors: parse_log_levels() returns nullopt for an invalid directive.
 #pragma once
 
 #include <optional>
@@ -20,18 +20,18 @@ struct LogLevels {
     bool operator==(const LogLevels&) const = default;
 };
 
-/// Of a comma-separated directive list ("warn,qdrantd::consensus=debug"). For a record the closest
-/// one counts: its target's, then `qdrantd=…`, then the bare level, then INFO. Targets of other
-/// programs ("h2=error") are accepted and name nothing here.
+/// Parses a comma-separated directive list ("warn,qdrantd::consensus=debug"). The most specific
+/// directive applies to a record: its target's, then `qdrantd=…`, then the bare level, then INFO.
+/// Targets of other programs ("h2=error") are accepted and ignored.
 std::optional<LogLevels> parse_log_levels(std::string_view directives);
 
-/// `terminal` tells whether stdout is one. REQUIRES: settings came from load_settings().
+/// `terminal` is true if stdout is a terminal. REQUIRES: `settings` came from load_settings().
 LogOptions to_log_options(const LoggerSettings& settings, bool terminal);
-/// Sets the log of this process up, at first or anew.
+/// Configures or reconfigures the log of this process.
 void setup_log(const LoggerSettings& settings, bool terminal);
 
-/// The lines printed before the first log record: name, versions, where the REST API listens.
-/// Colours on a terminal only.
+/// Returns the lines printed before the first log record: the logo, the versions and the address of
+/// the REST API. Escape sequences are used only on a terminal.
 std::string banner(const ServiceSettings& settings, bool terminal);
 
 }  // namespace qdrantd

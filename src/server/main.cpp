@@ -4,16 +4,16 @@
 
 #include <qdrantd/cli/run.hpp>
 
-#include "server/process/allocation.hpp"
 #include "server/build_commit.hpp"
 #include "server/config/command_line.hpp"
 #include "server/config/config_tree.hpp"
 #include "server/config/settings.hpp"
+#include "server/process/allocation.hpp"
 #include "server/wiring.hpp"
 
-// Read by jemalloc: what is freed goes back to the system within ten seconds, also when no thread
-// asks for memory any more. A huge request must not leave its room behind for good; but under load
-// the same memory is wanted again at once, and fresh pages are dear.
+// jemalloc reads this configuration. Freed memory returns to the operating system within ten
+// seconds, even if no thread allocates, so a huge request does not keep the process large. The
+// delay matters under load, where the memory is reused at once and page faults are expensive.
 extern "C" const char* malloc_conf;
 const char* malloc_conf = "background_thread:true,dirty_decay_ms:10000,muzzy_decay_ms:0";
 

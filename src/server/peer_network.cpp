@@ -21,16 +21,16 @@ namespace qdrantd {
 
 namespace {
 
-/// An election takes at most this many ticks (spec cluster.md §1.3).
+/// An election takes at most this many ticks.
 constexpr std::uint64_t kElectionTicks = 40;
-/// A handover needs one round trip to a voter that has everything.
-constexpr std::chrono::seconds kHandover{2};
+/// A leadership transfer needs one round trip to an up-to-date voter.
+constexpr std::chrono::seconds kLeadershipTransferTimeout{2};
 constexpr std::chrono::seconds kAnnounceCallTimeout{3};
 /// Members that respond may still need this long to gather a majority and elect a leader.
 constexpr std::chrono::seconds kAnnounceElectionWait{60};
 constexpr std::chrono::seconds kLocateInterval{1};
-/// Who runs already answers at once; an address that is gone may be silent.
-constexpr std::chrono::seconds kOwnAddressWait{2};
+/// A running peer responds at once, whereas a stale address may never respond.
+constexpr std::chrono::seconds kProbeTimeout{2};
 
 consensus::ConsensusOptions consensus_options(const ConsensusSettings& settings) {
     consensus::ConsensusOptions options;
@@ -48,27 +48,27 @@ bool sleep_until(Deadline deadline, const std::stop_token& stop) {
     return !stop.stop_requested();
 }
 
-/// Waits for a reply that may come on any thread. The caller may be gone when it comes late.
-template <typename T, typename Ask>
-Result<T> wait_for_reply(Deadline deadline, const std::stop_token& stop, const Ask& ask) {
-    struct Answer {
+/// Waits for a reply from any thread. The state is shared because a late reply outlives the call.
+template <typename T, typename Request>
+Result<T> wait_for_reply(Deadline deadline, const std::stop_token& stop, const Request& request) {
+    struct State {
         std::mutex mutex;
-        std::condition_variable_any come;
+        std::condition_variable_any arrived;
         std::optional<Result<T>> result;
     };
-    auto answer = std::make_shared<Answer>();
-    ask([answer](Result<T> result) {
-        const std::lock_guard lock(answer->mutex);
-        answer->result = std::move(result);
-        answer->come.notify_one();
+    auto state = std::make_shared<State>();
+    request([state](Result<T> result) {
+        const std::lock_guard lock(state->mutex);
+        state->result = std::move(result);
+        state->arrived.notify_one();
     });
-    std::unique_lock lock(answer->mutex);
-    if (answer->come.wait_until(lock, stop, deadline.when(),
-                                [&] { return answer->result.has_value(); })) {
-        return std::move(*answer->result);
+    std::unique_lock lock(state->mutex);
+    if (state->arrived.wait_until(lock, stop, deadline.when(),
+                                  [&] { return state->result.has_value(); })) {
+        return std::move(*state->result);
     }
-    if (stop.stop_requested()) return Error{ErrorCode::kCancelled, "the start was stopped"};
-    return Error{ErrorCode::kTimeout, "no answer in time"};
+    if (stop.stop_requested()) return Error{ErrorCode::kCancelled, "start-up was cancelled"};
+    return Error{ErrorCode::kTimeout, "timed out waiting for consensus"};
 }
 
 }  // namespace
@@ -128,29 +128,30 @@ Result<consensus::Start> PeerNetwork::join(const consensus::Identity& self) {
     options.stop = stop_;
     log_info("daemon", "joining", "peer={} bootstrap={}", self.peer.value,
              fmt::join(plan_.bootstrap, ","));
-    auto answer =
+    auto response =
         p2p::join(plan_.bootstrap, {self.peer, plan_.uri, settings_.cluster.p2p_port}, options);
-    if (!answer.ok()) {
+    if (!response.ok()) {
         return with_context(
             "Can't initialize consensus: Failed to initialize Consensus for new Raft state",
-            answer.error());
+            response.error());
     }
-    const auto mine = answer->uris.find(self.peer);
-    if (mine == answer->uris.end()) {
+    const auto own_entry = response->uris.find(self.peer);
+    if (own_entry == response->uris.end()) {
         return Error{ErrorCode::kInternal,
                      "Can't initialize consensus: Failed to initialize Consensus for new Raft "
-                     "state: the member that answered does not name this peer"};
+                     "state: the join response does not list this peer"};
     }
-    auto uri = mine->second;
+    auto uri = own_entry->second;
     // Without --uri, the address is known only now that this peer is already a member.
     if (certificates_ && plan_.uri.empty())
         QD_TRY(check_own_certificate(settings_, *certificates_, uri, false));
-    return consensus::Start(consensus::Join{*std::move(answer), std::move(uri)});
+    return consensus::Start(consensus::Join{*std::move(response), std::move(uri)});
 }
 
 Result<consensus::Start> PeerNetwork::consensus_start(const consensus::MetaStore& store) {
     const auto& self = store.identity();
-    const StoredPeerState stored{store.has_raft_state(), self.uri, store.state().collections().size()};
+    const StoredPeerState stored{store.has_raft_state(), self.uri,
+                                 store.state().collections().size()};
     QD_ASSIGN(plan_, plan_start(settings_.cluster, stored));
     if (certificates_) {
         const bool joining = plan_.kind == StartPlan::Kind::kJoin;
@@ -163,18 +164,19 @@ Result<consensus::Start> PeerNetwork::consensus_start(const consensus::MetaStore
         case StartPlan::Kind::kJoin:
             return join(self);
         case StartPlan::Kind::kRestart:
-            if (p2p::is_duplicate_running(self, dial_options(), kOwnAddressWait, stop_)) {
-                return Error{ErrorCode::kPreconditionFailed,
-                             fmt::format("Peer {} is running already, at {}: this storage folder "
-                                         "is a copy of its own. Start a new peer with an empty "
-                                         "storage folder.",
-                                         self.peer.value, self.uri)};
+            if (p2p::is_duplicate_running(self, dial_options(), kProbeTimeout, stop_)) {
+                return Error{
+                    ErrorCode::kPreconditionFailed,
+                    fmt::format(
+                        "Peer {} is running already, at {}: this storage directory is a copy of "
+                        "that peer's. Start a new peer with an empty storage directory.",
+                        self.peer.value, self.uri)};
             }
             return consensus::Start(consensus::Restart{});
         case StartPlan::Kind::kReinit:
             return consensus::Start(consensus::Reinit{plan_.uri});
     }
-    return Error{ErrorCode::kInternal, "unknown start"};
+    return Error{ErrorCode::kInternal, "unknown kind of start plan"};
 }
 
 Result<cluster::ClusterOptions::Opened> PeerNetwork::open_consensus(
@@ -206,14 +208,14 @@ Status PeerNetwork::serve(cluster::Node& node) {
     options.self = identity.peer;
     options.cluster_id = identity.cluster_id;
     options.call_timeout = std::chrono::milliseconds(settings_.cluster.grpc_timeout_ms);
-    auto door = p2p::Server::start(std::move(options), *handler_, &node.call_handler());
-    if (!door.ok()) {
-        auto error = std::move(door).error();
+    auto started = p2p::Server::start(std::move(options), *handler_, &node.call_handler());
+    if (!started.ok()) {
+        auto error = std::move(started).error();
         error.message += " (cluster.p2p.port, cluster.p2p.host)";
         return error;
     }
-    peer_server_ = *std::move(door);
-    // Dials the others, who dial back at once.
+    peer_server_ = *std::move(started);
+    // Setting the identity dials the other peers, which dial back at once.
     auto self = identity;
     if (plan_.announce) self.uri = plan_.uri;
     if (auto uri = p2p::PeerUri::parse(self.uri); !settings_.cluster.uri && uri.ok()) {
@@ -221,7 +223,7 @@ Status PeerNetwork::serve(cluster::Node& node) {
         self.uri = uri->text();
     }
     channels_->set_identity(self);
-    log_info("daemon", "peer", "id={} cluster={} p2p_port={} leader_expected_within_ms={}",
+    log_info("daemon", "peer_started", "id={} cluster={} p2p_port={} leader_expected_within_ms={}",
              identity.peer.value, identity.cluster_id, peer_server_->port(),
              kElectionTicks * settings_.cluster.consensus.tick_period_ms);
     return {};
@@ -232,7 +234,7 @@ std::map<PeerId, std::string> PeerNetwork::locate_members(const std::stop_token&
     const auto published = consensus.published();
     const auto& known = published->state.peers();
     auto found = p2p::locate(known, settings_.cluster.bootstrap, consensus.status().identity,
-                             dial_options(), kOwnAddressWait, stop);
+                             dial_options(), kProbeTimeout, stop);
     for (const auto& [peer, uri] : found) {
         if (uri != known.at(peer))
             log_info("daemon", "peer_located", "peer={} uri={}", peer.value, uri);
@@ -279,8 +281,8 @@ Status PeerNetwork::announce() {
     const auto election_timeout = Deadline::after(kAnnounceElectionWait);
     for (;;) {
         const auto found = locate_members(stop_);
-        auto told = p2p::announce(found, self, options);
-        if (told.ok()) return {};
+        auto announced = p2p::announce(found, self, options);
+        if (announced.ok()) return {};
         // A peer that knows no other address can still be found by the members, or be the only one.
         const auto round = Deadline::after(kLocateInterval);
         const auto proposed = wait_for_reply<bool>(round, stop_, [&](Reply<bool> reply) {
@@ -291,7 +293,7 @@ Status PeerNetwork::announce() {
             return Error{ErrorCode::kCancelled, "the start was stopped"};
         if (timeout.passed() && (found.empty() || election_timeout.passed())) {
             exit_status_ = kStartFailureExitCode;
-            return told;
+            return announced;
         }
     }
 }
@@ -299,10 +301,12 @@ Status PeerNetwork::announce() {
 void PeerNetwork::transfer_leadership() {
     auto* consensus = consensus_.load();
     if (consensus == nullptr) return;
-    const auto deadline = Deadline::after(kHandover);
-    const auto done = wait_for_reply<bool>(
+    const auto deadline = Deadline::after(kLeadershipTransferTimeout);
+    const auto transferred = wait_for_reply<bool>(
         deadline, {}, [&](Reply<bool> reply) { consensus->step_down(deadline, std::move(reply)); });
-    if (!done.ok()) log_info("daemon", "no_handover", "reason=\"{}\"", done.error().message);
+    if (!transferred.ok())
+        log_info("daemon", "leadership_transfer_failed", "reason=\"{}\"",
+                 transferred.error().message);
 }
 
 void PeerNetwork::stop() {

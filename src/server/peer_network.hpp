@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What makes this process a peer of a cluster: how it starts, its connections to other peers and
-// the door that it opens for them. How to use: hand cluster_options() to Node::open(), serve() the
-// opened node, announce() a changed address; transfer_leadership(), stop the node, stop().
-// Thread safety: none; called from main. Ownership: owns connections and door; borrows the node
-// from serve() to stop().
-// Errors: a start that the settings or the other peers make impossible ends the process with
-// kStartFailureExitCode; exit_status() says which status an error is to have.
+// Makes this process a peer of a cluster: starts consensus, and runs the connections to other peers
+// and the peer-to-peer RPC server.
+// How to use: pass cluster_options() to Node::open(), then call serve() and announce(). To shut
+// down, call transfer_leadership(), stop the node, and call stop().
+// Thread safety: not thread-safe; only the main thread uses it.
+// Ownership: owns the connections and the RPC server; borrows the node from serve() to stop().
+// Errors: exit_status() is the process exit status for the last error. It is kStartFailureExitCode
+// if the settings or the other peers prevent the start.
 #pragma once
 
 #include <atomic>
@@ -27,28 +28,28 @@ namespace qdrantd {
 
 class PeerNetwork {
   public:
-    /// As the public program ends when consensus cannot be started; tools look for it.
+    /// Qdrant exits with this status when consensus cannot start, and tools check for it.
     static constexpr int kStartFailureExitCode = 101;
 
-    /// REQUIRES: cluster mode is on. `certificates`: used where peers speak TLS.
-    /// Joining and announcing end with kCancelled once `stop` is requested.
+    /// REQUIRES: cluster mode is enabled. `certificates` are used if peers use TLS.
+    /// Joining and announcing fail with kCancelled once `stop` is requested.
     PeerNetwork(const Settings& settings, std::shared_ptr<const net::Certificates> certificates,
                 std::stop_token stop);
     ~PeerNetwork();
     PeerNetwork(const PeerNetwork&) = delete;
     PeerNetwork& operator=(const PeerNetwork&) = delete;
 
-    /// Refers to this object, which must outlive the node.
+    /// The options refer to this object, which must outlive the node.
     cluster::ClusterOptions cluster_options();
-    /// Opens the door for other peers.
+    /// Starts the peer-to-peer RPC server.
     Status serve(cluster::Node& node);
-    /// Tells the members of a changed address and returns once the change is committed. After a
+    /// Announces a changed address to the members and returns once the change is committed. After a
     /// restart it also starts the search for members whose addresses have changed.
     /// REQUIRES: the node is started.
     Status announce();
     [[nodiscard]] int exit_status() const { return exit_status_; }
 
-    /// Hands leadership over, if this peer has it and another can take it.
+    /// Transfers Raft leadership if this peer is the leader and another voter can take it.
     void transfer_leadership();
     /// REQUIRES: the node is stopped, or was never opened.
     void stop();
@@ -61,18 +62,19 @@ class PeerNetwork {
     [[nodiscard]] p2p::DialOptions dial_options() const;
     /// Returns the members that respond, and redirects the connections to where they were found.
     std::map<PeerId, std::string> locate_members(const std::stop_token& stop);
-    /// Repeats the search until there is a leader and the address book is right.
+    /// Repeats the search until there is a leader and the recorded addresses are current.
     void follow_moved_members(const std::stop_token& stop);
 
     const Settings& settings_;
-    const std::shared_ptr<const net::Certificates> certificates_;  // null: no TLS between peers
+    const std::shared_ptr<const net::Certificates> certificates_;  // null if peers do not use TLS
     const std::stop_token stop_;
     StartPlan plan_;
     const p2p::SinglePoller poller_;
     std::unique_ptr<p2p::Channels> channels_;
     std::unique_ptr<p2p::PeerHandler> handler_;
     std::unique_ptr<p2p::Server> peer_server_;
-    /// The node's, from serve() to stop(); told of lost messages on the connections' thread.
+    /// Borrowed from the node between serve() and stop(). It is atomic because the connection
+    /// thread reports reachability through it.
     std::atomic<consensus::Consensus*> consensus_ = nullptr;
     std::jthread locator_;
     int exit_status_ = 1;

@@ -11,50 +11,52 @@ namespace {
 
 std::string format_name(LogFormat format) { return format == LogFormat::kJson ? "json" : "text"; }
 
-Error no_such(std::string_view name, const std::string& value, std::string_view expected) {
+Error invalid_value(std::string_view name, const std::string& value, std::string_view expected) {
     return {ErrorCode::kBadRequest,
             fmt::format("`{}`: expected {}, found `{}`", name, expected, value)};
 }
 
-Status take_level(std::string_view name, const std::optional<std::string>& from,
-                  std::string& into) {
-    if (!from) return {};
-    if (!parse_log_levels(*from))
-        return no_such(name, *from, "a level such as INFO or debug,target=trace");
-    into = *from;
+Status update_level(std::string_view name, const std::optional<std::string>& requested,
+                    std::string& out) {
+    if (!requested) return {};
+    if (!parse_log_levels(*requested))
+        return invalid_value(name, *requested, "a level such as INFO or debug,target=trace");
+    out = *requested;
     return {};
 }
 
-Status take_format(std::string_view name, const std::optional<std::string>& from, LogFormat& into) {
-    if (!from) return {};
-    if (*from != "text" && *from != "json") return no_such(name, *from, "text or json");
-    into = *from == "json" ? LogFormat::kJson : LogFormat::kText;
+Status update_format(std::string_view name, const std::optional<std::string>& requested,
+                     LogFormat& out) {
+    if (!requested) return {};
+    if (*requested != "text" && *requested != "json")
+        return invalid_value(name, *requested, "text or json");
+    out = *requested == "json" ? LogFormat::kJson : LogFormat::kText;
     return {};
 }
 
 }  // namespace
 
-Result<LoggerSettings> apply_log_config(LoggerSettings settings, const rest::LogConfig& wanted) {
-    QD_TRY(take_level("log_level", wanted.log_level, settings.log_level));
-    QD_TRY(take_format("format", wanted.format, settings.format));
-    if (wanted.color) {
-        const auto& color = *wanted.color;
+Result<LoggerSettings> apply_log_config(LoggerSettings settings, const rest::LogConfig& update) {
+    QD_TRY(update_level("log_level", update.log_level, settings.log_level));
+    QD_TRY(update_format("format", update.format, settings.format));
+    if (update.color) {
+        const auto& color = *update.color;
         if (color != "auto" && color != "true" && color != "false")
-            return no_such("color", color, "auto, true or false");
+            return invalid_value("color", color, "auto, true or false");
         settings.color = color == "auto"   ? ColorMode::kAuto
                          : color == "true" ? ColorMode::kAlways
                                            : ColorMode::kNever;
     }
-    const auto& file = wanted.on_disk;
+    const auto& file = update.on_disk;
     auto& on_disk = settings.on_disk;
-    QD_TRY(take_level("on_disk.log_level", file.log_level, on_disk.log_level));
-    QD_TRY(take_format("on_disk.format", file.format, on_disk.format));
+    QD_TRY(update_level("on_disk.log_level", file.log_level, on_disk.log_level));
+    QD_TRY(update_format("on_disk.format", file.format, on_disk.format));
     on_disk.buffer_size_bytes = file.buffer_size_bytes.value_or(on_disk.buffer_size_bytes);
     on_disk.enabled = file.enabled.value_or(on_disk.enabled);
     if (on_disk.enabled && on_disk.log_file.value_or("").empty()) {
         return Error{ErrorCode::kBadRequest,
-                     "there is no file for the log: logger.on_disk.log_file is set by the "
-                     "configuration alone"};
+                     "cannot enable file logging: logger.on_disk.log_file is not set, and it can "
+                     "only be set in the configuration"};
     }
     return settings;
 }
@@ -70,9 +72,9 @@ rest::LogConfig RuntimeLogControl::config() const {
              file.buffer_size_bytes}};
 }
 
-Status RuntimeLogControl::change(const rest::LogConfig& wanted) {
+Status RuntimeLogControl::change(const rest::LogConfig& update) {
     const std::lock_guard lock(mutex_);
-    QD_ASSIGN(settings_, apply_log_config(settings_, wanted));
+    QD_ASSIGN(settings_, apply_log_config(settings_, update));
     setup_log(settings_, terminal_);
     log_info("daemon", "log_changed", "level={:?}", settings_.log_level);
     return {};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The log of this process as its API shows and changes it. Thread safety: all methods. Errors: see
-// rest::LogControl.
+// Lets the REST API read and change the log configuration at run time.
+// Thread safety: all methods are thread-safe.
+// Errors: see rest::LogControl.
 #pragma once
 
 #include <mutex>
@@ -13,12 +14,12 @@ namespace qdrantd {
 
 class RuntimeLogControl final : public rest::LogControl {
   public:
-    /// `terminal` tells whether stdout is one.
+    /// `terminal` is true if stdout is a terminal.
     RuntimeLogControl(LoggerSettings settings, bool terminal)
         : settings_(std::move(settings)), terminal_(terminal) {}
 
     [[nodiscard]] rest::LogConfig config() const override;
-    Status change(const rest::LogConfig& wanted) override;
+    Status change(const rest::LogConfig& update) override;
 
   private:
     mutable std::mutex mutex_;
@@ -26,7 +27,7 @@ class RuntimeLogControl final : public rest::LogControl {
     const bool terminal_;
 };
 
-/// What is set in `wanted` replaces the same in `settings`.
-Result<LoggerSettings> apply_log_config(LoggerSettings settings, const rest::LogConfig& wanted);
+/// Returns `settings` with every field that is set in `update` replaced.
+Result<LoggerSettings> apply_log_config(LoggerSettings settings, const rest::LogConfig& update);
 
 }  // namespace qdrantd

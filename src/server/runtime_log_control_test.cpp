@@ -6,14 +6,14 @@
 namespace qdrantd {
 namespace {
 
-TEST(RuntimeLogControl, AChangeReplacesWhatItNames) {
+TEST(RuntimeLogControl, UpdateReplacesOnlyTheFieldsItSets) {
     LoggerSettings settings;
     settings.on_disk.log_file = "x.log";
-    rest::LogConfig wanted;
-    wanted.log_level = "warn,qdrantd::rest=debug";
-    wanted.on_disk.enabled = true;
-    wanted.on_disk.format = "json";
-    const auto changed = apply_log_config(settings, wanted);
+    rest::LogConfig update;
+    update.log_level = "warn,qdrantd::rest=debug";
+    update.on_disk.enabled = true;
+    update.on_disk.format = "json";
+    const auto changed = apply_log_config(settings, update);
     ASSERT_TRUE(changed.ok()) << describe(changed.error());
     EXPECT_EQ(changed->log_level, "warn,qdrantd::rest=debug");
     EXPECT_EQ(changed->format, LogFormat::kText);
@@ -21,9 +21,9 @@ TEST(RuntimeLogControl, AChangeReplacesWhatItNames) {
     EXPECT_TRUE(changed->on_disk.enabled);
 }
 
-TEST(RuntimeLogControl, WordsThatAreNoneChangeNothing) {
-    const auto refused = [](const rest::LogConfig& wanted) {
-        const auto changed = apply_log_config({}, wanted);
+TEST(RuntimeLogControl, RejectsInvalidValues) {
+    const auto error_of = [](const rest::LogConfig& update) {
+        const auto changed = apply_log_config({}, update);
         return changed.ok() ? std::string() : changed.error().message;
     };
     rest::LogConfig level, format, color, file;
@@ -31,11 +31,11 @@ TEST(RuntimeLogControl, WordsThatAreNoneChangeNothing) {
     format.on_disk.format = "xml";
     color.color = "red";
     file.on_disk.enabled = true;
-    EXPECT_NE(refused(level).find("`log_level`"), std::string::npos);
-    EXPECT_NE(refused(format).find("`on_disk.format`"), std::string::npos);
-    EXPECT_NE(refused(color).find("`color`"), std::string::npos);
-    EXPECT_NE(refused(file).find("logger.on_disk.log_file"), std::string::npos);
-    EXPECT_EQ(refused({}), "");
+    EXPECT_NE(error_of(level).find("`log_level`"), std::string::npos);
+    EXPECT_NE(error_of(format).find("`on_disk.format`"), std::string::npos);
+    EXPECT_NE(error_of(color).find("`color`"), std::string::npos);
+    EXPECT_NE(error_of(file).find("logger.on_disk.log_file"), std::string::npos);
+    EXPECT_EQ(error_of({}), "");
 }
 
 }  // namespace

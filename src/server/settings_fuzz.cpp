@@ -12,10 +12,11 @@ namespace qdrantd {
 
 QD_FUZZ_TARGET(settings_fuzz) {
     namespace fs = std::filesystem;
-    const auto directory = fs::temp_directory_path() / ("settings_fuzz." + std::to_string(::getpid()));
+    const auto directory =
+        fs::temp_directory_path() / ("settings_fuzz." + std::to_string(::getpid()));
     fs::create_directories(directory / "config");
     std::ofstream(directory / "config" / "config.yaml", std::ios::binary) << input;
-    // The first line is a variable, too.
+    // The first line also serves as an environment variable.
     const auto line = input.substr(0, input.find('\n'));
     const auto equals = std::min(line.find('='), line.size());
     const Environment variables{{"QDRANT__" + std::string(line.substr(0, equals)),

@@ -24,14 +24,13 @@ Result<StartPlan> plan_start(const ClusterSettings& settings, const StoredPeerSt
         if (uri.empty()) return without_uri();
         return StartPlan{stored.has_raft_state ? Kind::kReinit : Kind::kBootstrap, uri, false, {}};
     }
-    // A cluster has its own collections, and the names may be the same.
+    // The names of standalone collections could collide with those of the cluster.
     if (!stored.has_raft_state && stored.collections > 0) {
-        return Error{
-            ErrorCode::kPreconditionFailed,
-            fmt::format("This storage holds {} collection{} of a standalone server, which cannot "
-                        "join a cluster. Start without --bootstrap to make it the first peer of a "
-                        "new cluster, or use an empty storage folder.",
-                        stored.collections, stored.collections == 1 ? "" : "s")};
+        return Error{ErrorCode::kPreconditionFailed,
+                     fmt::format("This storage holds {} collection{} of a standalone server, which "
+                                 "cannot join a cluster. Start without --bootstrap to make it the "
+                                 "first peer of a new cluster, or use an empty storage directory.",
+                                 stored.collections, stored.collections == 1 ? "" : "s")};
     }
     return StartPlan{Kind::kJoin, uri, false, settings.bootstrap};
 }

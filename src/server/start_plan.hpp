@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a peer of a cluster starts: from its settings and what its disk holds (spec cluster.md §1).
-// Thread safety: pure functions. Errors: kPreconditionFailed with the whole text for the operator;
-// the process then ends with status 101.
+// Decides how a peer starts, from its settings and its persisted state.
+// Thread safety: pure functions.
+// Errors: kPreconditionFailed with a complete message for the operator. The process then exits with
+// status 101.
 #pragma once
 
 #include <cstddef>
@@ -15,23 +16,24 @@
 
 namespace qdrantd {
 
-/// What the disk tells.
+/// The persisted state that affects how a peer starts.
 struct StoredPeerState {
     bool has_raft_state = false;
-    std::string uri;              // as last announced; empty: never
-    std::size_t collections = 0;  // that this process had alone
+    std::string uri;              // the last announced URI; empty if there is none
+    std::size_t collections = 0;  // the number of collections in the storage directory
 };
 
 struct StartPlan {
     enum class Kind : std::uint8_t {
-        kBootstrap,    // the first peer of a new cluster
-        kJoin,     // ask a member to be taken in; also what --reinit with --bootstrap does
-        kRestart,  // go on as the member that the disk tells of
-        kReinit,   // the only voter of a cluster that knows only this peer
+        kBootstrap,  // the first peer of a new cluster
+        kJoin,       // join through a member; also used for --reinit with --bootstrap
+        kRestart,    // resume as the member that the persisted state describes
+        kReinit,     // become the only voter of a single-peer cluster
     };
     Kind kind = Kind::kRestart;
-    std::string uri;  // of this peer; empty: derived by the member that takes it in, or unchanged
-    /// The address is not the one that others know: they are told before this peer serves.
+    /// This peer's URI; if empty, it is unchanged or the member that admits this peer infers it.
+    std::string uri;
+    /// The URI has changed, and must be announced to the other peers before this peer serves.
     bool announce = false;
     std::vector<std::string> bootstrap;  // for kJoin
     bool operator==(const StartPlan&) const = default;

@@ -10,68 +10,70 @@ namespace {
 
 using Kind = StartPlan::Kind;
 
-const std::string kMine = "http://me:6335/";
-const std::vector<std::string> kOthers = {"http://a:6335/", "http://b:6335/"};
+const std::string kOwnUri = "http://me:6335/";
+const std::vector<std::string> kMemberUris = {"http://a:6335/", "http://b:6335/"};
 
 ClusterSettings settings(std::string uri, std::vector<std::string> bootstrap, bool reinit = false) {
-    ClusterSettings made;
-    made.enabled = true;
-    if (!uri.empty()) made.uri = std::move(uri);
-    made.bootstrap = std::move(bootstrap);
-    made.reinit = reinit;
-    return made;
+    ClusterSettings result;
+    result.enabled = true;
+    if (!uri.empty()) result.uri = std::move(uri);
+    result.bootstrap = std::move(bootstrap);
+    result.reinit = reinit;
+    return result;
 }
 
-StartPlan planned(const ClusterSettings& wanted, const StoredPeerState& stored) {
-    const auto plan = plan_start(wanted, stored);
+StartPlan planned(const ClusterSettings& config, const StoredPeerState& stored) {
+    const auto plan = plan_start(config, stored);
     EXPECT_TRUE(plan.ok()) << plan.error().message;
     return plan.ok() ? *plan : StartPlan{};
 }
 
 const StoredPeerState kEmpty;
-const StoredPeerState kMember{true, kMine, 0};
-const StoredPeerState kAlone{false, "", 3};
+const StoredPeerState kMember{true, kOwnUri, 0};
+const StoredPeerState kStandalone{false, "", 3};
 
 TEST(StartPlanTest, FirstPeerNeedsItsUri) {
-    EXPECT_EQ(planned(settings(kMine, {}), kEmpty), (StartPlan{Kind::kBootstrap, kMine, false, {}}));
-    const auto refused = plan_start(settings("", {}), kEmpty);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().message, "First peer should specify its uri.");
+    EXPECT_EQ(planned(settings(kOwnUri, {}), kEmpty),
+              (StartPlan{Kind::kBootstrap, kOwnUri, false, {}}));
+    const auto rejected = plan_start(settings("", {}), kEmpty);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().message, "First peer should specify its uri.");
 }
 
-TEST(StartPlanTest, StandaloneDataFoundsAClusterAndDoesNotJoinOne) {
-    EXPECT_EQ(planned(settings(kMine, {}), kAlone).kind, Kind::kBootstrap);
-    const auto refused = plan_start(settings(kMine, kOthers), kAlone);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_NE(refused.error().message.find("holds 3 collections of a standalone server"),
+TEST(StartPlanTest, StandaloneDataBootstrapsAClusterButCannotJoinOne) {
+    EXPECT_EQ(planned(settings(kOwnUri, {}), kStandalone).kind, Kind::kBootstrap);
+    const auto rejected = plan_start(settings(kOwnUri, kMemberUris), kStandalone);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_NE(rejected.error().message.find("holds 3 collections of a standalone server"),
               std::string::npos);
 }
 
 TEST(StartPlanTest, JoinsWithAndWithoutItsUri) {
-    EXPECT_EQ(planned(settings(kMine, kOthers), kEmpty),
-              (StartPlan{Kind::kJoin, kMine, false, kOthers}));
-    EXPECT_EQ(planned(settings("", kOthers), kEmpty), (StartPlan{Kind::kJoin, "", false, kOthers}));
-    // There is nothing to rebuild.
-    EXPECT_EQ(planned(settings("", kOthers, true), kEmpty).kind, Kind::kJoin);
+    EXPECT_EQ(planned(settings(kOwnUri, kMemberUris), kEmpty),
+              (StartPlan{Kind::kJoin, kOwnUri, false, kMemberUris}));
+    EXPECT_EQ(planned(settings("", kMemberUris), kEmpty),
+              (StartPlan{Kind::kJoin, "", false, kMemberUris}));
+    // Without Raft state, --reinit has no effect.
+    EXPECT_EQ(planned(settings("", kMemberUris, true), kEmpty).kind, Kind::kJoin);
 }
 
-TEST(StartPlanTest, RestartIgnoresBootstrapAndTellsAChangedUri) {
-    EXPECT_EQ(planned(settings(kMine, kOthers), kMember),
-              (StartPlan{Kind::kRestart, kMine, false, {}}));
+TEST(StartPlanTest, RestartIgnoresBootstrapAndAnnouncesAChangedUri) {
+    EXPECT_EQ(planned(settings(kOwnUri, kMemberUris), kMember),
+              (StartPlan{Kind::kRestart, kOwnUri, false, {}}));
     EXPECT_EQ(planned(settings("", {}), kMember), (StartPlan{Kind::kRestart, "", false, {}}));
     EXPECT_EQ(planned(settings("http://new:6335/", {}), kMember),
               (StartPlan{Kind::kRestart, "http://new:6335/", true, {}}));
 }
 
-TEST(StartPlanTest, ReinitHasTwoForms) {
-    EXPECT_EQ(planned(settings(kMine, {}, true), kMember),
-              (StartPlan{Kind::kReinit, kMine, false, {}}));
-    EXPECT_EQ(planned(settings(kMine, kOthers, true), kMember),
-              (StartPlan{Kind::kJoin, kMine, false, kOthers}));
+TEST(StartPlanTest, ReinitRejoinsOrFormsASinglePeerCluster) {
+    EXPECT_EQ(planned(settings(kOwnUri, {}, true), kMember),
+              (StartPlan{Kind::kReinit, kOwnUri, false, {}}));
+    EXPECT_EQ(planned(settings(kOwnUri, kMemberUris, true), kMember),
+              (StartPlan{Kind::kJoin, kOwnUri, false, kMemberUris}));
     EXPECT_FALSE(plan_start(settings("", {}, true), kMember).ok());
 }
 
-TEST(PeerUriTest, HasOneForm) {
+TEST(PeerUriTest, NormalizesValidUrisAndRejectsOthers) {
     for (const auto* text : {"http://a:6335", "http://a:6335/", "http://a", "a:6335"}) {
         const auto parsed = parse_peer_uri(text, false);
         ASSERT_TRUE(parsed.ok()) << text;
@@ -86,10 +88,10 @@ TEST(PeerUriTest, HasOneForm) {
     }
 }
 
-TEST(PeerUriTest, TlsGivesItsSchemeWhereNoneIsNamed) {
+TEST(PeerUriTest, DefaultsToHttpsWithTls) {
     EXPECT_EQ(*parse_peer_uri("a", true), "https://a:6335/");
     EXPECT_EQ(*parse_peer_uri("HTTPS://a:1", true), "https://a:1/");
-    // The address of a cluster that had none before.
+    // An explicit http URI stays valid, because it may predate the cluster's switch to TLS.
     EXPECT_EQ(*parse_peer_uri("http://a", true), "http://a:6335/");
 }
 

@@ -12,22 +12,23 @@ namespace qdrantd {
 
 Result<std::shared_ptr<net::Certificates>> load_certificates(const Settings& settings) {
     const auto& tls = settings.tls;
-    const bool of_clients = settings.service.verify_https_client_certificate;
-    const bool of_peers = settings.cluster.enabled && settings.cluster.p2p_enable_tls;
-    const bool for_clients = settings.service.enable_tls;
+    const bool verify_clients = settings.service.verify_https_client_certificate;
+    const bool peer_tls = settings.cluster.enabled && settings.cluster.p2p_enable_tls;
+    const bool client_tls = settings.service.enable_tls;
     const auto ttl = tls.cert_ttl_sec ? fmt::format(" (TTL: {})", *tls.cert_ttl_sec) : "";
-    for (const auto* door : {"REST", "gRPC"}) {
+    for (const auto* api_name : {"REST", "gRPC"}) {
         log_info("daemon",
-                 for_clients ? fmt::format("TLS enabled for {} API{}", door, ttl)
-                             : fmt::format("TLS disabled for {} API", door),
+                 client_tls ? fmt::format("TLS enabled for {} API{}", api_name, ttl)
+                            : fmt::format("TLS disabled for {} API", api_name),
                  "");
     }
-    if (!for_clients && !of_peers) return std::shared_ptr<net::Certificates>();
+    if (!client_tls && !peer_tls) return std::shared_ptr<net::Certificates>();
     net::CertificateOptions options;
     options.certificate = {"tls.cert", tls.cert};
     options.key = {"tls.key", tls.key};
-    if (of_clients || of_peers) options.ca_certificates = {"tls.ca_cert", tls.ca_cert.value_or("")};
-    options.require_client_certificate = of_clients;
+    if (verify_clients || peer_tls)
+        options.ca_certificates = {"tls.ca_cert", tls.ca_cert.value_or("")};
+    options.require_client_certificate = verify_clients;
     QD_ASSIGN(auto certificates, net::Certificates::load(std::move(options)));
     if (tls.cert_ttl_sec) certificates->reload_every(std::chrono::seconds(*tls.cert_ttl_sec));
     return certificates;
@@ -51,7 +52,7 @@ net::TlsClientConfig to_tls_client_config(const Settings& settings) {
     net::TlsClientConfig trust;
     std::error_code ignored;
     const auto& path = settings.tls.ca_cert;
-    // By default it is named, and need not be there.
+    // The setting has a default path, and that file need not exist.
     if (path && std::filesystem::exists(*path, ignored)) trust.ca_certificates = *path;
     return trust;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files of the section `tls` as the modules take them. Thread safety: none; called from main.
-// Errors: of load_certificates() one that names the setting and its file.
+// Loads the certificates of the `tls` settings and derives the TLS client configurations.
+// Thread safety: not thread-safe; only the main thread uses it.
+// Errors: an error of load_certificates() names the setting and its file.
 #pragma once
 
 #include <memory>
@@ -13,7 +14,7 @@
 
 namespace qdrantd {
 
-/// Of this server, for clients and peers; null where neither speaks TLS.
+/// Loads this server's certificates. Returns null if neither clients nor peers use TLS.
 Result<std::shared_ptr<net::Certificates>> load_certificates(const Settings& settings);
 
 /// Logs every reason why other peers would reject this peer's certificate at `uri`, which is empty
@@ -23,9 +24,10 @@ Result<std::shared_ptr<net::Certificates>> load_certificates(const Settings& set
 Status check_own_certificate(const Settings& settings, const net::Certificates& certificates,
                              const std::string& uri, bool joining);
 
-/// For calls to other servers.
+/// The configuration for outgoing requests to other servers.
 net::TlsClientConfig to_tls_client_config(const Settings& settings);
-/// For downloads, whose servers may be of the same owner.
+/// The configuration for snapshot downloads. If this server requires client certificates, it also
+/// presents its own, because the source may be a server with the same settings.
 net::TlsClientConfig to_download_tls_config(const Settings& settings);
 
 }  // namespace qdrantd

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the program calls itself.
+// The version numbers that the server reports.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace qdrantd {
 
-/// The release whose public API this server speaks; clients compare it with their own.
+/// The Qdrant release whose API this server implements. Clients compare it with their own.
 inline constexpr std::string_view kApiVersion = "1.20.3";
 /// The release of this program, from the top CMakeLists.txt.
 inline constexpr std::string_view kProgramVersion = QD_PROGRAM_VERSION;

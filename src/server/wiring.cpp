@@ -19,11 +19,11 @@
 
 #include "server/audit_setup.hpp"
 #include "server/log_setup.hpp"
-#include "server/process/open_files.hpp"
 #include "server/peer_network.hpp"
-#include "server/runtime_log_control.hpp"
+#include "server/process/open_files.hpp"
 #include "server/process/start_marker.hpp"
 #include "server/process/stop_signals.hpp"
+#include "server/runtime_log_control.hpp"
 #include "server/tls_setup.hpp"
 #include "server/version.hpp"
 
@@ -31,11 +31,11 @@ namespace qdrantd {
 
 namespace {
 
-/// Background CPUs by the optimizer budget: n, or all but n, at least one.
+/// A positive optimizer CPU budget means n threads; otherwise all CPUs but n, and at least one.
 std::size_t background_threads(std::int32_t budget, std::size_t cpus) {
     if (budget > 0) return static_cast<std::size_t>(budget);
-    const auto spared = static_cast<std::size_t>(-static_cast<std::int64_t>(budget));
-    return cpus > spared ? cpus - spared : 1;
+    const auto reserved = static_cast<std::size_t>(-static_cast<std::int64_t>(budget));
+    return cpus > reserved ? cpus - reserved : 1;
 }
 
 shard::Durability to_durability(DurabilityMode mode) {
@@ -98,7 +98,7 @@ model::OptimizersConfigDiff to_diff(const OptimizersOverwrite& overwrite) {
     return diff;
 }
 
-rest::ReportedClusterSettings to_cluster_shown(const ClusterSettings& cluster) {
+rest::ReportedClusterSettings to_reported_cluster_settings(const ClusterSettings& cluster) {
     rest::ReportedClusterSettings reported;
     reported.grpc_timeout_ms = cluster.grpc_timeout_ms;
     reported.connection_pool_size = cluster.p2p_connection_pool_size;
@@ -113,16 +113,17 @@ std::chrono::seconds read_timeout(const Settings& settings) {
     return std::chrono::seconds(settings.storage.performance.search_timeout_sec.value_or(60));
 }
 
-/// A bound of a door: a part of the memory there is, up to what it is where there is plenty.
-std::size_t share_of(std::uint64_t memory, std::uint64_t part, std::size_t plenty) {
-    return static_cast<std::size_t>(std::min<std::uint64_t>(memory / part, plenty));
+/// Returns the fraction 1/`divisor` of `memory`, capped at `bytes_max`.
+std::size_t memory_fraction(std::uint64_t memory, std::uint64_t divisor, std::size_t bytes_max) {
+    return static_cast<std::size_t>(std::min<std::uint64_t>(memory / divisor, bytes_max));
 }
 
-/// So that all that is received, decoded and answered at once leaves room for the data.
-ResponseReservation::Limits answers_within(std::uint64_t memory, ResponseReservation::Limits limits) {
-    limits.large_total_bytes_max = share_of(memory, 8, limits.large_total_bytes_max);
+/// Scales the response budget, so that requests in flight leave enough memory for the data.
+ResponseReservation::Limits scale_response_limits(std::uint64_t memory,
+                                                  ResponseReservation::Limits limits) {
+    limits.large_total_bytes_max = memory_fraction(memory, 8, limits.large_total_bytes_max);
     limits.response_bytes_max = std::min(limits.response_bytes_max, limits.large_total_bytes_max);
-    limits.small_total_bytes_max = share_of(memory, 16, limits.small_total_bytes_max);
+    limits.small_total_bytes_max = memory_fraction(memory, 16, limits.small_total_bytes_max);
     return limits;
 }
 
@@ -135,8 +136,8 @@ std::size_t grpc_request_limit(const ServiceSettings& service, std::size_t defau
     return lowered ? general : std::max(general, default_bytes);
 }
 
-/// Of a start that has ended; one that was told to stop has not failed.
-int end_start(const Error& error, int status) {
+/// Reports why start-up ended and returns the exit status. A requested stop is not a failure.
+int abort_startup(const Error& error, int status) {
     if (error.code == ErrorCode::kCancelled) {
         log_info("daemon", "stopped", "");
         flush_log();
@@ -147,8 +148,8 @@ int end_start(const Error& error, int status) {
     return status;
 }
 
-/// Another server may make its archive before it begins to answer.
-constexpr std::chrono::seconds kArchiveMade = std::chrono::hours(1);
+/// The source server may create the snapshot archive before it starts to respond.
+constexpr std::chrono::seconds kArchiveResponseTimeout = std::chrono::hours(1);
 
 cluster::SnapshotOptions to_snapshot_options(const Settings& settings) {
     cluster::SnapshotOptions options;
@@ -157,22 +158,23 @@ cluster::SnapshotOptions to_snapshot_options(const Settings& settings) {
     options.url_recovery = settings.service.enable_snapshot_url_recovery;
     const auto trust = to_download_tls_config(settings);
     options.fetch = [trust](const std::string& url, const std::string& api_key,
-                            const std::string& path, const std::function<Status()>& check_cancelled) {
+                            const std::string& path,
+                            const std::function<Status()>& check_cancelled) {
         net::DownloadOptions download;
         download.api_key = api_key;
         download.trust = trust;
-        download.response_timeout = kArchiveMade;
+        download.response_timeout = kArchiveResponseTimeout;
         download.check_cancelled = check_cancelled;
         return net::download(url, path, download);
     };
     options.post_json = [trust](const std::string& url, const std::string& api_key,
-                          const std::string& json, const std::string& path,
-                          const std::function<Status()>& check_cancelled) {
+                                const std::string& json, const std::string& path,
+                                const std::function<Status()>& check_cancelled) {
         net::DownloadOptions download;
         download.api_key = api_key;
         download.trust = trust;
         download.json = json;
-        download.response_timeout = kArchiveMade;
+        download.response_timeout = kArchiveResponseTimeout;
         download.check_cancelled = check_cancelled;
         return net::download_if_newer(url, path, download);
     };
@@ -181,7 +183,7 @@ cluster::SnapshotOptions to_snapshot_options(const Settings& settings) {
 
 cluster::InferenceOptions to_inference(const Settings& settings) {
     const auto& inference = settings.inference;
-    // Longer than any request waits.
+    // This cap is longer than any request waits.
     constexpr std::uint64_t kTimeoutMaxSec = 24UL * 60 * 60;
     cluster::InferenceOptions options;
     options.address = inference.address.value_or("");
@@ -206,15 +208,15 @@ cluster::BackupOptions to_backups(const Settings& settings) {
 
 cluster::StartupSnapshots to_start_snapshots(const RestoreFlags& restore) {
     cluster::StartupSnapshots snapshots;
-    for (const auto& one : restore.collections)
-        snapshots.collections.push_back({one.path, one.collection});
+    for (const auto& snapshot : restore.collections)
+        snapshots.collections.push_back({snapshot.path, snapshot.collection});
     snapshots.storage = restore.storage;
     snapshots.force = restore.force;
     return snapshots;
 }
 
-/// The address clients connect to is made of two settings; the wrong one is named.
-Error name_setting(Error error) {
+/// The listen address consists of two settings. Appends the one that caused the error.
+Error with_http_setting(Error error) {
     if (error.code == ErrorCode::kBadInput)
         error.message += " (service.host, variable QDRANT__SERVICE__HOST)";
     if (error.code == ErrorCode::kIo)
@@ -222,60 +224,61 @@ Error name_setting(Error error) {
     return error;
 }
 
-constexpr std::uint16_t kUsualGrpcPort = 6334;
+constexpr std::uint16_t kDefaultGrpcPort = 6334;
 
-Error name_metrics_setting(Error error) {
+Error with_metrics_setting(Error error) {
     error.message += " (service.metrics_port, variable QDRANT__SERVICE__METRICS_PORT)";
     return error;
 }
 
-Error name_grpc_setting(Error error) {
+Error with_grpc_setting(Error error) {
     error.message += " (service.grpc_port, variable QDRANT__SERVICE__GRPC_PORT)";
     return error;
 }
 
-/// Whether the ports for clients are free; asked before a cluster takes this peer as a member,
-/// which it would stay.
+/// Checks that the client ports are free. This precedes joining a cluster, because a peer that
+/// fails after joining remains a member.
 Status check_ports(const ServiceSettings& service) {
     if (auto http = net::check_port(service.host, service.http_port); !http.ok())
-        return name_setting(std::move(http).error());
+        return with_http_setting(std::move(http).error());
     if (service.metrics_port) {
         auto metrics = net::check_port(service.host, *service.metrics_port);
-        if (!metrics.ok()) return name_metrics_setting(std::move(metrics).error());
+        if (!metrics.ok()) return with_metrics_setting(std::move(metrics).error());
     }
-    if (!service.grpc_port || service.grpc_port == kUsualGrpcPort) return {};
+    if (!service.grpc_port || service.grpc_port == kDefaultGrpcPort) return {};
     if (auto grpc = net::check_port(service.host, *service.grpc_port); !grpc.ok())
-        return name_grpc_setting(std::move(grpc).error());
+        return with_grpc_setting(std::move(grpc).error());
     return {};
 }
 
-/// Who chose a port has it, or an error. Where nobody did, another server on this machine may have
-/// the usual one: REST alone serves then.
+/// Failing to bind an explicitly chosen port is an error. The default port may belong to another
+/// server on this machine, so in that case only REST is served.
 Status start_grpc(grpc_api::Server& server, const ServiceSettings& service) {
     auto started = server.start();
     if (started.ok()) {
         log_info("daemon", fmt::format("Qdrant gRPC listening on {}", server.port()), "");
         return started;
     }
-    auto error = name_grpc_setting(std::move(started).error());
-    if (service.grpc_port != kUsualGrpcPort) return error;
-    log_warn("daemon", "gRPC is off", "error={:?}", error.message);
+    auto error = with_grpc_setting(std::move(started).error());
+    if (service.grpc_port != kDefaultGrpcPort) return error;
+    log_warn("daemon", "grpc_disabled", "error={:?}", error.message);
     return {};
 }
 
-constexpr int kRestoreFailed = 101;
-constexpr int kNoAuditLog = 101;
+constexpr int kRestoreFailureExitCode = 101;
+constexpr int kAuditFailureExitCode = 101;
 
-/// For clients, and for who watches; all but the first may be null.
-struct Doors {
+/// The servers for clients and for monitoring. `metrics` and `grpc` may be null.
+struct FrontEnds {
     rest::Server& rest;
     rest::Server* metrics;
     grpc_api::Server* grpc;
 };
 
-/// From the door for other peers, by which consensus comes to life, to the door for clients.
-Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const Doors& doors,
-                 const Settings& settings, const std::stop_token& stop, int& failure) {
+/// Starts the peer-to-peer server first, because consensus needs it, and the client APIs last.
+Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node,
+                 const FrontEnds& front_ends, const Settings& settings, const std::stop_token& stop,
+                 int& failure_status) {
     const auto& restore = settings.restore;
     if (network) QD_TRY(network->serve(node));
     node.start();
@@ -285,8 +288,8 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const
         log_info("daemon", "Distributed mode disabled", "");
     }
     if (!restore.collections.empty() || !restore.storage.empty()) {
-        failure = kRestoreFailed;
-        const std::stop_callback ending(stop, [&node] { node.cancel_snapshots(); });
+        failure_status = kRestoreFailureExitCode;
+        const std::stop_callback cancel_on_stop(stop, [&node] { node.cancel_snapshots(); });
         QD_TRY(node.restore(to_start_snapshots(restore)));
     }
     // gRPC listens before /readyz can report the server as ready. If its port was also given to
@@ -294,17 +297,18 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node, const
     const auto& service = settings.service;
     const bool port_is_shared =
         service.grpc_port == service.http_port || service.grpc_port == service.metrics_port;
-    if (doors.grpc != nullptr && !port_is_shared) QD_TRY(start_grpc(*doors.grpc, service));
-    if (auto listening = doors.rest.start(); !listening.ok())
-        return name_setting(std::move(listening).error());
-    log_info("daemon", fmt::format("Qdrant HTTP listening on {}", doors.rest.port()), "");
-    if (doors.metrics != nullptr) {
-        if (auto listening = doors.metrics->start(); !listening.ok())
-            return name_metrics_setting(std::move(listening).error());
-        log_info("daemon", fmt::format("Qdrant metrics listening on {}", doors.metrics->port()),
-                 "");
+    if (front_ends.grpc != nullptr && !port_is_shared)
+        QD_TRY(start_grpc(*front_ends.grpc, service));
+    if (auto listening = front_ends.rest.start(); !listening.ok())
+        return with_http_setting(std::move(listening).error());
+    log_info("daemon", fmt::format("Qdrant HTTP listening on {}", front_ends.rest.port()), "");
+    if (front_ends.metrics != nullptr) {
+        if (auto listening = front_ends.metrics->start(); !listening.ok())
+            return with_metrics_setting(std::move(listening).error());
+        log_info("daemon",
+                 fmt::format("Qdrant metrics listening on {}", front_ends.metrics->port()), "");
     }
-    if (doors.grpc != nullptr && port_is_shared) QD_TRY(start_grpc(*doors.grpc, service));
+    if (front_ends.grpc != nullptr && port_is_shared) QD_TRY(start_grpc(*front_ends.grpc, service));
     return {};
 }
 
@@ -314,13 +318,14 @@ rest::Options to_server_options(const Settings& settings, std::size_t cpus) {
     const auto& service = settings.service;
     rest::Options options;
     options.authenticator = std::make_shared<access::Authenticator>(api_keys(service));
-    options.cluster = to_cluster_shown(settings.cluster);
-    options.reported = {service.jwt_rbac, service.hide_jwt_dashboard, settings.storage.max_collections,
-                     settings.storage.storage_path, settings.storage.recovery_mode.has_value()};
+    options.cluster = to_reported_cluster_settings(settings.cluster);
+    options.reported = {service.jwt_rbac, service.hide_jwt_dashboard,
+                        settings.storage.max_collections, settings.storage.storage_path,
+                        settings.storage.recovery_mode.has_value()};
     options.host = service.host;
     options.port = service.http_port;
     const std::size_t workers = service.max_workers.value_or(0);
-    // They search as well, where that is short.
+    // There is one thread per CPU, because these threads also run short searches inline.
     options.threads = workers != 0 ? workers : std::max<std::size_t>(1, cpus);
     options.max_request_bytes = service.max_request_size_mb << 20;
     options.keep_alive_timeout = std::chrono::seconds(service.http_keep_alive_timeout_sec);
@@ -333,17 +338,17 @@ rest::Options to_server_options(const Settings& settings, std::size_t cpus) {
     options.enable_web_ui = service.enable_static_content;
     options.web_ui_dir = service.static_content_dir;
     const auto memory = memory_limit();
-    // One request of the size that is allowed always has room.
-    options.max_buffered_bytes = std::max(share_of(memory, 8, options.max_buffered_bytes),
+    // The buffer budget always admits one request of the maximum size.
+    options.max_buffered_bytes = std::max(memory_fraction(memory, 8, options.max_buffered_bytes),
                                           std::size_t{options.max_request_bytes});
-    options.max_parsing_bytes = share_of(memory, 8, options.max_parsing_bytes);
-    options.max_decoded_bytes = share_of(memory, 4, options.max_decoded_bytes);
-    options.response_budget = answers_within(memory, options.response_budget);
+    options.max_parsing_bytes = memory_fraction(memory, 8, options.max_parsing_bytes);
+    options.max_decoded_bytes = memory_fraction(memory, 4, options.max_decoded_bytes);
+    options.response_budget = scale_response_limits(memory, options.response_budget);
     return options;
 }
 
-rest::Options to_metrics_options(const rest::Options& of_clients, std::uint16_t port) {
-    auto options = of_clients;
+rest::Options to_metrics_options(const rest::Options& rest_options, std::uint16_t port) {
+    auto options = rest_options;
     options.metrics_only = true;
     options.port = port;
     options.authenticator = nullptr;
@@ -363,9 +368,9 @@ grpc_api::Options to_grpc_options(const Settings& settings) {
     options.hardware_reporting = service.hardware_reporting.value_or(false);
     const auto memory = memory_limit();
     options.max_request_bytes =
-        grpc_request_limit(service, share_of(memory, 8, options.max_request_bytes));
-    options.max_decoded_bytes = share_of(memory, 4, options.max_decoded_bytes);
-    options.response_budget = answers_within(memory, options.response_budget);
+        grpc_request_limit(service, memory_fraction(memory, 8, options.max_request_bytes));
+    options.max_decoded_bytes = memory_fraction(memory, 4, options.max_decoded_bytes);
+    options.response_budget = scale_response_limits(memory, options.response_budget);
     return options;
 }
 
@@ -386,12 +391,13 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus)
     options.snapshots = to_snapshot_options(settings);
     const std::size_t searchers = storage.performance.max_search_threads;
     options.search_threads = searchers != 0 ? searchers : cpus;
-    // More than open shards at once, for those may wait for others to finish their writes.
+    // This exceeds the number of shards that open concurrently, because opening a shard may wait
+    // for others to finish their writes.
     options.write_threads = std::max<std::size_t>(6, cpus);
-    options.background_threads =
-        background_threads(storage.performance.optimizer_cpu_budget, cpus);
-    if (const std::size_t most = storage.performance.max_optimization_runtime_threads; most != 0)
-        options.background_threads = std::min(options.background_threads, most);
+    options.background_threads = background_threads(storage.performance.optimizer_cpu_budget, cpus);
+    if (const std::size_t threads_max = storage.performance.max_optimization_runtime_threads;
+        threads_max != 0)
+        options.background_threads = std::min(options.background_threads, threads_max);
     options.max_collections = static_cast<std::uint32_t>(storage.max_collections.value_or(0));
     options.durability = to_durability(storage.durability);
     options.sync_interval_ms = storage.wal_sync_interval_ms;
@@ -400,11 +406,13 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus)
         storage.performance.incoming_shard_transfers_limit.value_or(UINT32_MAX);
     options.outgoing_transfers_max =
         storage.performance.outgoing_shard_transfers_limit.value_or(UINT32_MAX);
-    // A process alone has no copies that could ask for it, and deleted data is to leave the disk.
     options.resharding = settings.cluster.resharding_enabled.value_or(true);
+    // A standalone server keeps no log tail: no replica needs it, and deleted data must leave the
+    // disk.
     options.log_tail_bytes =
         settings.cluster.enabled ? std::uint64_t{settings.cluster.log_tail_mb} << 20 : 0;
-    options.degraded_primaries = settings.cluster.without_majority == NoQuorumPolicy::kDegradedPrimary;
+    options.degraded_primaries =
+        settings.cluster.without_majority == NoQuorumPolicy::kDegradedPrimary;
     options.write_buffer_bytes =
         std::clamp<std::uint64_t>(memory_limit() / 64, 64UL << 20, 512UL << 20);
     options.update_bytes_max = std::min<std::uint64_t>(memory_limit() / 4, 1UL << 30);
@@ -426,7 +434,8 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus)
     return options;
 }
 
-int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const std::string& directory),
+int serve(const LoadedSettings& loaded,
+          Status (*open_file_backed_heap)(const std::string& directory),
           const std::string& commit) {
     const auto& settings = loaded.settings;
     const bool terminal = isatty(STDOUT_FILENO) == 1;
@@ -437,16 +446,17 @@ int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const st
         const auto level = note.plain ? LogLevel::kInfo : LogLevel::kWarn;
         log_at(note.error ? LogLevel::kError : level, "daemon", note.text, "");
     }
-    std::error_code unknown;
-    const auto storage = std::filesystem::absolute(settings.storage.storage_path, unknown);
-    log_info("daemon", "storage", "folder={}", storage.lexically_normal().string());
-    // Before any other thread starts. A broken connection is an error of its write.
+    std::error_code ignored;
+    const auto storage = std::filesystem::absolute(settings.storage.storage_path, ignored);
+    log_info("daemon", "storage", "directory={}", storage.lexically_normal().string());
+    // Signals must be blocked before any other thread starts. SIGPIPE is ignored, so that a broken
+    // connection fails the write instead of killing the process.
     StopSignals signals;
     signal(SIGPIPE, SIG_IGN);
 
     remove_start_marker();
     const auto audit = open_audit_log(settings.audit);
-    if (!audit.ok()) return end_start(audit.error(), kNoAuditLog);
+    if (!audit.ok()) return abort_startup(audit.error(), kAuditFailureExitCode);
     const auto& recovery = settings.storage.recovery_mode;
     gauge("app_status_recovery_mode", "Whether the server runs in recovery mode.")
         .set(recovery ? 1 : 0);
@@ -454,30 +464,30 @@ int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const st
         log_warn("daemon", fmt::format("Qdrant is loaded in recovery mode: {}", *recovery), "");
     set_low_memory_mode(settings.storage.low_memory_mode);
     const auto certificates = load_certificates(settings);
-    if (!certificates.ok()) return end_start(certificates.error(), 1);
+    if (!certificates.ok()) return abort_startup(certificates.error(), 1);
     const auto cpus = available_cpus();
     const auto open_files = raise_open_files_limit();
     auto server_options = to_server_options(settings, cpus);
     if (settings.service.enable_tls) server_options.certificates = *certificates;
     server_options.max_connections = connection_limit(open_files, server_options.max_connections);
     auto options = to_node_options(settings, cpus);
-    options.open_shards = open_shard_limits(open_files, server_options.max_connections, memory_limit(),
-                                        settings.cluster.enabled);
+    options.open_shards = open_shard_limits(open_files, server_options.max_connections,
+                                            memory_limit(), settings.cluster.enabled);
     server_options.reported.search_threads = options.search_threads;
     options.opened = create_start_marker;
     options.audit = *audit;
-    if (const auto free = check_ports(settings.service); !free.ok())
-        return end_start(free.error(), 1);
+    if (const auto ports_free = check_ports(settings.service); !ports_free.ok())
+        return abort_startup(ports_free.error(), 1);
     std::optional<PeerNetwork> network;
     if (settings.cluster.enabled) {
         network.emplace(settings, *certificates, signals.stop());
         options.cluster = network->cluster_options();
     }
     auto node = cluster::Node::open(options);
-    if (!node.ok()) return end_start(node.error(), network ? network->exit_status() : 1);
-    // Before the first shard is opened.
+    if (!node.ok()) return abort_startup(node.error(), network ? network->exit_status() : 1);
+    // The heap must exist before the first shard is opened.
     if (const auto opened = open_file_backed_heap(options.storage_path); !opened.ok())
-        log_warn("daemon", "payload indexes stay in memory", "error={:?}", opened.error().message);
+        log_warn("daemon", "file_backed_memory_unavailable", "error={:?}", opened.error().message);
     auto grpc_options = to_grpc_options(settings);
     grpc_options.served = server_options.served;
     grpc_options.commit = server_options.commit = commit;
@@ -498,7 +508,7 @@ int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const st
     rest::Server server(std::move(server_options), (*node)->points(), (*node)->queries(),
                         (*node)->collections(), (*node)->cluster(), &(*node)->snapshots(),
                         &(*node)->health(), &(*node)->backups(), &(*node)->costs());
-    // A process alone has none for its peers.
+    // In cluster mode PeerNetwork owns the poller. A standalone server needs its own for gRPC.
     std::optional<p2p::SinglePoller> poller;
     if (settings.service.grpc_port && !network) poller.emplace();
     std::optional<grpc_api::Server> grpc;
@@ -506,9 +516,11 @@ int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const st
         grpc.emplace(std::move(grpc_options), (*node)->points(), (*node)->queries(),
                      (*node)->collections(), (*node)->snapshots(), (*node)->cluster());
     }
-    int failure = network ? network->exit_status() : 1;
-    const Doors doors{server, metrics_server ? &*metrics_server : nullptr, grpc ? &*grpc : nullptr};
-    const auto started = start_all(network, **node, doors, settings, signals.stop(), failure);
+    int failure_status = network ? network->exit_status() : 1;
+    const FrontEnds front_ends{server, metrics_server ? &*metrics_server : nullptr,
+                               grpc ? &*grpc : nullptr};
+    const auto started =
+        start_all(network, **node, front_ends, settings, signals.stop(), failure_status);
     if (started.ok()) {
         signals.wait();
         (*node)->cancel_snapshots();
@@ -516,15 +528,15 @@ int serve(const LoadedSettings& loaded, Status (*open_file_backed_heap)(const st
         if (network) network->transfer_leadership();
         server.part();
     }
-    // gRPC tells its clients to leave at once, and lets running calls end.
+    // gRPC asks its clients to disconnect at once, and lets running calls finish.
     if (grpc) grpc->stop();
     server.stop();
     if (metrics_server) metrics_server->stop();
     (*node)->stop();
     if (network) network->stop();
-    // After the last request.
+    // The audit log stops after the last request has completed.
     if (*audit) (*audit)->stop();
-    if (!started.ok()) return end_start(started.error(), failure);
+    if (!started.ok()) return abort_startup(started.error(), failure_status);
     log_info("daemon", "stopped", "");
     flush_log();
     return 0;

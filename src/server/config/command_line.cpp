@@ -20,24 +20,25 @@ constexpr int kBadCommandLine = 2;
 
 constexpr int kBadSnapshotFlag = 101;
 
-/// `PATH:NAME`, cut at the last colon. Nothing where it is no such pair.
+/// Splits `PATH:NAME` at the last colon. Returns nullopt if the text is malformed.
 std::optional<RestoreFlags::CollectionSnapshot> parse_snapshot_flag(const std::string& text) {
     const auto colon = text.rfind(':');
     if (colon == std::string::npos) return std::nullopt;
-    RestoreFlags::CollectionSnapshot one{text.substr(0, colon), text.substr(colon + 1)};
-    if (one.path.empty() || one.collection.empty() ||
-        one.collection.find_first_of("/\\") != std::string::npos) {
+    RestoreFlags::CollectionSnapshot snapshot{text.substr(0, colon), text.substr(colon + 1)};
+    if (snapshot.path.empty() || snapshot.collection.empty() ||
+        snapshot.collection.find_first_of("/\\") != std::string::npos) {
         return std::nullopt;
     }
-    return one;
+    return snapshot;
 }
 
-std::optional<std::string> given(const std::string& text) {
+std::optional<std::string> non_empty(const std::string& text) {
     if (text.empty()) return std::nullopt;
     return text;
 }
 
-std::string variable_or(const Environment& environment, std::string_view name, std::string flag) {
+std::string flag_or_variable(const Environment& environment, std::string_view name,
+                             std::string flag) {
     if (!flag.empty()) return flag;
     const auto* value = find_variable(environment, name);
     return value == nullptr ? std::string() : *value;
@@ -61,11 +62,10 @@ ParsedCommandLine parse_command_line(const std::vector<std::string>& arguments,
     std::string uri;
     std::vector<std::string> bootstrap;
 
-    CLI::App app("Vector database that speaks the API of Qdrant " + std::string(kApiVersion),
-                 "qdrantd");
+    CLI::App app("Vector database compatible with Qdrant " + std::string(kApiVersion), "qdrantd");
     app.add_option("--bootstrap", bootstrap,
-                   "URI of an existing peer to join; several, repeated or separated by commas, are "
-                   "tried in turn (also QDRANT_BOOTSTRAP)")
+                   "URI of an existing peer to join; repeat the flag or separate URIs with commas "
+                   "to try several in turn (also QDRANT_BOOTSTRAP)")
         ->type_name("URI")
         ->expected(1)
         ->take_all()
@@ -75,32 +75,31 @@ ParsedCommandLine parse_command_line(const std::vector<std::string>& arguments,
                    "(also QDRANT_URI)")
         ->type_name("URI");
     app.add_option("--config-path", config_path,
-                   "Configuration file, stronger than those in config/")
+                   "Configuration file that overrides those in config/")
         ->type_name("PATH");
     app.add_flag("--disable-telemetry", parsed.options.disable_telemetry,
-                 "Accepted; this program reports to nobody");
-    app.add_flag(
-        "--reinit", parsed.options.reinit,
-        "Rebuild the consensus state of this peer: with --bootstrap it joins anew and keeps its id "
-        "and data, without it becomes a cluster of its own");
+                 "Accepted for compatibility; qdrantd sends no telemetry");
+    app.add_flag("--reinit", parsed.options.reinit,
+                 "Reinitialize this peer's consensus state. With --bootstrap, the peer rejoins and "
+                 "keeps its ID and data; without it, the peer forms a single-peer cluster");
     app.add_option("--snapshot,--collection-snapshot", snapshots,
-                   "Restore a collection from a snapshot's file before start; may be repeated")
+                   "Restore a collection from a snapshot file at start-up; may be repeated")
         ->type_name("PATH:NAME")
         ->expected(1)
         ->take_all()
         ->allow_extra_args(false);
     app.add_option("--storage-snapshot", restore.storage,
-                   "Restore all collections and aliases from a full snapshot's file before start; "
-                   "wins over --snapshot")
+                   "Restore all collections and aliases from a storage snapshot at start-up; "
+                   "overrides --snapshot")
         ->type_name("PATH");
     app.add_flag("-f,--force-snapshot", restore.force,
                  "Let restored snapshots replace existing collections and aliases");
-    app.add_flag("--stacktrace", stacktrace, "Accepted; ends at once");
+    app.add_flag("--stacktrace", stacktrace, "Accepted for compatibility; exits immediately");
     app.add_flag("-V,--version", version, "Print the version");
     app.footer(cli::commands_help());
 
     try {
-        // CLI11 takes the arguments last first.
+        // CLI11 expects the arguments in reverse order.
         app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
     } catch (const CLI::ParseError& e) {
         std::ostringstream out;
@@ -117,19 +116,19 @@ ParsedCommandLine parse_command_line(const std::vector<std::string>& arguments,
         return parsed;
     }
     for (const auto& text : snapshots) {
-        auto one = parse_snapshot_flag(text);
-        if (!one) {
+        auto snapshot = parse_snapshot_flag(text);
+        if (!snapshot) {
             parsed.exit_status = kBadSnapshotFlag;
             parsed.err = fmt::format(
                 "--snapshot {}: expected <path>:<collection>, and a name without slashes\n", text);
             return parsed;
         }
-        restore.collections.push_back(*std::move(one));
+        restore.collections.push_back(*std::move(snapshot));
     }
-    parsed.options.config_path = given(config_path);
-    parsed.options.uri = given(variable_or(environment, "QDRANT_URI", uri));
-    parsed.options.bootstrap = split_list(
-        variable_or(environment, "QDRANT_BOOTSTRAP", fmt::format("{}", fmt::join(bootstrap, ","))));
+    parsed.options.config_path = non_empty(config_path);
+    parsed.options.uri = non_empty(flag_or_variable(environment, "QDRANT_URI", uri));
+    parsed.options.bootstrap = split_list(flag_or_variable(
+        environment, "QDRANT_BOOTSTRAP", fmt::format("{}", fmt::join(bootstrap, ","))));
     return parsed;
 }
 

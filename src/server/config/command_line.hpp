@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The flags of the program. parse_command_line() never prints and never exits: it returns what to
-// print and the exit status.
-//
-// Thread safety: values. Errors: a bad command line gives exit status 2 and a text for stderr.
+// Parses the server's flags. parse_command_line() neither prints nor exits: it returns the output
+// and the exit status.
+// Thread safety: value types.
+// Errors: an invalid command line gives exit status 2 and a message for stderr.
 #pragma once
 
 #include <optional>
@@ -13,22 +13,22 @@
 
 namespace qdrantd {
 
-/// What is restored before the server takes requests.
+/// The snapshots to restore before the server accepts requests.
 struct RestoreFlags {
     struct CollectionSnapshot {
         std::string path, collection;
         bool operator==(const CollectionSnapshot&) const = default;
     };
     std::vector<CollectionSnapshot> collections;
-    std::string storage;  // path of a full snapshot; wins over `collections`
-    bool force = false;   // replaces what is there
+    std::string storage;  // the path of a storage snapshot; overrides `collections`
+    bool force = false;   // replaces existing collections and aliases
     bool operator==(const RestoreFlags&) const = default;
 };
 
 struct CommandLine {
     std::optional<std::string> config_path;
-    std::optional<std::string> uri;      // of this peer; also QDRANT_URI
-    std::vector<std::string> bootstrap;  // members to join, any will do; also QDRANT_BOOTSTRAP
+    std::optional<std::string> uri;      // this peer's URI; also QDRANT_URI
+    std::vector<std::string> bootstrap;  // members to join through; also QDRANT_BOOTSTRAP
     bool disable_telemetry = false;
     bool reinit = false;
     RestoreFlags restore;
@@ -37,13 +37,13 @@ struct CommandLine {
 
 struct ParsedCommandLine {
     CommandLine options;
-    /// Set when the program ends here, with this status.
+    /// If set, the program exits with this status instead of starting the server.
     std::optional<int> exit_status;
     std::string out;  // for stdout
     std::string err;  // for stderr
 };
 
-/// `arguments` without the name of the program.
+/// `arguments` excludes the program name.
 ParsedCommandLine parse_command_line(const std::vector<std::string>& arguments,
                                      const Environment& environment);
 

@@ -17,7 +17,7 @@ TEST(CommandLineTest, NoFlagsStartTheServer) {
     EXPECT_TRUE(parsed.err.empty());
 }
 
-TEST(CommandLineTest, TakesEveryServedFlag) {
+TEST(CommandLineTest, ParsesEverySupportedFlag) {
     const auto parsed =
         parse_command_line({"--config-path", "a.yaml", "--uri", "http://a:6335", "--bootstrap",
                             "http://b:6335", "--disable-telemetry", "--reinit", "-f"},
@@ -30,7 +30,7 @@ TEST(CommandLineTest, TakesEveryServedFlag) {
     EXPECT_TRUE(parsed.options.reinit);
 }
 
-TEST(CommandLineTest, VariablesStandInForFlagsAndFlagsWin) {
+TEST(CommandLineTest, FlagsOverrideEnvironmentVariables) {
     const Environment environment = {{"QDRANT_URI", "http://env"},
                                      {"QDRANT_BOOTSTRAP", "http://eb"}};
     EXPECT_EQ(parse_command_line({}, environment).options.uri, "http://env");
@@ -40,14 +40,14 @@ TEST(CommandLineTest, VariablesStandInForFlagsAndFlagsWin) {
 }
 
 TEST(CommandLineTest, BootstrapMayBeRepeatedAndSeparatedByCommas) {
-    const std::vector<std::string> wanted = {"http://a", "http://b", "http://c"};
+    const std::vector<std::string> expected = {"http://a", "http://b", "http://c"};
     const auto flags =
         parse_command_line({"--bootstrap", "http://a,http://b", "--bootstrap=http://c"}, {});
     ASSERT_FALSE(flags.exit_status.has_value()) << flags.err;
-    EXPECT_EQ(flags.options.bootstrap, wanted);
+    EXPECT_EQ(flags.options.bootstrap, expected);
     const Environment environment = {{"QDRANT_BOOTSTRAP", "http://a, http://b,http://c"}};
-    EXPECT_EQ(parse_command_line({}, environment).options.bootstrap, wanted);
-    // One value each: what follows is an argument that nobody knows.
+    EXPECT_EQ(parse_command_line({}, environment).options.bootstrap, expected);
+    // The flag takes one value, so a second value is an unknown argument.
     EXPECT_EQ(parse_command_line({"--bootstrap", "http://a", "http://b"}, {}).exit_status, 2);
 }
 
@@ -72,7 +72,7 @@ TEST(CommandLineTest, HelpNamesEveryFlag) {
     }
 }
 
-TEST(CommandLineTest, BadCommandLinesEndWithTwo) {
+TEST(CommandLineTest, InvalidCommandLinesExitWithStatusTwo) {
     for (const std::vector<std::string>& arguments : std::vector<std::vector<std::string>>{
              {"--no-such-flag"}, {"--uri"}, {"stray"}, {"--uri", "a", "--uri", "b"}}) {
         const auto parsed = parse_command_line(arguments, {});
@@ -85,13 +85,14 @@ TEST(CommandLineTest, SnapshotsAreSplitAtTheLastColon) {
     const auto parsed = parse_command_line(
         {"--snapshot", "a:b.snapshot:c", "--collection-snapshot", "/x/y:z", "-f"}, {});
     EXPECT_FALSE(parsed.exit_status);
-    const std::vector<RestoreFlags::CollectionSnapshot> wanted{{"a:b.snapshot", "c"}, {"/x/y", "z"}};
-    EXPECT_EQ(parsed.options.restore.collections, wanted);
+    const std::vector<RestoreFlags::CollectionSnapshot> expected{{"a:b.snapshot", "c"},
+                                                                 {"/x/y", "z"}};
+    EXPECT_EQ(parsed.options.restore.collections, expected);
     EXPECT_TRUE(parsed.options.restore.force);
     EXPECT_EQ(parse_command_line({"--storage-snapshot", "/a"}, {}).options.restore.storage, "/a");
 }
 
-TEST(CommandLineTest, SnapshotFlagsThatDoNotReadEndTheStart) {
+TEST(CommandLineTest, RejectsMalformedSnapshotFlags) {
     for (const auto* flag : {"file", "file:", ":name", "file:a/b", "file:a\\b"}) {
         const auto parsed = parse_command_line({"--snapshot", flag}, {});
         EXPECT_EQ(parsed.exit_status, 101) << flag;
@@ -99,30 +100,31 @@ TEST(CommandLineTest, SnapshotFlagsThatDoNotReadEndTheStart) {
     }
 }
 
-TEST(CommandLineTest, StacktraceHelperEndsAtOnce) {
+TEST(CommandLineTest, StacktraceFlagExitsImmediately) {
     EXPECT_EQ(parse_command_line({"--stacktrace"}, {}).exit_status, 0);
 }
 
-TEST(LogSetupTest, LevelIsTheBareWordOfTheDirectives) {
-    const auto alone = [](LogLevel level) { return LogLevels{level, {}}; };
-    EXPECT_EQ(parse_log_levels("INFO"), alone(LogLevel::kInfo));
-    EXPECT_EQ(parse_log_levels("warn"), alone(LogLevel::kWarn));
-    EXPECT_EQ(parse_log_levels("debug,qdrant::load_timing=trace"), alone(LogLevel::kDebug));
-    EXPECT_EQ(parse_log_levels("hyper=off, error"), alone(LogLevel::kError));
-    EXPECT_EQ(parse_log_levels("a::b=debug"), alone(LogLevel::kInfo));
-    EXPECT_EQ(parse_log_levels(""), alone(LogLevel::kInfo));
+TEST(LogSetupTest, BareDirectiveSetsTheDefaultLevel) {
+    const auto without_targets = [](LogLevel level) { return LogLevels{level, {}}; };
+    EXPECT_EQ(parse_log_levels("INFO"), without_targets(LogLevel::kInfo));
+    EXPECT_EQ(parse_log_levels("warn"), without_targets(LogLevel::kWarn));
+    EXPECT_EQ(parse_log_levels("debug,qdrant::load_timing=trace"),
+              without_targets(LogLevel::kDebug));
+    EXPECT_EQ(parse_log_levels("hyper=off, error"), without_targets(LogLevel::kError));
+    EXPECT_EQ(parse_log_levels("a::b=debug"), without_targets(LogLevel::kInfo));
+    EXPECT_EQ(parse_log_levels(""), without_targets(LogLevel::kInfo));
     EXPECT_EQ(parse_log_levels("loud"), std::nullopt);
     EXPECT_EQ(parse_log_levels("info,a=loud"), std::nullopt);
     EXPECT_EQ(parse_log_levels("=info"), std::nullopt);
 }
 
-TEST(LogSetupTest, TheClosestDirectiveCounts) {
+TEST(LogSetupTest, MostSpecificDirectiveWins) {
     const auto levels =
         parse_log_levels("qdrantd::consensus=debug, qdrantd=error,qdrantd::rest=off,warn,h2=trace");
     ASSERT_TRUE(levels.has_value());
     EXPECT_EQ(levels->level, LogLevel::kError);
-    const TargetLevels wanted = {{"consensus", LogLevel::kDebug}, {"rest", LogLevel::kOff}};
-    EXPECT_EQ(levels->targets, wanted);
+    const TargetLevels expected = {{"consensus", LogLevel::kDebug}, {"rest", LogLevel::kOff}};
+    EXPECT_EQ(levels->targets, expected);
 }
 
 TEST(LogSetupTest, OptionsFollowTheSettings) {

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::string_view kPrefix = "qdrant__";
 
-/// Keys that exist with and without their unit; one spelling inside, so that the stronger source
-/// wins.
+/// Some keys may be written with or without their unit. Mapping both to one spelling lets the
+/// source with the higher precedence win.
 std::string canonical(std::string key) {
     static constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kShortNames = {{
         {"storage.optimizers.max_segment_size", "storage.optimizers.max_segment_size_kb"},
@@ -21,8 +21,8 @@ std::string canonical(std::string key) {
         {"storage.optimizers.memmap_threshold", "storage.optimizers.memmap_threshold_kb"},
         {"storage.hnsw_index.full_scan_threshold", "storage.hnsw_index.full_scan_threshold_kb"},
     }};
-    for (const auto& [brief, full] : kShortNames) {
-        if (key == brief) return std::string(full);
+    for (const auto& [alias, full] : kShortNames) {
+        if (key == alias) return std::string(full);
     }
     return key;
 }
@@ -38,7 +38,7 @@ std::string lower(std::string_view text) {
 
 void ConfigTree::set(std::string key, ConfigValue value) {
     key = canonical(std::move(key));
-    // What stood below gives way, and so does a scalar above.
+    // The new value replaces everything nested below the key, and any scalar above it.
     const auto below = key + ".";
     auto it = values_.lower_bound(below);
     while (it != values_.end() && it->first.starts_with(below))
@@ -49,8 +49,8 @@ void ConfigTree::set(std::string key, ConfigValue value) {
     values_.insert_or_assign(std::move(key), std::move(value));
 }
 
-void ConfigTree::merge(const ConfigTree& stronger) {
-    for (const auto& [key, value] : stronger.values_)
+void ConfigTree::merge(const ConfigTree& overrides) {
+    for (const auto& [key, value] : overrides.values_)
         set(key, value);
 }
 

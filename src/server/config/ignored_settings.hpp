@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Settings of Qdrant that have no meaning here, and why, for those who bring a file along. Thread
-// safety: pure functions.
+// The Qdrant settings that have no effect here, each with a reason for users who bring an existing
+// configuration file.
+// Thread safety: pure functions.
 #pragma once
 
 #include <optional>
@@ -10,8 +11,8 @@
 
 namespace qdrantd {
 
-/// Why the setting has no effect; empty where its value asks for nothing, none where nobody knows
-/// it.
+/// Returns why the setting has no effect. The reason is empty if the value is a default that needs
+/// no warning. Returns nullopt for a key that is not one of these settings.
 std::optional<std::string_view> reason_ignored(std::string_view key, const ConfigValue& value);
 
 }  // namespace qdrantd

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The address of a peer as operators write it. Thread safety: free functions. Errors: kFormat and
-// kBadInput, saying what is expected.
+// Parses peer addresses as operators write them.
+// Thread safety: pure functions.
+// Errors: kFormat or kBadInput, with the expected form.
 #pragma once
 
 #include <string>
@@ -11,11 +12,11 @@
 
 namespace qdrantd {
 
-/// The one form of p2p::PeerUri, which ends with a slash. `tls`: what peers speak; an address that
-/// names no scheme gets theirs, and https is refused without it.
+/// Returns the canonical form of p2p::PeerUri, which ends with a slash. `tls` is true if peers use
+/// TLS. It selects the default scheme, and an https address is rejected without it.
 Result<std::string> parse_peer_uri(std::string_view text, bool tls);
 
-/// The parts of a comma-separated list, without empty ones and spaces around them.
+/// Splits a comma-separated list, trims spaces and drops empty items.
 std::vector<std::string> split_list(std::string_view text);
 
 }  // namespace qdrantd

@@ -36,8 +36,8 @@ void check_s3_credentials(SettingsReader& in, const std::string& section,
     const bool has_identity = identity != cluster::S3WebIdentity{};
     if (int{has_keys} + int{has_file} + int{has_identity} > 1) {
         in.add_error(section + ".bucket",
-                   "has several sources of credentials; set only one of access_key, "
-                   "credentials_file and web_identity");
+                     "has several sources of credentials; set only one of access_key, "
+                     "credentials_file and web_identity");
     } else if (has_identity) {
         if (identity.token_file.empty())
             in.add_error(section + ".web_identity.token_file", "is required for web identity");
@@ -48,9 +48,9 @@ void check_s3_credentials(SettingsReader& in, const std::string& section,
         }
     } else if (!has_file && (keys.access_key.empty() || keys.secret_key.empty())) {
         in.add_error(section + ".access_key",
-                   fmt::format("needed, with {0}.secret_key, unless {0}.credentials_file or "
-                               "{0}.web_identity is set",
-                               section));
+                     fmt::format("is required, together with {0}.secret_key, unless "
+                                 "{0}.credentials_file or {0}.web_identity is set",
+                                 section));
     }
     if (!has_file && target.profile != cluster::S3Target{}.profile)
         in.add_error(section + ".profile", fmt::format("requires {}.credentials_file", section));

@@ -11,20 +11,20 @@
 #include <qdrantd/model/config/strict_mode.hpp>
 
 #include "server/config/ignored_settings.hpp"
-#include "server/log_setup.hpp"
 #include "server/config/peer_uri.hpp"
 #include "server/config/s3_settings.hpp"
 #include "server/config/settings_reader.hpp"
+#include "server/log_setup.hpp"
 
 namespace qdrantd {
 
 namespace {
 
-constexpr std::uint64_t kMostPeerId = (std::uint64_t{1} << 53U) - 1;
+constexpr std::uint64_t kPeerIdMax = (std::uint64_t{1} << 53U) - 1;
 constexpr auto kAtLeastOne = std::uint64_t{1};
-/// Slower, a copy would stand still for those who watch it.
-constexpr auto kLeastCopyRate = std::uint64_t{65536};
-constexpr auto kMostGrace = std::uint64_t{30} * 24 * 3600;
+/// At a lower rate, a shard transfer would appear stalled to whatever monitors it.
+constexpr auto kTransferBytesPerSecMin = std::uint64_t{65536};
+constexpr auto kGraceSecMax = std::uint64_t{30} * 24 * 3600;
 constexpr auto kNoLimit = std::numeric_limits<std::uint64_t>::max();
 constexpr auto kNoLimit32 = std::numeric_limits<std::uint32_t>::max();
 
@@ -35,7 +35,8 @@ void read_logger(SettingsReader& in, LoggerSettings& out) {
     in.read("logger.log_level", level);
     if (level) {
         if (in.tree().find("log_level") != nullptr) {
-            in.notes().push_back({false, "logger.log_level is used, log_level is not"});
+            in.notes().push_back(
+                {false, "both logger.log_level and log_level are set; log_level is ignored"});
         }
         out.log_level = *level;
         level_key = "logger.log_level";
@@ -60,7 +61,7 @@ void read_logger(SettingsReader& in, LoggerSettings& out) {
     check_level(level_key, out.log_level);
     check_level("logger.on_disk.log_level", out.on_disk.log_level);
     if (out.on_disk.enabled && out.on_disk.log_file.value_or("").empty()) {
-        in.add_error("logger.on_disk.log_file", "needed when logger.on_disk.enabled is true");
+        in.add_error("logger.on_disk.log_file", "is required when logger.on_disk.enabled is true");
     }
 }
 
@@ -140,15 +141,15 @@ void read_collection_defaults(SettingsReader& in, StorageSettings& out) {
     if (!limits.ok()) in.add_error(kStrictMode, limits.error().message);
 }
 
-/// Who asks for a bucket must not find snapshots on the disk alone.
+/// Rejects S3 snapshot storage, because silently keeping snapshots on local disk would be unsafe.
 void read_snapshots_storage(SettingsReader& in) {
     constexpr std::string_view kKey = "storage.snapshots_config.snapshots_storage";
     std::string storage = "local";
     in.read(kKey, storage);
     if (storage == "local") return;
     in.add_error(kKey,
-               "this version keeps snapshots in storage.snapshots_path; `backups` write to "
-               "buckets");
+                 "only `local` is supported (see storage.snapshots_path); use backups.s3 to store "
+                 "backups in a bucket");
 }
 
 void read_storage(SettingsReader& in, StorageSettings& out) {
@@ -198,21 +199,21 @@ void read_storage(SettingsReader& in, StorageSettings& out) {
     read_collection_defaults(in, out);
 }
 
-void note_weak_keys(SettingsReader& in, const ServiceSettings& service) {
+void check_signing_keys(SettingsReader& in, const ServiceSettings& service) {
     if (!service.jwt_rbac.value_or(false)) return;
-    constexpr std::size_t kGoodKey = 32;
-    bool any = false;
+    constexpr std::size_t kStrongKeyBytesMin = 32;
+    bool has_key = false;
     for (const auto& [name, key] : {std::pair("service.api_key", &service.api_key),
                                     std::pair("service.alt_api_key", &service.alt_api_key)}) {
         const auto bytes = key->value_or("").size();
-        any = any || bytes > 0;
-        if (bytes == 0 || bytes >= kGoodKey) continue;
+        has_key = has_key || bytes > 0;
+        if (bytes == 0 || bytes >= kStrongKeyBytesMin) continue;
         in.notes().push_back(
-            {false, fmt::format("{} signs tokens and has {} bytes: with fewer than "
-                                "{} a token's signature can be guessed",
-                                name, bytes, kGoodKey)});
+            {false, fmt::format("{} signs tokens but has only {} bytes; use at least {} bytes, or "
+                                "the key can be brute-forced from a token",
+                                name, bytes, kStrongKeyBytesMin)});
     }
-    if (any) return;
+    if (has_key) return;
     in.notes().push_back({false,
                           "service.jwt_rbac has no effect without service.api_key or "
                           "service.alt_api_key, which sign tokens"});
@@ -245,30 +246,32 @@ void read_service(SettingsReader& in, ServiceSettings& out) {
     in.read("service.hide_jwt_dashboard", out.hide_jwt_dashboard);
     in.read("service.enable_static_content", out.enable_static_content);
     in.read("service.static_content_dir", out.static_content_dir);
-    note_weak_keys(in, out);
+    check_signing_keys(in, out);
     in.read("service.slow_query_secs", out.slow_query_secs, 0.0, 1e9);
     in.read("service.hardware_reporting", out.hardware_reporting);
     in.read("service.metrics_prefix", out.metrics_prefix);
     const auto& prefix = out.metrics_prefix;
     constexpr std::string_view kDigits = "0123456789";
-    constexpr std::string_view kLetters =
+    constexpr std::string_view kNameCharacters =
         "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-    const bool bad = prefix && !prefix->empty() &&
-                     (prefix->find_first_not_of(kLetters) != std::string::npos ||
-                      kDigits.find(prefix->front()) != std::string_view::npos);
-    // Readers of metrics would refuse the whole page.
-    if (bad)
-        in.add_error("service.metrics_prefix",
-                   "may have letters, digits and underscores, and no digit in front");
+    const bool invalid = prefix && !prefix->empty() &&
+                         (prefix->find_first_not_of(kNameCharacters) != std::string::npos ||
+                          kDigits.find(prefix->front()) != std::string_view::npos);
+    // Prometheus would reject the whole response if a metric name were invalid.
+    if (invalid)
+        in.add_error(
+            "service.metrics_prefix",
+            "may contain only letters, digits and underscores, and must not start with a digit");
 }
 
 void read_cluster(SettingsReader& in, ClusterSettings& out) {
     in.read("cluster.enabled", out.enabled);
-    in.read("cluster.peer_id", out.peer_id, kAtLeastOne, kMostPeerId);
+    in.read("cluster.peer_id", out.peer_id, kAtLeastOne, kPeerIdMax);
     in.read("cluster.grpc_timeout_ms", out.grpc_timeout_ms, kAtLeastOne, kNoLimit);
     in.read("cluster.connection_timeout_ms", out.connection_timeout_ms, kAtLeastOne, kNoLimit);
     in.read("cluster.p2p.host", out.p2p_host);
-    if (out.p2p_host && out.p2p_host->empty()) in.add_error("cluster.p2p.host", "must not be empty");
+    if (out.p2p_host && out.p2p_host->empty())
+        in.add_error("cluster.p2p.host", "must not be empty");
     in.read("cluster.p2p.port", out.p2p_port);
     in.read("cluster.p2p.connection_pool_size", out.p2p_connection_pool_size, 1U, kNoLimit32);
     in.read("cluster.p2p.enable_tls", out.p2p_enable_tls);
@@ -281,24 +284,25 @@ void read_cluster(SettingsReader& in, ClusterSettings& out) {
             kAtLeastOne, kNoLimit);
     in.read("cluster.consensus.compact_wal_entries", out.consensus.compact_wal_entries);
     in.read("cluster.replication.log_tail_mb", out.log_tail_mb, 0U, 1U << 20);
-    in.read_enum("cluster.replication.without_majority", out.without_majority,
-                 {{"stand_in", NoQuorumPolicy::kDegradedPrimary}, {"refuse", NoQuorumPolicy::kReject}});
+    in.read_enum(
+        "cluster.replication.without_majority", out.without_majority,
+        {{"stand_in", NoQuorumPolicy::kDegradedPrimary}, {"refuse", NoQuorumPolicy::kReject}});
     in.read("cluster.replication.copy_bytes_per_sec", out.copy_bytes_per_sec);
-    if (out.copy_bytes_per_sec != 0 && out.copy_bytes_per_sec < kLeastCopyRate) {
+    if (out.copy_bytes_per_sec != 0 && out.copy_bytes_per_sec < kTransferBytesPerSecMin) {
         in.add_error("cluster.replication.copy_bytes_per_sec",
-                   fmt::format("expected 0 or at least {}, found {}", kLeastCopyRate,
-                               out.copy_bytes_per_sec));
+                     fmt::format("expected 0 or at least {}, found {}", kTransferBytesPerSecMin,
+                                 out.copy_bytes_per_sec));
     }
     in.read("cluster.zone", out.zone);
     if (out.zone && out.zone->empty()) out.zone.reset();
     if (out.zone && !cluster::is_valid_zone(*out.zone)) {
         in.add_error("cluster.zone",
-                   fmt::format("expected up to {} letters, digits, '-', '_' or '.', "
-                               "found '{}'",
-                               cluster::kZoneLengthMax, *out.zone));
+                     fmt::format("expected up to {} letters, digits, '-', '_' or '.', "
+                                 "found '{}'",
+                                 cluster::kZoneLengthMax, *out.zone));
     }
     in.read("cluster.autopilot.enabled", out.autopilot.enabled);
-    in.read("cluster.autopilot.grace_sec", out.autopilot.grace_sec, kAtLeastOne, kMostGrace);
+    in.read("cluster.autopilot.grace_sec", out.autopilot.grace_sec, kAtLeastOne, kGraceSecMax);
     in.read("cluster.autopilot.max_transfers", out.autopilot.max_transfers, 1U, 64U);
     in.read("cluster.resharding_enabled", out.resharding_enabled);
 }
@@ -314,11 +318,12 @@ void read_tls(SettingsReader& in, Settings& settings) {
     constexpr std::string_view kVerify = "service.verify_https_client_certificate";
     if (service.verify_https_client_certificate && !service.enable_tls)
         in.add_error(kVerify, "needs service.enable_tls: true");
-    for (const auto& [asked, key] :
+    for (const auto& [enabled, key] :
          {std::pair(service.verify_https_client_certificate, kVerify),
           std::pair(settings.cluster.p2p_enable_tls, std::string_view("cluster.p2p.enable_tls"))}) {
-        if (asked && !tls.ca_cert)
-            in.add_error(key, "needs tls.ca_cert, whose owner signs the certificates of others");
+        if (enabled && !tls.ca_cert)
+            in.add_error(key,
+                         "needs tls.ca_cert, the CA that verifies the other side's certificate");
     }
 }
 
@@ -329,7 +334,8 @@ void read_inference(SettingsReader& in, InferenceSettings& out) {
     in.read("inference.max_concurrent_requests", out.max_concurrent_requests, 1U, 1024U);
     if (out.address && out.address->empty()) {
         in.notes().push_back(
-            {true, "inference.address is empty: only the built-in model makes vectors"});
+            {true,
+             "inference.address is empty: only the built-in model is available for inference"});
     }
 }
 
@@ -342,9 +348,9 @@ void read_backups(SettingsReader& in, BackupSettings& out) {
     in.read("backups.schedule", schedule);
     const bool to_s3 = out.s3.has_value();
     if (out.directory && !std::filesystem::path(*out.directory).is_absolute())
-        in.add_error("backups.folder", "must be an absolute path, which all peers see");
+        in.add_error("backups.folder", "must be an absolute path that all peers share");
     if (out.directory && to_s3)
-        in.add_error("backups.folder", "stands beside backups.s3.bucket; a backup has one target");
+        in.add_error("backups.folder", "conflicts with backups.s3.bucket; set only one target");
     if (!schedule || schedule->empty()) return;
     auto parsed = cluster::parse_schedule(*schedule);
     if (!parsed.ok()) return in.add_error("backups.schedule", parsed.error().message);
@@ -370,24 +376,23 @@ void read_audit(SettingsReader& in, AuditSettings& out) {
                   {"file_and_stderr", AuditOutput::kFileAndStderr}});
 }
 
-/// Who reaches the port for peers can change everything.
-void note_open_peers(SettingsReader& in, const Settings& settings) {
+/// Warns if the peer-to-peer port, which grants full access, is unprotected or unusable.
+void check_peer_authentication(SettingsReader& in, const Settings& settings) {
     if (!settings.cluster.enabled) return;
     const auto& service = settings.service;
     const auto keys = api_keys(service);
-    const bool full = !keys.api_key.empty() || !keys.alt_api_key.empty();
+    const bool has_full_access_key = !keys.api_key.empty() || !keys.alt_api_key.empty();
     const auto note = [&in](std::string text) { in.notes().push_back({false, std::move(text)}); };
     if (!service.enforce_internal_auth.value_or(true)) {
         note(
-            "service.enforce_internal_auth is false: whoever reaches cluster.p2p.port may change "
-            "everything");
-    } else if (!full && !keys.read_only_api_key.empty()) {
+            "service.enforce_internal_auth is false: anyone who can reach cluster.p2p.port has "
+            "full access");
+    } else if (!has_full_access_key && !keys.read_only_api_key.empty()) {
         note(
-            "peers cannot reach each other: they need service.api_key or service.alt_api_key "
-            "beside "
-            "service.read_only_api_key, or service.enforce_internal_auth: false");
-    } else if (!full) {
-        note("no service.api_key is set: whoever reaches cluster.p2p.port may change everything");
+            "peers cannot authenticate to each other with only service.read_only_api_key: set "
+            "service.api_key or service.alt_api_key, or set service.enforce_internal_auth: false");
+    } else if (!has_full_access_key) {
+        note("no service.api_key is set: anyone who can reach cluster.p2p.port has full access");
     }
 }
 
@@ -398,7 +403,7 @@ Settings read_all(SettingsReader& in) {
     read_service(in, settings.service);
     read_cluster(in, settings.cluster);
     read_tls(in, settings);
-    note_open_peers(in, settings);
+    check_peer_authentication(in, settings);
     if (settings.storage.node_type == NodeType::kWitness && !settings.cluster.enabled)
         in.add_error("storage.node_type", "Witness needs cluster.enabled: true");
     read_inference(in, settings.inference);
@@ -423,28 +428,29 @@ void apply_flags(const CommandLine& flags, Settings& settings, SettingsReader& i
     for (const auto& text : flags.bootstrap) {
         auto uri = uri_of("--bootstrap", text);
         if (uri && uri == cluster.uri) {
-            // So one manifest can serve every peer.
-            in.notes().push_back({false, "--bootstrap names this peer itself, which is left out"});
+            // Ignoring it allows all peers to share one deployment manifest.
+            in.notes().push_back(
+                {false, "--bootstrap names this peer itself; that URI is ignored"});
         } else if (uri) {
             cluster.bootstrap.push_back(*std::move(uri));
         }
     }
     if (cluster.enabled) return;
-    for (const auto& [given, flag] : {std::pair(cluster.uri.has_value(), "--uri"),
-                                      std::pair(!flags.bootstrap.empty(), "--bootstrap"),
-                                      std::pair(cluster.reinit, "--reinit")}) {
-        if (!given) continue;
+    for (const auto& [is_set, flag] : {std::pair(cluster.uri.has_value(), "--uri"),
+                                       std::pair(!flags.bootstrap.empty(), "--bootstrap"),
+                                       std::pair(cluster.reinit, "--reinit")}) {
+        if (!is_set) continue;
         in.notes().push_back(
             {false, fmt::format("{} has no effect while cluster.enabled is false", flag)});
     }
 }
 
-/// Joins the files, weakest first.
+/// Merges configuration files. Files that are added later take precedence.
 class FileLayers {
   public:
     explicit FileLayers(std::filesystem::path directory) : directory_(std::move(directory)) {}
 
-    /// Reads `name`, or `name`.yaml, or `name`.yml. False when none is there.
+    /// Reads `name`, `name`.yaml or `name`.yml. Returns false if none of them exists.
     bool add(const std::string& name) {
         for (const auto* suffix : {"", ".yaml", ".yml"}) {
             if (*suffix == '\0' && !std::filesystem::path(name).has_extension()) continue;
@@ -505,22 +511,21 @@ Result<LoadedSettings> load_settings(const CommandLine& command_line,
     errors.insert(errors.end(), reader.errors().begin(), reader.errors().end());
     if (!errors.empty()) {
         return Error{ErrorCode::kFormat,
-                     fmt::format("the configuration has {} mistake{}:\n  {}", errors.size(),
+                     fmt::format("the configuration has {} error{}:\n  {}", errors.size(),
                                  errors.size() == 1 ? "" : "s", fmt::join(errors, "\n  "))};
     }
     const std::set<std::string, std::less<>> known(reader.known().begin(), reader.known().end());
     for (const auto& [key, value] : layers.tree().values()) {
         if (known.contains(key)) continue;
-        if (const auto why = reason_ignored(key, value)) {
-            if (!why->empty()) {
+        if (const auto reason = reason_ignored(key, value)) {
+            if (!reason->empty()) {
                 notes.push_back(
-                    {false, fmt::format("{} has no effect: {} ({})", key, *why, value.origin)});
+                    {false, fmt::format("{} has no effect: {} ({})", key, *reason, value.origin)});
             }
             continue;
         }
-        notes.push_back(
-            {false, fmt::format("{} is no setting of this version and has no effect ({})", key,
-                                value.origin)});
+        notes.push_back({false, fmt::format("{} is not a known setting and has no effect ({})", key,
+                                            value.origin)});
     }
     notes.insert(notes.end(), reader.notes().begin(), reader.notes().end());
     loaded.notes = std::move(notes);

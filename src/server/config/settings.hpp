@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an operator can set, as plain values. Only the daemon reads it; modules get their own
-// Options, made from it by the wiring. Names and defaults are those of the public configuration
-// (docs: config/config.yaml); fields that are ours alone say so.
-//
-// load_settings() joins, weakest first: the defaults below, config/config, config/$RUN_MODE,
-// config/local, the file of
-// --config-path, the variables QDRANT__…; then the flags.
-//
-// Thread safety: values. Errors: one error that lists every mistake, a line each. Units: in the
-// names.
+// The operator's settings as plain values. Only the server module reads them; wiring.cpp derives
+// each module's own options. Names and defaults follow Qdrant's configuration (config/config.yaml),
+// and fields that Qdrant lacks are marked as extensions.
+// load_settings() merges, in increasing precedence: the defaults below, config/config,
+// config/$RUN_MODE, config/local, the --config-path file, the QDRANT__… variables, and the flags.
+// Thread safety: value types.
+// Errors: a single error lists every invalid setting, one per line.
+// Units: given in the names.
 #pragma once
 
 #include <cstdint>
@@ -20,9 +18,9 @@
 
 #include <qdrantd/access/authenticator.hpp>
 #include <qdrantd/audit/audit_log.hpp>
-#include <qdrantd/cluster/backups/backup_options.hpp>
 #include <qdrantd/base/memory/low_memory.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/backups/backup_options.hpp>
 #include <qdrantd/meta/shard_placement.hpp>
 #include <qdrantd/model/config/quota.hpp>
 #include <qdrantd/model/config/vector_config.hpp>
@@ -34,11 +32,11 @@ namespace qdrantd {
 
 enum class LogFormat : std::uint8_t { kText, kJson };
 enum class ColorMode : std::uint8_t { kAuto, kAlways, kNever };
-/// When an acknowledged write is on the disk: before the answer, within an interval, or when the
-/// system likes (ours).
+/// When a write is synced to disk: before it is acknowledged, within an interval, or whenever the
+/// operating system flushes it (extension).
 enum class DurabilityMode : std::uint8_t { kDisk, kInterval, kOs };
 enum class NodeType : std::uint8_t { kNormal, kListener, kWitness };
-/// Whether the copy that is left of a shard takes writes alone.
+/// Whether a shard's surviving replica accepts writes without quorum.
 enum class NoQuorumPolicy : std::uint8_t { kDegradedPrimary, kReject };
 
 struct LogFileSettings {
@@ -51,7 +49,7 @@ struct LogFileSettings {
 };
 
 struct LoggerSettings {
-    std::string log_level = "INFO";  // of `logger.log_level`, or else of the top-level `log_level`
+    std::string log_level = "INFO";  // `logger.log_level`, or else the top-level `log_level`
     LogFormat format = LogFormat::kText;
     ColorMode color = ColorMode::kAuto;
     LogFileSettings on_disk;
@@ -61,13 +59,13 @@ struct LoggerSettings {
 struct PerformanceSettings {
     std::uint32_t max_search_threads = 0;                // 0: one for each CPU
     std::uint32_t max_optimization_runtime_threads = 0;  // 0: as the CPU budget allows
-    std::int32_t optimizer_cpu_budget = 0;  // 0: by the number of CPUs; below 0: CPUs minus n
+    std::int32_t optimizer_cpu_budget = 0;               // 0: all CPUs; negative: all CPUs but n
     std::optional<std::uint32_t> update_rate_limit;
-    std::optional<std::uint32_t> search_timeout_sec;  // none: 60
+    std::optional<std::uint32_t> search_timeout_sec;  // default: 60
     std::uint32_t max_concurrent_collection_loads = 1;
-    std::optional<std::uint32_t> max_concurrent_shard_loads;          // none: 4
-    std::optional<std::uint32_t> incoming_shard_transfers_limit = 1;  // none: no limit
-    std::optional<std::uint32_t> outgoing_shard_transfers_limit = 1;  // none: no limit
+    std::optional<std::uint32_t> max_concurrent_shard_loads;          // default: 4
+    std::optional<std::uint32_t> incoming_shard_transfers_limit = 1;  // unset: no limit
+    std::optional<std::uint32_t> outgoing_shard_transfers_limit = 1;  // unset: no limit
     bool operator==(const PerformanceSettings&) const = default;
 };
 
@@ -84,7 +82,7 @@ struct OptimizerSettings {
     bool operator==(const OptimizerSettings&) const = default;
 };
 
-/// Beats what the collections say.
+/// Overrides the optimizer configuration of every collection.
 struct OptimizersOverwrite {
     std::optional<double> deleted_threshold;
     std::optional<std::uint64_t> vacuum_min_vector_number, indexing_threshold_kb,
@@ -103,7 +101,7 @@ struct HnswSettings {
     bool operator==(const HnswSettings&) const = default;
 };
 
-/// Defaults of collections created without them.
+/// The defaults for new collections.
 struct CollectionSettings {
     std::uint32_t replication_factor = 1;
     std::uint32_t write_consistency_factor = 1;
@@ -112,7 +110,7 @@ struct CollectionSettings {
     std::optional<bool> vectors_on_disk;
     std::optional<model::Memory> vectors_memory;
     std::optional<model::QuantizationConfig> quantization;
-    std::string strict_mode_json;  // an object as in the API; empty: none
+    std::string strict_mode_json;  // a JSON object as in the API; empty if not set
     bool operator==(const CollectionSettings&) const = default;
 };
 
@@ -121,19 +119,19 @@ struct StorageSettings {
     std::string snapshots_path = "./snapshots";
     std::optional<std::string> temp_path;
     bool on_disk_payload = true;
-    std::optional<model::Memory> payload_memory;  // beats the one before
+    std::optional<model::Memory> payload_memory;  // overrides `on_disk_payload`
     std::optional<std::uint32_t> update_concurrency;
-    std::optional<std::uint32_t> update_queue_size;  // none: 200
+    std::optional<std::uint32_t> update_queue_size;  // default: 200
     bool handle_collection_load_errors = false;
     std::optional<std::string> recovery_mode;
     std::optional<meta::TransferMethod> shard_transfer_method;
     NodeType node_type = NodeType::kNormal;
     std::optional<std::uint64_t> max_collections;
     LowMemoryMode low_memory_mode = LowMemoryMode::kDisabled;
-    model::QuotaConfig quotas;  // of the cluster, where none were set yet
+    model::QuotaConfig quotas;  // apply until quotas are set for the cluster
     std::uint32_t wal_capacity_mb = 32;
-    DurabilityMode durability = DurabilityMode::kDisk;  // ours
-    std::uint32_t wal_sync_interval_ms = 100;           // ours; for `durability: interval`
+    DurabilityMode durability = DurabilityMode::kDisk;  // extension
+    std::uint32_t wal_sync_interval_ms = 100;           // extension; for `durability: interval`
     PerformanceSettings performance;
     OptimizerSettings optimizers;
     OptimizersOverwrite optimizers_overwrite;
@@ -149,8 +147,7 @@ struct ServiceSettings {
     std::optional<std::uint16_t> metrics_port;
     std::uint64_t max_request_size_mb = 32;
     std::optional<std::uint32_t> grpc_max_request_size_mb;
-    std::optional<std::uint32_t> max_workers =
-        0;  // 0: CPUs minus one; none: as many as search threads
+    std::optional<std::uint32_t> max_workers = 0;  // 0 or unset: one for each CPU
     std::uint64_t http_keep_alive_timeout_sec = 5;
     std::uint64_t http_client_request_timeout_sec = 5;
     std::uint64_t http_client_disconnect_timeout_sec = 5;
@@ -162,22 +159,23 @@ struct ServiceSettings {
     std::optional<std::string> alt_api_key;
     std::optional<std::string> read_only_api_key;
     std::optional<bool> jwt_rbac;
-    std::optional<bool> enforce_internal_auth;  // none: where api_key or alt_api_key is set
+    std::optional<bool> enforce_internal_auth;  // default: enforced whenever an API key is set
     std::optional<bool> hide_jwt_dashboard;
     bool enable_static_content = true;
     std::string static_content_dir = "./static";
-    std::optional<double> slow_query_secs;  // none: 1.2
+    std::optional<double> slow_query_secs;  // default: 1.2
     std::optional<bool> hardware_reporting;
     std::optional<std::string> metrics_prefix;
     bool operator==(const ServiceSettings&) const = default;
 };
 
-/// Files of PEM. Read where a door or peers use TLS; ca_cert for calls to others as well.
+/// Paths of PEM files, which are read if clients or peers use TLS. `ca_cert` also applies to
+/// outgoing requests.
 struct TlsSettings {
     std::string cert = "./tls/cert.pem";
     std::string key = "./tls/key.pem";
     std::optional<std::string> ca_cert = "./tls/cacert.pem";
-    std::optional<std::uint64_t> cert_ttl_sec = 3600;  // none: read once
+    std::optional<std::uint64_t> cert_ttl_sec = 3600;  // unset: never reloaded
     bool operator==(const TlsSettings&) const = default;
 };
 
@@ -190,7 +188,7 @@ struct ConsensusSettings {
     bool operator==(const ConsensusSettings&) const = default;
 };
 
-/// Ours: where copies are made, moved and dropped without a call.
+/// The autopilot creates, moves and drops replicas automatically (extension).
 struct AutopilotSettings {
     bool enabled = false;
     std::uint64_t grace_sec = 600;
@@ -200,42 +198,42 @@ struct AutopilotSettings {
 
 struct ClusterSettings {
     bool enabled = false;
-    std::optional<std::uint64_t> peer_id;  // none: drawn when the peer is first initialised
+    std::optional<std::uint64_t> peer_id;  // unset: chosen at random on the first start
     std::uint64_t grpc_timeout_ms = 60000;
     std::uint64_t connection_timeout_ms = 2000;
-    std::optional<std::string> p2p_host;  // none: service.host
+    std::optional<std::string> p2p_host;  // default: service.host
     std::uint16_t p2p_port = 6335;
     std::uint32_t p2p_connection_pool_size = 2;
     bool p2p_enable_tls = false;
     ConsensusSettings consensus;
-    std::uint32_t log_tail_mb = 64;  // ours; of `cluster.replication.log_tail_mb`
-    /// Ours; of `cluster.replication.without_majority`.
+    std::uint32_t log_tail_mb = 64;  // extension; `cluster.replication.log_tail_mb`
+    /// Extension; `cluster.replication.without_majority`.
     NoQuorumPolicy without_majority = NoQuorumPolicy::kDegradedPrimary;
-    std::optional<bool> resharding_enabled;  // unset: yes
-    std::uint64_t copy_bytes_per_sec = 0;    // ours; of `cluster.replication`; 0: no limit
-    std::optional<std::string> zone;         // ours
+    std::optional<bool> resharding_enabled;  // default: true
+    std::uint64_t copy_bytes_per_sec = 0;    // extension in `cluster.replication`; 0: no limit
+    std::optional<std::string> zone;         // extension
     AutopilotSettings autopilot;
-    std::optional<std::string> uri;      // --uri, QDRANT_URI; in the form of parse_peer_uri()
+    std::optional<std::string> uri;      // --uri, QDRANT_URI; normalized by parse_peer_uri()
     std::vector<std::string> bootstrap;  // --bootstrap, QDRANT_BOOTSTRAP; never this peer itself
     bool reinit = false;                 // --reinit
     bool operator==(const ClusterSettings&) const = default;
 };
 
-/// The service that turns texts, images and objects into vectors.
+/// The external inference service, which embeds texts, images and objects.
 struct InferenceSettings {
-    std::optional<std::string> address;  // none: only the built-in model works
-    std::uint64_t timeout_sec = 600;     // of `inference.timeout`
+    std::optional<std::string> address;  // unset: only the built-in model is available
+    std::uint64_t timeout_sec = 600;     // `inference.timeout`
     std::optional<std::string> token;
-    std::uint32_t max_concurrent_requests = 64;  // ours
+    std::uint32_t max_concurrent_requests = 64;  // extension
     bool operator==(const InferenceSettings&) const = default;
 };
 
-/// Of the whole cluster (ours). Without a target there are none.
+/// Cluster-wide backups (extension). They are disabled unless a target is set.
 struct BackupSettings {
-    std::optional<std::string> directory;  // that all peers see
+    std::optional<std::string> directory;  // must be shared by all peers
     std::optional<cluster::S3Target> s3;
     std::optional<cluster::BackupSchedule> schedule;
-    std::uint32_t keep = 0;  // 0: all
+    std::uint32_t keep = 0;  // 0: keep all backups
     bool verify = true;
     bool operator==(const BackupSettings&) const = default;
 };
@@ -243,7 +241,7 @@ struct BackupSettings {
 enum class AuditOutput : std::uint8_t { kFile, kStdout, kStderr, kFileAndStdout, kFileAndStderr };
 
 struct AuditSettings {
-    std::optional<bool> enabled;  // none: no
+    std::optional<bool> enabled;  // default: false
     std::string dir = "./storage/audit";
     audit::Rotation rotation = audit::Rotation::kDaily;
     std::uint32_t max_log_files = 7;
@@ -269,11 +267,11 @@ struct Settings {
 
 access::Keys api_keys(const ServiceSettings& service);
 
-/// A line about the configuration that is logged once the log is set up.
+/// A message about the configuration. It is logged once the log is set up.
 struct SettingsDiagnostic {
     bool error = false;  // ERROR instead of WARN
     std::string text;
-    bool plain = false;  // INFO instead: nobody needs to do anything
+    bool plain = false;  // INFO instead of WARN, because no action is needed
     bool operator==(const SettingsDiagnostic&) const = default;
 };
 
@@ -282,14 +280,14 @@ struct LoadedSettings {
     std::vector<SettingsDiagnostic> notes;
 };
 
-/// Joins all sources; relative paths start at `directory`. A value out of its range gives a note
-/// and the nearest allowed value; a value of the wrong type, a malformed file or a setting this
-/// build cannot honour is an error.
+/// Merges all sources. Relative paths are resolved against `directory`. An out-of-range value is
+/// clamped and reported in a note. A value of the wrong type, a malformed file or an unsupported
+/// setting is an error.
 Result<LoadedSettings> load_settings(const CommandLine& command_line,
                                      const Environment& environment,
                                      const std::filesystem::path& directory);
 
-/// Every key that has a meaning, in the dotted form of messages; for tests and documents.
+/// Returns every supported key in dotted form, for tests and documentation.
 std::vector<std::string> known_setting_keys();
 
 }  // namespace qdrantd

@@ -10,7 +10,7 @@ namespace qdrantd {
 
 namespace {
 
-/// The boolean words, in any case.
+/// Parses the boolean words, ignoring case.
 std::optional<bool> to_bool(std::string_view text) {
     std::string word(text);
     for (char& c : word)
@@ -30,9 +30,9 @@ std::optional<T> to_number(std::string_view text) {
 }
 
 template <typename T>
-std::optional<T> to_whole_number(std::string_view text) {
+std::optional<T> to_integer(std::string_view text) {
     if (const auto number = to_number<T>(text)) return number;
-    // The words count as 1 and 0, as the public configuration has it.
+    // As in Qdrant, the boolean words count as 1 and 0.
     if (const auto word = to_bool(text)) return static_cast<T>(*word ? 1 : 0);
     return std::nullopt;
 }
@@ -54,7 +54,7 @@ std::string json_of_scalar(const std::string& text) {
     return quoted + "\"";
 }
 
-/// Names are those of the tree, with dots between the levels.
+/// Builds nested JSON objects from dotted keys.
 std::string json_of(const Leaves& leaves) {
     std::map<std::string, Leaves> inner;
     for (const auto& [name, value] : leaves) {
@@ -77,7 +77,7 @@ const ConfigValue* SettingsReader::scalar(std::string_view key, std::string_view
     known_.emplace_back(key);
     const auto* value = tree_.find(key);
     if (value == nullptr) {
-        // A map where a value belongs.
+        // A map in place of a scalar is an error.
         const auto below = std::string(key) + ".";
         const auto it = tree_.values().lower_bound(below);
         if (it != tree_.values().end() && it->first.starts_with(below)) {
@@ -87,8 +87,8 @@ const ConfigValue* SettingsReader::scalar(std::string_view key, std::string_view
     }
     if (value->kind == ConfigValue::Kind::kScalar) return value;
     add_error(*value, key,
-            fmt::format("expected {}, found {}", expected,
-                        value->kind == ConfigValue::Kind::kList ? "a list" : "null"));
+              fmt::format("expected {}, found {}", expected,
+                          value->kind == ConfigValue::Kind::kList ? "a list" : "null"));
     return nullptr;
 }
 
@@ -116,7 +116,7 @@ void SettingsReader::read(std::string_view key, double& out, double lowest, doub
         add_error(*value, key, fmt::format("expected a number, found '{}'", value->text));
         return;
     }
-    out = nearest(*value, key, *number, lowest, highest);
+    out = clamp_with_note(*value, key, *number, lowest, highest);
 }
 
 void SettingsReader::read_object(std::string_view key, std::string& out) {
@@ -125,24 +125,24 @@ void SettingsReader::read_object(std::string_view key, std::string& out) {
         if (value->kind != ConfigValue::Kind::kNull) add_error(*value, key, "expected a map");
         return;
     }
-    const auto above = std::string(key) + ".";
+    const auto prefix = std::string(key) + ".";
     Leaves leaves;
     for (const auto& [name, value] : tree_.values()) {
-        if (!name.starts_with(above)) continue;
+        if (!name.starts_with(prefix)) continue;
         known_.push_back(name);
         if (value.kind == ConfigValue::Kind::kList) {
             add_error(value, name, "expected a single value");
         } else if (value.kind == ConfigValue::Kind::kScalar) {
-            leaves.emplace_back(name.substr(above.size()), &value);
+            leaves.emplace_back(name.substr(prefix.size()), &value);
         }
     }
     if (!leaves.empty()) out = json_of(leaves);
 }
 
 std::optional<std::int64_t> SettingsReader::parse_integer(const ConfigValue& value,
-                                                         std::string_view key, std::int64_t lowest,
-                                                         std::int64_t highest) {
-    const auto number = to_whole_number<std::int64_t>(value.text);
+                                                          std::string_view key, std::int64_t lowest,
+                                                          std::int64_t highest) {
+    const auto number = to_integer<std::int64_t>(value.text);
     if (number && *number >= lowest && *number <= highest) return number;
     add_error(
         value, key,
@@ -151,10 +151,10 @@ std::optional<std::int64_t> SettingsReader::parse_integer(const ConfigValue& val
 }
 
 std::optional<std::uint64_t> SettingsReader::parse_integer(const ConfigValue& value,
-                                                          std::string_view key,
-                                                          std::uint64_t lowest,
-                                                          std::uint64_t highest) {
-    const auto number = to_whole_number<std::uint64_t>(value.text);
+                                                           std::string_view key,
+                                                           std::uint64_t lowest,
+                                                           std::uint64_t highest) {
+    const auto number = to_integer<std::uint64_t>(value.text);
     if (number && *number >= lowest && *number <= highest) return number;
     add_error(
         value, key,
@@ -163,7 +163,7 @@ std::optional<std::uint64_t> SettingsReader::parse_integer(const ConfigValue& va
 }
 
 void SettingsReader::add_error(const ConfigValue& value, std::string_view key,
-                             const std::string& text) {
+                               const std::string& text) {
     errors_.push_back(fmt::format("{}: {} ({})", key, text, value.origin));
 }
 

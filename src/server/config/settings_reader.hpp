@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Takes typed values out of a ConfigTree. Each read() leaves the default where the tree has no
-// value, remembers the key, and collects every mistake instead of stopping at the first.
-//
-// Thread safety: none; one reader, one thread.
+// Reads typed values from a ConfigTree. Each read() keeps the default if the key is absent, records
+// the key as known, and collects errors instead of stopping at the first.
+// Thread safety: not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +29,8 @@ class SettingsReader {
     void read(std::string_view key, std::string& out);
     void read(std::string_view key, double& out, double lowest, double highest);
 
-    /// A whole number. Text, or a number that the type cannot hold, is an error; outside [lowest,
-    /// highest] the nearest allowed number is taken and a note says so.
+    /// Reads an integer. Non-numeric text, or a number that does not fit the type, is an error. A
+    /// number outside [lowest, highest] is clamped and reported in a note.
     template <typename T>
     requires(std::is_integral_v<T> &&
              !std::is_same_v<T, bool>) void read(std::string_view key, T& out,
@@ -41,9 +40,10 @@ class SettingsReader {
         if (value == nullptr) return;
         using Wide = std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>;
         const auto number = parse_integer(*value, key, Wide{std::numeric_limits<T>::min()},
-                                         Wide{std::numeric_limits<T>::max()});
+                                          Wide{std::numeric_limits<T>::max()});
         if (number)
-            out = static_cast<T>(nearest(*value, key, *number, Wide{lowest}, Wide{highest}));
+            out =
+                static_cast<T>(clamp_with_note(*value, key, *number, Wide{lowest}, Wide{highest}));
     }
 
     /// Null means "not set".
@@ -61,16 +61,16 @@ class SettingsReader {
         if (value != nullptr && errors_.size() == errors) out = std::move(inner);
     }
 
-    /// One of a few words, case-sensitive.
+    /// Reads one of the given names, which are case-sensitive.
     template <typename E>
     void read_enum(std::string_view key, E& out,
                    std::initializer_list<std::pair<std::string_view, E>> words) {
         const auto* value = scalar(key, "a word");
         if (value == nullptr) return;
         std::string allowed;
-        for (const auto& [word, meaning] : words) {
+        for (const auto& [word, enumerator] : words) {
             if (value->text == word) {
-                out = meaning;
+                out = enumerator;
                 return;
             }
             allowed += fmt::format("{}{}", allowed.empty() ? "" : ", ", word);
@@ -94,11 +94,11 @@ class SettingsReader {
         if (value != nullptr && errors_.size() == errors) out = word;
     }
 
-    /// Everything below a key, as a JSON object; stays empty where nothing is given. Numbers,
-    /// `true` and `false` are themselves, other scalars text.
+    /// Reads everything below a key as a JSON object; `out` stays empty if nothing is set. Numbers,
+    /// `true` and `false` keep their type, and other scalars become strings.
     void read_object(std::string_view key, std::string& out);
 
-    /// Adds a mistake about a key that has, or should have, a value.
+    /// Records an error for a key, with the origin of its value if it has one.
     void add_error(std::string_view key, const std::string& text);
 
     [[nodiscard]] const ConfigTree& tree() const { return tree_; }
@@ -107,21 +107,21 @@ class SettingsReader {
     [[nodiscard]] const std::vector<std::string>& known() const { return known_; }
 
   private:
-    /// The scalar at a key; null when there is none, or when something else stands there, which is
-    /// a mistake.
+    /// Returns the scalar at a key, or null. A list, a map or a YAML null also records an error.
     const ConfigValue* scalar(std::string_view key, std::string_view expected);
     std::optional<std::int64_t> parse_integer(const ConfigValue& value, std::string_view key,
-                                             std::int64_t lowest, std::int64_t highest);
+                                              std::int64_t lowest, std::int64_t highest);
     std::optional<std::uint64_t> parse_integer(const ConfigValue& value, std::string_view key,
-                                              std::uint64_t lowest, std::uint64_t highest);
+                                               std::uint64_t lowest, std::uint64_t highest);
     template <typename T>
-    T nearest(const ConfigValue& value, std::string_view key, T number, T lowest, T highest) {
+    T clamp_with_note(const ConfigValue& value, std::string_view key, T number, T lowest,
+                      T highest) {
         if (number >= lowest && number <= highest) return number;
-        const T taken = number < lowest ? lowest : highest;
+        const T clamped = number < lowest ? lowest : highest;
         notes_.push_back(
             {false, fmt::format("{}: {} is {} {}, which is used instead ({})", key, number,
-                                number < lowest ? "below" : "above", taken, value.origin)});
-        return taken;
+                                number < lowest ? "below" : "above", clamped, value.origin)});
+        return clamped;
     }
     void add_error(const ConfigValue& value, std::string_view key, const std::string& text);
 

@@ -11,7 +11,7 @@
 namespace qdrantd {
 namespace {
 
-/// A working directory with the files a test writes.
+/// Provides a working directory for the configuration files of a test.
 class SettingsTest : public ::testing::Test {
   protected:
     void SetUp() override {
@@ -35,8 +35,8 @@ class SettingsTest : public ::testing::Test {
         EXPECT_TRUE(result.ok()) << result.error().message;
         return result.ok() ? result->settings : Settings{};
     }
-    /// The text of the error that loading must give.
-    std::string refused(const Environment& environment = {}) {
+    /// Expects loading to fail, and returns the error message.
+    std::string load_error(const Environment& environment = {}) {
         auto result = load(environment);
         EXPECT_FALSE(result.ok());
         return result.ok() ? "" : result.error().message;
@@ -45,7 +45,8 @@ class SettingsTest : public ::testing::Test {
     std::filesystem::path directory_;
 };
 
-bool mentions(const std::vector<SettingsDiagnostic>& notes, std::string_view text, bool error = false) {
+bool mentions(const std::vector<SettingsDiagnostic>& notes, std::string_view text,
+              bool error = false) {
     return std::any_of(notes.begin(), notes.end(), [&](const SettingsDiagnostic& note) {
         return note.error == error && note.text.find(text) != std::string::npos;
     });
@@ -60,7 +61,7 @@ TEST_F(SettingsTest, StartsWithoutAnyFile) {
     EXPECT_EQ(result->notes.size(), 2U);
 }
 
-TEST_F(SettingsTest, StrongerSourcesWin) {
+TEST_F(SettingsTest, SourcesOverrideInOrderOfPrecedence) {
     write("config/config.yaml", "service: {http_port: 1, max_workers: 1}\nlog_level: WARN\n");
     EXPECT_EQ(loaded().service.http_port, 1);
     write("config/production.yml", "service: {http_port: 2}\n");
@@ -73,11 +74,11 @@ TEST_F(SettingsTest, StrongerSourcesWin) {
     CommandLine flags;
     flags.config_path = "mine.yaml";
     EXPECT_EQ(loaded({}, flags).service.http_port, 5);
-    const auto strongest = loaded({{"QDRANT__SERVICE__HTTP_PORT", "6"}}, flags);
-    EXPECT_EQ(strongest.service.http_port, 6);
-    // What no stronger source names stays.
-    EXPECT_EQ(strongest.service.max_workers, 1U);
-    EXPECT_EQ(strongest.logger.log_level, "WARN");
+    const auto overridden = loaded({{"QDRANT__SERVICE__HTTP_PORT", "6"}}, flags);
+    EXPECT_EQ(overridden.service.http_port, 6);
+    // Keys that no later source sets keep their values.
+    EXPECT_EQ(overridden.service.max_workers, 1U);
+    EXPECT_EQ(overridden.logger.log_level, "WARN");
 }
 
 TEST_F(SettingsTest, ConfigPathIsFoundWithAndWithoutItsExtension) {
@@ -89,7 +90,7 @@ TEST_F(SettingsTest, ConfigPathIsFoundWithAndWithoutItsExtension) {
     EXPECT_EQ(loaded({}, flags).service.http_port, 5);
 }
 
-TEST_F(SettingsTest, MissingConfigPathIsAnErrorLineAndNoMore) {
+TEST_F(SettingsTest, MissingConfigPathLogsAnErrorLikeQdrant) {
     CommandLine flags;
     flags.config_path = "gone.yaml";
     const auto result = load({}, flags);
@@ -118,8 +119,9 @@ TEST_F(SettingsTest, TransfersHaveLimitsAndAMethod) {
     storage = loaded({{"QDRANT__CLUSTER__REPLICATION__LOG_TAIL_MB", "7"}}).storage;
     EXPECT_EQ(storage.shard_transfer_method, meta::TransferMethod::kStreamRecords);
     EXPECT_EQ(storage.performance.incoming_shard_transfers_limit, 1U);
-    EXPECT_NE(refused({{"QDRANT__STORAGE__SHARD_TRANSFER_METHOD", "mail"}}).find("expected one of"),
-              std::string::npos);
+    EXPECT_NE(
+        load_error({{"QDRANT__STORAGE__SHARD_TRANSFER_METHOD", "mail"}}).find("expected one of"),
+        std::string::npos);
 }
 
 TEST_F(SettingsTest, UnknownKeysAreIgnored) {
@@ -128,7 +130,7 @@ TEST_F(SettingsTest, UnknownKeysAreIgnored) {
     EXPECT_EQ(loaded({{"QDRANT__NO__SUCH__KEY", "1"}, {"QDRANT__", "x"}}), Settings{});
 }
 
-TEST_F(SettingsTest, VariablesTakeAnyCaseAndKeepSingleUnderscores) {
+TEST_F(SettingsTest, VariablesIgnoreCaseAndKeepSingleUnderscores) {
     const auto settings = loaded({{"qdrant__Storage__On_Disk_Payload", "OFF"},
                                   {"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB", "64"},
                                   {"QDRANT__STORAGE__OPTIMIZERS__DELETED_THRESHOLD", "0.5"},
@@ -154,8 +156,9 @@ TEST_F(SettingsTest, BooleanWordsInAnyCaseAlsoAsNumbers) {
 }
 
 TEST_F(SettingsTest, EmptyVariableIsFatalForNumbersAndHarmlessForKeys) {
-    EXPECT_NE(refused({{"QDRANT__SERVICE__HTTP_PORT", ""}}).find("found ''"), std::string::npos);
-    EXPECT_NE(refused({{"QDRANT__SERVICE__ENABLE_CORS", ""}}).find("found ''"), std::string::npos);
+    EXPECT_NE(load_error({{"QDRANT__SERVICE__HTTP_PORT", ""}}).find("found ''"), std::string::npos);
+    EXPECT_NE(load_error({{"QDRANT__SERVICE__ENABLE_CORS", ""}}).find("found ''"),
+              std::string::npos);
     EXPECT_EQ(loaded({{"QDRANT__SERVICE__API_KEY", ""}}).service.api_key, "");
 }
 
@@ -168,7 +171,7 @@ TEST_F(SettingsTest, ShortAndLongNamesOfThresholdsAreOneKey) {
               7U);
 }
 
-TEST_F(SettingsTest, EveryMistakeIsListedWithItsPlace) {
+TEST_F(SettingsTest, ListsEveryErrorWithItsOrigin) {
     write("config/config.yaml",
           "service:\n"
           "  http_port: 65536\n"
@@ -183,9 +186,9 @@ TEST_F(SettingsTest, EveryMistakeIsListedWithItsPlace) {
           "  on_disk_payload: null\n"
           "logger: {format: xml, log_level: loud}\n");
     write("config/local.yaml", "cluster: {peer_id: -1}\n");
-    const auto text = refused({{"QDRANT__STORAGE__OPTIMIZERS__DELETED_THRESHOLD", "half"}});
+    const auto text = load_error({{"QDRANT__STORAGE__OPTIMIZERS__DELETED_THRESHOLD", "half"}});
     for (const auto* line :
-         {"the configuration has 12 mistakes:",
+         {"the configuration has 12 errors:",
           "service.http_port: expected an integer from 0 to 65535, found '65536' "
           "(config/config.yaml line 2)",
           "service.enable_cors: expected true or false, found 'maybe' (config/config.yaml line 3)",
@@ -210,44 +213,44 @@ TEST_F(SettingsTest, EveryMistakeIsListedWithItsPlace) {
     }
 }
 
-TEST_F(SettingsTest, MalformedFilesAreListedBesideOtherMistakes) {
+TEST_F(SettingsTest, ListsMalformedFilesWithOtherErrors) {
     write("config/config.yaml", "service: {http_port: [\n");
     write("config/local.yaml", "- just\n- a list\n");
-    const auto text = refused({{"QDRANT__SERVICE__HTTP_PORT", "x"}});
-    EXPECT_NE(text.find("3 mistakes"), std::string::npos) << text;
+    const auto text = load_error({{"QDRANT__SERVICE__HTTP_PORT", "x"}});
+    EXPECT_NE(text.find("3 errors"), std::string::npos) << text;
     EXPECT_NE(text.find("config/config.yaml line"), std::string::npos) << text;
     EXPECT_NE(text.find("config/local.yaml: expected keys and values"), std::string::npos) << text;
 }
 
-TEST_F(SettingsTest, DeepNestingIsRefused) {
+TEST_F(SettingsTest, RejectsDeepNesting) {
     std::string text;
     for (int i = 0; i < 40; ++i)
         text += std::string(static_cast<std::size_t>(i), ' ') + "a:\n";
     write("config/config.yaml", text + std::string(40, ' ') + "b: 1\n");
-    EXPECT_NE(refused().find("nested too deeply"), std::string::npos);
+    EXPECT_NE(load_error().find("nested too deeply"), std::string::npos);
 }
 
-TEST_F(SettingsTest, NamesThatAreNoSettingsAreTold) {
+TEST_F(SettingsTest, WarnsAboutUnknownKeys) {
     write("config/config.yaml", "storge: {on_disk_payload: true}\nlog_level: INFO\n");
     const auto result = load({{"QDRANT__SERVICE__HTP_PORT", "7"}});
     ASSERT_TRUE(result.ok()) << result.error().message;
-    EXPECT_TRUE(mentions(result->notes, "storge.on_disk_payload is no setting"));
-    EXPECT_TRUE(mentions(result->notes, "service.htp_port is no setting"));
-    EXPECT_FALSE(mentions(result->notes, "log_level is no setting"));
+    EXPECT_TRUE(mentions(result->notes, "storge.on_disk_payload is not a known setting"));
+    EXPECT_TRUE(mentions(result->notes, "service.htp_port is not a known setting"));
+    EXPECT_FALSE(mentions(result->notes, "log_level is not a known setting"));
 }
 
-TEST_F(SettingsTest, SaysWhyASettingHasNoMeaning) {
+TEST_F(SettingsTest, ExplainsWhyAQdrantSettingIsIgnored) {
     const auto result = load({{"QDRANT__GPU__INDEXING", "true"},
                               {"QDRANT__GPU__FORCE_HALF_PRECISION", "false"},
                               {"QDRANT__STORAGE__MMAP_ADVICE", "random"},
                               {"QDRANT__STORAGE__PERFORMANCE__IO_URING", "auto"}});
     ASSERT_TRUE(result.ok()) << result.error().message;
-    EXPECT_TRUE(mentions(result->notes, "gpu.indexing has no effect: graphs are built by"));
+    EXPECT_TRUE(mentions(result->notes, "gpu.indexing has no effect: HNSW graphs are built on"));
     EXPECT_TRUE(mentions(result->notes, "storage.performance.io_uring has no effect: "));
     EXPECT_FALSE(mentions(result->notes, "force_half_precision"));
     EXPECT_FALSE(mentions(result->notes, "mmap_advice"));
-    EXPECT_NE(refused({{"QDRANT__STORAGE__SNAPSHOTS_CONFIG__SNAPSHOTS_STORAGE", "s3"}})
-                  .find("`backups` write to buckets"),
+    EXPECT_NE(load_error({{"QDRANT__STORAGE__SNAPSHOTS_CONFIG__SNAPSHOTS_STORAGE", "s3"}})
+                  .find("use backups.s3"),
               std::string::npos);
 }
 
@@ -272,7 +275,7 @@ TEST_F(SettingsTest, LimitsReachTheNode) {
     EXPECT_EQ(optimizers.indexing_threshold, 10000U);
 }
 
-TEST_F(SettingsTest, OutOfRangeGivesANoteAndTheNearestValue) {
+TEST_F(SettingsTest, ClampsOutOfRangeValuesWithANote) {
     write("config/config.yaml",
           "storage: {hnsw_index: {ef_construct: 2}, optimizers: {deleted_threshold: 1.5}, "
           "collection: {shard_number: 0}}\nservice: {http_keep_alive_timeout_sec: 0}\n");
@@ -290,8 +293,8 @@ TEST_F(SettingsTest, OutOfRangeGivesANoteAndTheNearestValue) {
     EXPECT_TRUE(mentions(result->notes, "http_keep_alive_timeout_sec: 0 is below 1"));
 }
 
-TEST_F(SettingsTest, RefusesWhatThisVersionCannotHonour) {
-    const std::vector<std::pair<std::string, std::string>> asked = {
+TEST_F(SettingsTest, RejectsUnsupportedValues) {
+    const std::vector<std::pair<std::string, std::string>> cases = {
         {"QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE",
          "service.verify_https_client_certificate: needs service.enable_tls: true"},
         {"QDRANT__AUDIT__ROTATION", "audit.rotation: expected one of daily, hourly, found '1'"},
@@ -302,22 +305,22 @@ TEST_F(SettingsTest, RefusesWhatThisVersionCannotHonour) {
         {"QDRANT__STORAGE__COLLECTION__QUANTIZATION__THING",
          "storage.collection.quantization: unknown method of quantization"},
     };
-    for (const auto& [variable, text] : asked) {
-        EXPECT_NE(refused({{variable, "1"}}).find(text), std::string::npos) << variable;
+    for (const auto& [variable, text] : cases) {
+        EXPECT_NE(load_error({{variable, "1"}}).find(text), std::string::npos) << variable;
     }
 }
 
-TEST_F(SettingsTest, ProofsOfOthersNeedAnAuthority) {
-    for (const auto* asked :
+TEST_F(SettingsTest, CertificateVerificationRequiresACa) {
+    for (const auto* variable :
          {"QDRANT__CLUSTER__P2P__ENABLE_TLS", "QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE"}) {
-        const auto text = refused({{asked, "true"},
-                                   {"QDRANT__SERVICE__ENABLE_TLS", "true"},
-                                   {"QDRANT__TLS__CA_CERT", ""}});
+        const auto text = load_error({{variable, "true"},
+                                      {"QDRANT__SERVICE__ENABLE_TLS", "true"},
+                                      {"QDRANT__TLS__CA_CERT", ""}});
         EXPECT_NE(text.find("needs tls.ca_cert"), std::string::npos) << text;
     }
 }
 
-TEST_F(SettingsTest, WarnsOfKeysThatGuardLittle) {
+TEST_F(SettingsTest, WarnsAboutWeakOrMissingKeys) {
     const auto notes = [this](const Environment& environment) {
         const auto result = load(environment);
         EXPECT_TRUE(result.ok());
@@ -325,15 +328,16 @@ TEST_F(SettingsTest, WarnsOfKeysThatGuardLittle) {
     };
     const std::pair tokens{"QDRANT__SERVICE__JWT_RBAC", "true"};
     const std::pair cluster{"QDRANT__CLUSTER__ENABLED", "true"};
-    EXPECT_TRUE(mentions(notes({tokens, {"QDRANT__SERVICE__API_KEY", "short"}}), "has 5 bytes"));
+    EXPECT_TRUE(
+        mentions(notes({tokens, {"QDRANT__SERVICE__API_KEY", "short"}}), "has only 5 bytes"));
     EXPECT_TRUE(mentions(notes({tokens}), "jwt_rbac has no effect"));
     EXPECT_TRUE(mentions(notes({cluster}), "no service.api_key is set"));
     EXPECT_TRUE(mentions(notes({cluster, {"QDRANT__SERVICE__READ_ONLY_API_KEY", "r"}}),
-                         "peers cannot reach each other"));
+                         "peers cannot authenticate to each other"));
     EXPECT_FALSE(mentions(notes({cluster, {"QDRANT__SERVICE__API_KEY", "k"}}), "p2p"));
 }
 
-TEST_F(SettingsTest, ReadsDefaultsOfCollectionsAsTheApiTakesThem) {
+TEST_F(SettingsTest, ReadsCollectionDefaultsInTheApiFormat) {
     write("config/config.yaml",
           "storage: {collection: {vectors: {memory: cold}, quantization: {scalar: {type: int8, "
           "quantile: 0.99}}, strict_mode: {enabled: true, max_query_limit: 7}}}\n");
@@ -346,7 +350,7 @@ TEST_F(SettingsTest, ReadsDefaultsOfCollectionsAsTheApiTakesThem) {
     EXPECT_EQ(collection.strict_mode_json, R"({"enabled":true,"max_query_limit":7})");
 }
 
-TEST_F(SettingsTest, ReadsWhereCopiesAreKept) {
+TEST_F(SettingsTest, ReadsReplicaPlacementSettings) {
     const auto cluster = loaded({{"QDRANT__CLUSTER__ZONE", "eu-1"},
                                  {"QDRANT__CLUSTER__AUTOPILOT__ENABLED", "true"},
                                  {"QDRANT__CLUSTER__AUTOPILOT__GRACE_SEC", "5"},
@@ -355,9 +359,10 @@ TEST_F(SettingsTest, ReadsWhereCopiesAreKept) {
     EXPECT_EQ(cluster.zone, "eu-1");
     EXPECT_EQ(cluster.autopilot, (AutopilotSettings{true, 5, 2}));
     EXPECT_EQ(cluster.copy_bytes_per_sec, 65536U);
-    EXPECT_NE(refused({{"QDRANT__CLUSTER__ZONE", "a b"}}).find("cluster.zone: expected up to 64"),
-              std::string::npos);
-    EXPECT_NE(refused({{"QDRANT__CLUSTER__REPLICATION__COPY_BYTES_PER_SEC", "10"}})
+    EXPECT_NE(
+        load_error({{"QDRANT__CLUSTER__ZONE", "a b"}}).find("cluster.zone: expected up to 64"),
+        std::string::npos);
+    EXPECT_NE(load_error({{"QDRANT__CLUSTER__REPLICATION__COPY_BYTES_PER_SEC", "10"}})
                   .find("copy_bytes_per_sec: expected 0 or at least 65536, found 10"),
               std::string::npos);
 }
@@ -376,7 +381,7 @@ TEST_F(SettingsTest, FlagsReachTheSettings) {
     EXPECT_TRUE(settings.telemetry_disabled);
 }
 
-TEST_F(SettingsTest, BootstrapFromItselfIsAFirstPeer) {
+TEST_F(SettingsTest, IgnoresItsOwnUriInBootstrap) {
     CommandLine flags;
     flags.uri = "http://a:6335";
     flags.bootstrap = {"http://a:6335/"};
@@ -387,14 +392,14 @@ TEST_F(SettingsTest, BootstrapFromItselfIsAFirstPeer) {
     EXPECT_TRUE(mentions(result->notes, "--uri has no effect while cluster.enabled is false"));
 }
 
-TEST_F(SettingsTest, MistakesInFlagsAreListedBesideOthers) {
+TEST_F(SettingsTest, ListsInvalidFlagsWithOtherErrors) {
     CommandLine flags;
     flags.uri = "ftp://a:6335";
     flags.bootstrap = {"http://b:6335", "http://c:x"};
     const auto result = load({{"QDRANT__SERVICE__HTTP_PORT", "x"}}, flags);
     ASSERT_FALSE(result.ok());
     const auto& text = result.error().message;
-    EXPECT_NE(text.find("3 mistakes"), std::string::npos) << text;
+    EXPECT_NE(text.find("3 errors"), std::string::npos) << text;
     EXPECT_NE(text.find("--uri: "), std::string::npos) << text;
     EXPECT_NE(text.find("ftp://a:6335"), std::string::npos) << text;
     EXPECT_NE(text.find("--bootstrap: "), std::string::npos) << text;
@@ -406,10 +411,10 @@ TEST_F(SettingsTest, BothLogLevelsGiveANote) {
     const auto result = load();
     ASSERT_TRUE(result.ok());
     EXPECT_EQ(result->settings.logger.log_level, "ERROR");
-    EXPECT_TRUE(mentions(result->notes, "log_level is not"));
+    EXPECT_TRUE(mentions(result->notes, "log_level is ignored"));
 }
 
-TEST_F(SettingsTest, ReadsEndWithTheSearchTimeout) {
+TEST_F(SettingsTest, SearchTimeoutAppliesToReads) {
     EXPECT_EQ(to_server_options(loaded(), 2).read_timeout, std::chrono::seconds(60));
     const auto settings = loaded({{"QDRANT__STORAGE__PERFORMANCE__SEARCH_TIMEOUT_SEC", "7"}});
     EXPECT_EQ(to_server_options(settings, 2).read_timeout, std::chrono::seconds(7));
@@ -417,8 +422,8 @@ TEST_F(SettingsTest, ReadsEndWithTheSearchTimeout) {
 }
 
 TEST_F(SettingsTest, FileLogNeedsAFile) {
-    EXPECT_NE(refused({{"QDRANT__LOGGER__ON_DISK__ENABLED", "1"}})
-                  .find("logger.on_disk.log_file: needed"),
+    EXPECT_NE(load_error({{"QDRANT__LOGGER__ON_DISK__ENABLED", "1"}})
+                  .find("logger.on_disk.log_file: is required"),
               std::string::npos);
 }
 
@@ -431,15 +436,16 @@ TEST_F(SettingsTest, BackupsHaveOneTarget) {
     EXPECT_FALSE(options.s3);
     EXPECT_EQ(options.schedule->period, std::chrono::hours(6));
     EXPECT_EQ(options.keep, 3U);
-    EXPECT_NE(refused({{"QDRANT__BACKUPS__FOLDER", "/a"}, {"QDRANT__BACKUPS__S3__BUCKET", "b"}})
-                  .find("a backup has one target"),
+    EXPECT_NE(load_error({{"QDRANT__BACKUPS__FOLDER", "/a"}, {"QDRANT__BACKUPS__S3__BUCKET", "b"}})
+                  .find("set only one target"),
               std::string::npos);
-    EXPECT_NE(refused({{"QDRANT__BACKUPS__SCHEDULE", "6h"}}).find("needs a target"),
+    EXPECT_NE(load_error({{"QDRANT__BACKUPS__SCHEDULE", "6h"}}).find("needs a target"),
               std::string::npos);
-    EXPECT_NE(refused({{"QDRANT__BACKUPS__FOLDER", "/a"}, {"QDRANT__BACKUPS__SCHEDULE", "often"}})
-                  .find("backups.schedule"),
-              std::string::npos);
-    const auto without_key = refused(
+    EXPECT_NE(
+        load_error({{"QDRANT__BACKUPS__FOLDER", "/a"}, {"QDRANT__BACKUPS__SCHEDULE", "often"}})
+            .find("backups.schedule"),
+        std::string::npos);
+    const auto without_key = load_error(
         {{"QDRANT__BACKUPS__S3__BUCKET", "b"}, {"QDRANT__BACKUPS__S3__SECRET_KEY", "hush"}});
     EXPECT_NE(without_key.find("backups.s3.access_key"), std::string::npos);
     EXPECT_EQ(without_key.find("hush"), std::string::npos);
@@ -461,7 +467,7 @@ TEST_F(SettingsTest, S3HasExactlyOneSourceOfCredentials) {
     EXPECT_EQ(target->addressing, cluster::S3Addressing::kVirtual);
 
     const auto expect_rejected = [&](Environment variables, const char* part) {
-        const auto message = refused(with(std::move(variables)));
+        const auto message = load_error(with(std::move(variables)));
         EXPECT_NE(message.find(part), std::string::npos) << message;
     };
     expect_rejected({{"CREDENTIALS_FILE", "/keys"}, {"SESSION_TOKEN", "t"}}, "several sources");
@@ -481,7 +487,7 @@ TEST(ShippedConfig, HoldsEveryKeyWithItsDefault) {
     const auto known = known_setting_keys();
     for (const auto& [key, value] : tree->values()) {
         EXPECT_NE(std::find(known.begin(), known.end(), key), known.end())
-            << key << " has no meaning (" << value.origin << ")";
+            << key << " is not a known setting (" << value.origin << ")";
     }
     const auto result = load_settings({}, {}, root);
     ASSERT_TRUE(result.ok()) << result.error().message;

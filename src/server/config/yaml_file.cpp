@@ -11,11 +11,11 @@ namespace {
 
 constexpr int kMaxDepth = 32;
 
-std::string place(const std::string& label, const YAML::Mark& mark) {
+std::string origin_of(const std::string& label, const YAML::Mark& mark) {
     return mark.is_null() ? label : fmt::format("{} line {}", label, mark.line + 1);
 }
 
-/// Throws YAML::Exception on keys that are no scalars.
+/// Throws YAML::Exception if a key is not a scalar.
 void flatten(const YAML::Node& node, const std::string& key, const std::string& label, int depth,
              ConfigTree& tree) {
     if (depth > kMaxDepth) throw YAML::RepresentationException(node.Mark(), "nested too deeply");
@@ -28,14 +28,15 @@ void flatten(const YAML::Node& node, const std::string& key, const std::string& 
             }
             return;
         case YAML::NodeType::Sequence:
-            tree.set(key, {ConfigValue::Kind::kList, "", place(label, node.Mark())});
+            tree.set(key, {ConfigValue::Kind::kList, "", origin_of(label, node.Mark())});
             return;
         case YAML::NodeType::Scalar:
-            tree.set(key, {ConfigValue::Kind::kScalar, node.Scalar(), place(label, node.Mark())});
+            tree.set(key,
+                     {ConfigValue::Kind::kScalar, node.Scalar(), origin_of(label, node.Mark())});
             return;
         case YAML::NodeType::Null:
         case YAML::NodeType::Undefined:
-            tree.set(key, {ConfigValue::Kind::kNull, "", place(label, node.Mark())});
+            tree.set(key, {ConfigValue::Kind::kNull, "", origin_of(label, node.Mark())});
             return;
     }
 }
@@ -46,14 +47,14 @@ Result<ConfigTree> read_yaml_file(const std::string& path, const std::string& la
     try {
         const auto root = YAML::LoadFile(path);
         ConfigTree tree;
-        if (root.IsNull()) return tree;  // nothing but comments
+        if (root.IsNull()) return tree;  // the file is empty or has only comments
         if (!root.IsMap()) {
-            return Error{ErrorCode::kFormat, label + ": expected keys and values at the top"};
+            return Error{ErrorCode::kFormat, label + ": expected keys and values at the top level"};
         }
         flatten(root, "", label, 0, tree);
         return tree;
     } catch (const YAML::Exception& e) {
-        return Error{ErrorCode::kFormat, fmt::format("{}: {}", place(label, e.mark), e.msg)};
+        return Error{ErrorCode::kFormat, fmt::format("{}: {}", origin_of(label, e.mark), e.msg)};
     }
 }
 

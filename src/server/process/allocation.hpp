@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The program's `new`: jemalloc, and where FileBackedHeap::Scope asks for it an arena of jemalloc whose
-// memory is that of a nameless file. How to use: open_file_backed_heap() once, before any scope. Thread
-// safety: all. Errors: kIo, kInsufficientStorage, kUnsupported in builds with a sanitizer, which
-// bring their own allocator.
+// The program's `operator new`. It allocates from jemalloc, and inside a FileBackedHeap::Scope from
+// a jemalloc arena that is backed by an unlinked file.
+// How to use: call open_file_backed_heap() once, before the first scope.
+// Thread safety: all functions are thread-safe.
+// Errors: kIo, kInsufficientStorage; kUnsupported in sanitizer builds, which have their own
+// allocator.
 #pragma once
 
 #include <optional>
@@ -13,10 +15,10 @@
 
 namespace qdrantd {
 
-/// `directory`: of the storage; it must be there.
+/// `directory` is the storage directory, which must exist.
 Status open_file_backed_heap(const std::string& directory);
 
-/// Of jemalloc, as of the last tenth of a second; nothing in builds with a sanitizer.
+/// Returns jemalloc's statistics, at most 100 ms old, or nullopt in sanitizer builds.
 std::optional<metrics::AllocatorStatistics> allocator_statistics();
 
 }  // namespace qdrantd

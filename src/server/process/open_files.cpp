@@ -13,9 +13,9 @@ namespace qdrantd {
 
 namespace {
 
-/// A shard holds some dozens open, and opens others for a while.
-constexpr std::size_t kFewFiles = 4096;
-/// An empty shard that is open, with what an allocator adds.
+/// A shard keeps a few dozen files open, and opens more temporarily.
+constexpr std::size_t kLowOpenFilesLimit = 4096;
+/// The memory of an open, empty shard, including allocator overhead.
 constexpr std::uint64_t kShardBytes = 400UL << 10;
 constexpr std::size_t kShardsMin = 16;
 
@@ -24,8 +24,8 @@ constexpr std::size_t kShardsMin = 16;
 std::size_t raise_open_files_limit() {
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) {
-        log_warn("daemon", "open_files", "reason=\"{}\"", std::strerror(errno));
-        return kFewFiles;
+        log_warn("daemon", "open_files_limit_not_raised", "reason=\"{}\"", std::strerror(errno));
+        return kLowOpenFilesLimit;
     }
     if (limit.rlim_cur < limit.rlim_max) {
         rlimit raised = limit;
@@ -33,33 +33,34 @@ std::size_t raise_open_files_limit() {
         if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) {
             limit = raised;
         } else {
-            log_warn("daemon", "open_files", "limit={} reason=\"{}\"", limit.rlim_cur,
-                     std::strerror(errno));
+            log_warn("daemon", "open_files_limit_not_raised", "limit={} reason=\"{}\"",
+                     limit.rlim_cur, std::strerror(errno));
         }
     }
     const auto files = static_cast<std::size_t>(limit.rlim_cur);
-    if (files < kFewFiles) {
-        log_warn("daemon", "few_open_files", "limit={} connections={}", files,
+    if (files < kLowOpenFilesLimit) {
+        log_warn("daemon", "open_files_limit_low", "limit={} connections={}", files,
                  connection_limit(files, files));
     }
     return files;
 }
 
-std::size_t connection_limit(std::size_t open_files, std::size_t wanted) {
-    return std::min(wanted, std::max<std::size_t>(1, open_files / 2));
+std::size_t connection_limit(std::size_t open_files, std::size_t requested) {
+    return std::min(requested, std::max<std::size_t>(1, open_files / 2));
 }
 
-collection::OpenShardCache::Limits open_shard_limits(std::size_t open_files, std::size_t connections,
-                                             std::uint64_t memory_bytes, bool replicas) {
-    constexpr auto least = kShardsMin * collection::OpenShardCache::kInitialFilesEstimate;
-    // Some for metadata, pipes, the log, and files that are open for a moment.
-    const auto others = 32 + open_files / 32;
-    const auto without = [&](std::size_t taken) {
-        return std::max(open_files - std::min(open_files, taken), least);
+collection::OpenShardCache::Limits open_shard_limits(std::size_t open_files,
+                                                     std::size_t connections,
+                                                     std::uint64_t memory_bytes, bool replicas) {
+    constexpr auto files_min = kShardsMin * collection::OpenShardCache::kInitialFilesEstimate;
+    // Reserve descriptors for metadata, pipes, the log and short-lived files.
+    const auto reserved = 32 + open_files / 32;
+    const auto remaining = [&](std::size_t taken) {
+        return std::max(open_files - std::min(open_files, taken), files_min);
     };
     collection::OpenShardCache::Limits limits;
-    limits.files = without(connections + others) / 4 * 3;
-    limits.files_max = without(replicas ? others : connections + others);
+    limits.files = remaining(connections + reserved) / 4 * 3;
+    limits.files_max = remaining(replicas ? reserved : connections + reserved);
     limits.shards = std::max<std::size_t>(memory_bytes / 8 / kShardBytes, kShardsMin);
     return limits;
 }

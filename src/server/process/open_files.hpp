@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The process's open files: shards need descriptors to keep their data, so clients may take half
-// of them and no more; idle shards are closed to live on the rest. Thread safety: called from main.
-// Errors: a limit that cannot be raised stays, and is told in the log.
+// Divides the process's file descriptors. Client connections may use at most half of them, because
+// shards need descriptors to persist data. Idle shards are closed to stay within the rest.
+// Thread safety: not thread-safe; only the main thread uses it.
+// Errors: a failure to raise the limit is logged, and the old limit stays.
 #pragma once
 
 #include <cstddef>
@@ -11,15 +12,17 @@
 
 namespace qdrantd {
 
-/// Raises the soft limit to the hard one. Returns the limit that is in force then.
+/// Raises the soft limit to the hard limit, and returns the effective limit.
 std::size_t raise_open_files_limit();
 
-/// `wanted` connections, or fewer where the descriptors are few.
-std::size_t connection_limit(std::size_t open_files, std::size_t wanted);
+/// Returns `requested`, capped at half of the descriptors.
+std::size_t connection_limit(std::size_t open_files, std::size_t requested);
 
-/// What open shards may hold beside so many connections, and of `memory_bytes`, those of the
-/// machine. `replicas`: some stay open whatever comes, and connections have what those leave.
-collection::OpenShardCache::Limits open_shard_limits(std::size_t open_files, std::size_t connections,
-                                             std::uint64_t memory_bytes, bool replicas);
+/// Returns the limits for open shards, given the connection limit and the machine's memory. If
+/// `replicas` is set, some shards cannot be closed, so shards may also use the descriptors of
+/// connections.
+collection::OpenShardCache::Limits open_shard_limits(std::size_t open_files,
+                                                     std::size_t connections,
+                                                     std::uint64_t memory_bytes, bool replicas);
 
 }  // namespace qdrantd

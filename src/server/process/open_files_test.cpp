@@ -21,19 +21,19 @@ TEST(OpenFiles, TheSoftLimitIsRaisedToTheHardOne) {
     ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
-TEST(OpenFiles, ConnectionsLeaveHalfOfThemToShards) {
+TEST(OpenFiles, ConnectionsUseAtMostHalfOfTheDescriptors) {
     EXPECT_EQ(connection_limit(1024, 25'000), 512U);
     EXPECT_EQ(connection_limit(1'048'576, 25'000), 25'000U);
     EXPECT_EQ(connection_limit(1, 25'000), 1U);
 }
 
-TEST(OpenFiles, ShardsHaveWhatConnectionsLeave) {
+TEST(OpenFiles, ShardsGetTheRemainingDescriptors) {
     constexpr std::uint64_t kMemory = 8UL << 30;
     const auto few = open_shard_limits(1024, 512, kMemory, false);
     EXPECT_EQ(few.files_max, 448U);
     EXPECT_EQ(few.files, 336U);
     EXPECT_EQ(few.shards, 2621U);
-    // Copies stay open, and may take those of connections.
+    // Replicas stay open, so they may use the descriptors of connections.
     EXPECT_EQ(open_shard_limits(1024, 512, kMemory, true).files_max, 960U);
     const auto none = open_shard_limits(64, 32, 0, false);
     EXPECT_GT(none.files, 0U);

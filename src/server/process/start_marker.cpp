@@ -16,8 +16,8 @@ namespace qdrantd {
 namespace {
 
 std::string marker_path() {
-    const char* given = std::getenv("QDRANT_INIT_FILE_PATH");
-    return given != nullptr && *given != '\0' ? given : ".qdrant-initialized";
+    const char* configured = std::getenv("QDRANT_INIT_FILE_PATH");
+    return configured != nullptr && *configured != '\0' ? configured : ".qdrant-initialized";
 }
 
 }  // namespace
@@ -26,13 +26,14 @@ void remove_start_marker() {
     const auto path = marker_path();
     std::error_code error;
     std::filesystem::remove(path, error);
-    if (error) log_warn("daemon", "start_marker", "path={} error={:?}", path, error.message());
+    if (error)
+        log_warn("daemon", "start_marker_failed", "path={} error={:?}", path, error.message());
 }
 
 void create_start_marker() {
     const auto path = marker_path();
     if (!std::ofstream(path))
-        log_warn("daemon", "start_marker", "path={} error={:?}", path,
+        log_warn("daemon", "start_marker_failed", "path={} error={:?}", path,
                  std::string(std::strerror(errno)));
 }
 

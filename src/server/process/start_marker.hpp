@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file that is there while this process has opened its collections: scripts that start the server
-// tell by it whether one that was killed ever came so far (spec operations.md §5.7).
-// Thread safety: none. Errors: told in the log; nothing depends on the file here.
+// A marker file that exists once this process has opened its collections. Start-up scripts use it
+// to find out whether a killed server got that far.
+// Thread safety: not thread-safe.
+// Errors: only logged, because the server itself does not depend on the file.
 #pragma once
 
 namespace qdrantd {
 
-/// Of a start that was before.
+/// Removes the marker of a previous run.
 void remove_start_marker();
 void create_start_marker();
 

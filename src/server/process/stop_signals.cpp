@@ -10,13 +10,13 @@ namespace qdrantd {
 
 namespace {
 
-/// As shells tell of a process that a signal ended.
-constexpr int kKilledBy = 128;
+/// Shells report death by a signal as this base plus the signal number.
+constexpr int kSignalExitBase = 128;
 
-/// Ends the thread; sent to it alone.
-int own_signal() { return SIGRTMIN; }
+/// The destructor sends this signal to the signal thread to make it exit.
+int wakeup_signal() { return SIGRTMIN; }
 
-sigset_t ending_signals() {
+sigset_t termination_signals() {
     sigset_t signals;
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
@@ -28,15 +28,15 @@ sigset_t ending_signals() {
 }  // namespace
 
 StopSignals::StopSignals() {
-    auto signals = ending_signals();
-    sigaddset(&signals, own_signal());
+    auto signals = termination_signals();
+    sigaddset(&signals, wakeup_signal());
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);
     thread_ = std::thread([this] { run(); });
     pthread_setname_np(thread_.native_handle(), "signals");
 }
 
 StopSignals::~StopSignals() {
-    pthread_kill(thread_.native_handle(), own_signal());
+    pthread_kill(thread_.native_handle(), wakeup_signal());
     thread_.join();
 }
 
@@ -46,12 +46,12 @@ void StopSignals::wait() {
 }
 
 void StopSignals::run() {
-    const auto own = own_signal();
-    auto signals = ending_signals();
-    sigaddset(&signals, own);
+    const auto wakeup = wakeup_signal();
+    auto signals = termination_signals();
+    sigaddset(&signals, wakeup);
     int number = 0;
     sigwait(&signals, &number);
-    if (number == own) return;
+    if (number == wakeup) return;
     log_info("daemon", "stopping", "signal={}", number);
     source_.request_stop();
     {
@@ -60,13 +60,13 @@ void StopSignals::run() {
     }
     changed_.notify_all();
     sigwait(&signals, &number);
-    if (number == own) return;
-    // With the signal's usual end. The first process of a container does not get it: only signals
-    // with a handler reach that one (pid_namespaces(7)).
-    const auto ending = ending_signals();
-    pthread_sigmask(SIG_UNBLOCK, &ending, nullptr);
+    if (number == wakeup) return;
+    // Re-raise the signal for its default action. PID 1 of a container only receives signals that
+    // it handles (pid_namespaces(7)), so it falls through to _exit().
+    const auto termination = termination_signals();
+    pthread_sigmask(SIG_UNBLOCK, &termination, nullptr);
     ::raise(number);
-    ::_exit(kKilledBy + number);
+    ::_exit(kSignalExitBase + number);
 }
 
 }  // namespace qdrantd

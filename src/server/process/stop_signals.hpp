@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The signals that end the process in order, from the first moment of a start on.
-// How to use: make one before any other thread starts; wait(), or hand stop() to what may take
-// long. A second signal ends the process at once, also the first one of a container.
-// Thread safety: stop() and wait(). Ownership: owns its thread, which alone takes the signals.
+// Turns termination signals into a graceful shutdown, also during start-up. A second signal
+// terminates the process immediately, even if it is PID 1 of a container.
+// How to use: construct it before any other thread starts. Then call wait(), or pass stop() to
+// long-running work.
+// Thread safety: stop() and wait() are thread-safe.
+// Ownership: owns the only thread that receives the signals.
 #pragma once
 
 #include <condition_variable>
@@ -15,15 +17,15 @@ namespace qdrantd {
 
 class StopSignals {
   public:
-    /// Blocks SIGTERM, SIGINT and SIGQUIT in the calling thread, and so in those that it starts.
+    /// Blocks SIGTERM, SIGINT and SIGQUIT in the calling thread and in the threads it starts.
     StopSignals();
     ~StopSignals();
     StopSignals(const StopSignals&) = delete;
     StopSignals& operator=(const StopSignals&) = delete;
 
-    /// Requested when the first signal comes.
+    /// The token is triggered by the first signal.
     [[nodiscard]] std::stop_token stop() const { return source_.get_token(); }
-    /// Until the first signal comes.
+    /// Blocks until the first signal arrives.
     void wait();
 
   private:

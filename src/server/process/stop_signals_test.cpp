@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// In processes of their own: signals are the whole process's.
+// These tests run in child processes, because signals affect the whole process.
 #include "server/process/stop_signals.hpp"
 
 #include <sched.h>
@@ -14,7 +14,7 @@
 namespace qdrantd {
 namespace {
 
-[[noreturn]] void end_by(int number) {
+[[noreturn]] void stop_on_signal(int number) {
     StopSignals signals;
     const bool early = signals.stop().stop_requested();
     ::kill(::getpid(), number);
@@ -22,7 +22,7 @@ namespace {
     std::_Exit(!early && signals.stop().stop_requested() ? 7 : 8);
 }
 
-[[noreturn]] void get_two() {
+[[noreturn]] void receive_two_signals() {
     StopSignals signals;
     ::kill(::getpid(), SIGTERM);
     signals.wait();
@@ -31,17 +31,17 @@ namespace {
         ::pause();
 }
 
-/// As the first process of a container, where signals without a handler are ignored.
-[[noreturn]] void get_two_as_the_first() {
+/// Runs as PID 1 of a new namespace, where signals without a handler are ignored.
+[[noreturn]] void receive_two_signals_as_pid_one() {
     if (::unshare(CLONE_NEWPID) != 0) std::_Exit(1);
     const auto first = ::fork();
-    if (first == 0) get_two();
+    if (first == 0) receive_two_signals();
     int status = 0;
     ::waitpid(first, &status, 0);
     std::_Exit(WIFEXITED(status) ? WEXITSTATUS(status) : 2);
 }
 
-bool may_make_containers() {
+bool can_create_pid_namespace() {
     const auto child = ::fork();
     if (child == 0) std::_Exit(::unshare(CLONE_NEWPID) == 0 ? 0 : 1);
     int status = 0;
@@ -49,24 +49,25 @@ bool may_make_containers() {
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-[[noreturn]] void get_none() {
+[[noreturn]] void receive_no_signal() {
     { const StopSignals signals; }
     std::_Exit(7);
 }
 
-TEST(StopSignalsDeathTest, TheFirstIsTakenAndTheSecondEndsTheProcess) {
+TEST(StopSignalsDeathTest, FirstSignalRequestsStopAndSecondTerminates) {
     ::testing::FLAGS_gtest_death_test_style = "threadsafe";
-    EXPECT_EXIT(end_by(SIGTERM), ::testing::ExitedWithCode(7), "");
-    EXPECT_EXIT(end_by(SIGINT), ::testing::ExitedWithCode(7), "");
-    EXPECT_EXIT(end_by(SIGQUIT), ::testing::ExitedWithCode(7), "");
-    EXPECT_EXIT(get_two(), ::testing::KilledBySignal(SIGINT), "");
-    EXPECT_EXIT(get_none(), ::testing::ExitedWithCode(7), "");
+    EXPECT_EXIT(stop_on_signal(SIGTERM), ::testing::ExitedWithCode(7), "");
+    EXPECT_EXIT(stop_on_signal(SIGINT), ::testing::ExitedWithCode(7), "");
+    EXPECT_EXIT(stop_on_signal(SIGQUIT), ::testing::ExitedWithCode(7), "");
+    EXPECT_EXIT(receive_two_signals(), ::testing::KilledBySignal(SIGINT), "");
+    EXPECT_EXIT(receive_no_signal(), ::testing::ExitedWithCode(7), "");
 }
 
-TEST(StopSignalsDeathTest, TheSecondEndsTheFirstProcessOfAContainerToo) {
-    if (!may_make_containers()) GTEST_SKIP() << "needs the right to make process namespaces";
+TEST(StopSignalsDeathTest, SecondSignalAlsoTerminatesPidOne) {
+    if (!can_create_pid_namespace())
+        GTEST_SKIP() << "requires the privilege to create PID namespaces";
     ::testing::FLAGS_gtest_death_test_style = "threadsafe";
-    EXPECT_EXIT(get_two_as_the_first(), ::testing::ExitedWithCode(128 + SIGINT), "");
+    EXPECT_EXIT(receive_two_signals_as_pid_one(), ::testing::ExitedWithCode(128 + SIGINT), "");
 }
 
 }  // namespace
