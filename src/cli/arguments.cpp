@@ -30,23 +30,23 @@ const std::vector<std::string> kDistances{"Cosine", "Dot", "Euclid", "Manhattan"
 /// Commands that delete or overwrite data, or change the membership of a cluster.
 const std::vector<std::string> kDestructiveCommands{"delete", "copy", "import", "restore", "drain"};
 
-/// All commands; what was asked for is in `parsed` once they are parsed.
+/// Registers all commands. Parsing stores the selected command and its options in `parsed`.
 class Commands {
   public:
     explicit Commands(ParsedArguments& parsed);
 
     CLI::App app{
-        "Commands of qdrantd. They ask a running server, by default "
+        "Client commands of qdrantd. They connect to a running server, by default "
         "http://localhost:6333.",
         "qdrantd"};
 
   private:
-    /// A command with the flags that all have. `example` is what follows `qdrantd`.
-    CLI::App* add(CLI::App* parent, const std::string& name, const std::string& what,
+    /// Adds a command with the global flags. `example` omits the leading `qdrantd`.
+    CLI::App* add(CLI::App* parent, const std::string& name, const std::string& description,
                   const std::string& example);
     template <typename Options>
-    void runs(CLI::App* command, const std::shared_ptr<Options>& options,
-              Result<int> (*run)(const Context&, const Options&)) {
+    void set_handler(CLI::App* command, const std::shared_ptr<Options>& options,
+                     Result<int> (*run)(const Context&, const Options&)) {
         command->callback([this, options, run] {
             if (!parsed_.run)
                 parsed_.run = [options, run](const Context& context) {
@@ -71,26 +71,26 @@ class Commands {
     ParsedArguments& parsed_;
 };
 
-CLI::App* Commands::add(CLI::App* parent, const std::string& name, const std::string& what,
+CLI::App* Commands::add(CLI::App* parent, const std::string& name, const std::string& description,
                         const std::string& example) {
-    auto* command = parent->add_subcommand(name, what);
+    auto* command = parent->add_subcommand(name, description);
     auto& server = parsed_.context.server;
     command->footer(fmt::format("Example:\n  qdrantd {}", example));
-    command->add_option("--url", server.url, "Any server of the cluster; otherwise QDRANTD_URL")
+    command->add_option("--url", server.url, "URL of any peer; overrides QDRANTD_URL")
         ->type_name("URL")
         ->group("Server");
     command
-        ->add_option("--api-key-file", parsed_.api_key_file,
-                     "File with the key; otherwise QDRANTD_API_KEY or QDRANT__SERVICE__API_KEY")
+        ->add_option(
+            "--api-key-file", parsed_.api_key_file,
+            "File containing the API key; overrides QDRANTD_API_KEY and QDRANT__SERVICE__API_KEY")
         ->type_name("PATH")
         ->group("Server");
     command
         ->add_option("--ca-file", server.ca_file,
-                     "CA certificates to trust, as PEM; otherwise QDRANTD_CA_FILE")
+                     "PEM file of CA certificates to trust; overrides QDRANTD_CA_FILE")
         ->type_name("PATH")
         ->group("Server");
-    command->add_flag("--json", parsed_.context.json, "The result as JSON, for programs")
-        ->group("Server");
+    command->add_flag("--json", parsed_.context.json, "Print the result as JSON")->group("Server");
     if (std::count(kDestructiveCommands.begin(), kDestructiveCommands.end(), name) > 0)
         command->preparse_callback([this](std::size_t) { parsed_.destructive = true; });
     return command;
@@ -106,8 +106,9 @@ void default_from_environment(const char* variable, std::string& value) {
 
 void add_filter(CLI::App* command, std::vector<std::string>& filter) {
     command
-        ->add_option("--filter", filter,
-                     "'city=Berlin year>=2020', or JSON as the API has it; may be repeated")
+        ->add_option(
+            "--filter", filter,
+            "Conditions such as 'city=Berlin year>=2020', or a JSON filter; may be repeated")
         ->type_name("CONDITIONS")
         ->expected(1)
         ->take_all()
@@ -116,19 +117,21 @@ void add_filter(CLI::App* command, std::vector<std::string>& filter) {
 
 void Commands::add_status() {
     auto options = std::make_shared<StatusOptions>();
-    auto* command = add(&app, "status", "How the cluster is, on one screen", "status");
-    command->add_flag("--all", options->all, "All collections, not only the largest");
-    runs(command, options, show_status);
+    auto* command = add(&app, "status", "Show cluster health, peers and collections", "status");
+    command->add_flag("--all", options->all, "List all collections, not only the largest");
+    set_handler(command, options, show_status);
 }
 
 void Commands::add_doctor() {
     auto options = std::make_shared<DoctorOptions>();
     auto* command = add(
         &app, "doctor",
-        "What commonly goes wrong, and what to do; status 1 where a person is needed", "doctor");
-    command->add_option("--backup-hours", options->backup_age_hours_max, "Tell of backups that are older")
+        "Check for common problems and suggest fixes; exits with 1 if action is needed", "doctor");
+    command
+        ->add_option("--backup-hours", options->backup_age_hours_max,
+                     "Maximum age of the newest backup, in hours")
         ->capture_default_str();
-    runs(command, options, run_doctor);
+    set_handler(command, options, run_doctor);
 }
 
 void Commands::add_collections() {
@@ -141,165 +144,176 @@ void Commands::add_collections() {
     collections->callback([this] {
         if (!parsed_.run) parsed_.run = list_collections;
     });
-    auto* list =
-        add(collections, "list", "All collections (also without this word)", "collections list");
-    runs<Nothing>(list, std::make_shared<Nothing>(),
-                  [](const Context& context, const Nothing&) { return list_collections(context); });
+    auto* list = add(collections, "list", "List all collections (the default)", "collections list");
+    set_handler<Nothing>(
+        list, std::make_shared<Nothing>(),
+        [](const Context& context, const Nothing&) { return list_collections(context); });
 
     auto named = std::make_shared<Named>();
-    auto* show = add(collections, "show", "State, vectors and payload indexes of one",
+    auto* show = add(collections, "show", "Show a collection's status, vectors and payload indexes",
                      "collections show books");
     show->add_option("NAME", named->name)->required();
-    runs<Named>(show, named, [](const Context& context, const Named& options) {
+    set_handler<Named>(show, named, [](const Context& context, const Named& options) {
         return show_collection(context, options.name);
     });
 
-    auto made = std::make_shared<CreateOptions>();
-    auto* create = add(collections, "create", "Make a collection",
+    auto create_options = std::make_shared<CreateOptions>();
+    auto* create = add(collections, "create", "Create a collection",
                        "collections create books --size 384 --distance Cosine");
-    create->add_option("NAME", made->name)->required();
-    create->add_option("--size", made->size, "Numbers of a vector");
-    create->add_option("--distance", made->distance)
+    create->add_option("NAME", create_options->name)->required();
+    create->add_option("--size", create_options->size, "Vector dimensions");
+    create->add_option("--distance", create_options->distance, "Distance metric")
         ->check(CLI::IsMember(kDistances))
         ->capture_default_str();
-    create->add_option("--shards", made->shards);
-    create->add_option("--replicas", made->replicas, "Copies of each shard");
-    create->add_option("--config", made->config,
-                       "The request of the API, as JSON or a file of it, in place of the others");
-    runs(create, made, create_collection);
+    create->add_option("--shards", create_options->shards, "Number of shards");
+    create->add_option("--replicas", create_options->replicas, "Replication factor");
+    create->add_option(
+        "--config", create_options->config,
+        "Body of the create request, as JSON or a file; overrides the other options");
+    set_handler(create, create_options, create_collection);
 
-    auto deleted = std::make_shared<DeleteOptions>();
+    auto delete_options = std::make_shared<DeleteOptions>();
     auto* remove = add(collections, "delete", "Delete a collection with all its points",
                        "collections delete books");
-    remove->add_option("NAME", deleted->name)->required();
-    remove->add_flag("--yes", deleted->yes, "Without asking");
-    runs(remove, deleted, delete_collection);
+    remove->add_option("NAME", delete_options->name)->required();
+    remove->add_flag("--yes", delete_options->yes, "Do not ask for confirmation");
+    set_handler(remove, delete_options, delete_collection);
     add_copy(collections);
 }
 
 void Commands::add_copy(CLI::App* collections) {
     auto options = std::make_shared<CopyOptions>();
     auto* copy = add(collections, "copy",
-                     "Copy from another running server, also from Qdrant: configuration, payload "
-                     "indexes and points",
+                     "Copy the configuration, payload indexes and points of collections from "
+                     "another qdrantd or Qdrant server",
                      "collections copy books --from http://old-server:6333");
     copy->add_option("NAME", options->collections);
-    copy->add_option("--from", options->from.url, "The server that has them")
+    copy->add_option("--from", options->from.url, "URL of the source server")
         ->required()
         ->type_name("URL");
     copy->add_option("--from-api-key-file", options->from_key_file,
-                     "File with its key; otherwise QDRANTD_SOURCE_API_KEY")
+                     "File containing the source's API key; overrides QDRANTD_SOURCE_API_KEY")
         ->type_name("PATH");
-    copy->add_flag("--all", options->all, "All its collections");
-    copy->add_option("--as", options->as, "Another name for the copy");
-    copy->add_flag("--aliases", options->aliases, "Also the aliases");
-    copy->add_option("--shards", options->shards, "Otherwise as many as there");
-    copy->add_option("--replicas", options->replicas, "Copies of each shard; otherwise as there");
-    copy->add_option("--connections", options->connections)
+    copy->add_flag("--all", options->all, "Copy all collections");
+    copy->add_option("--as", options->as, "Name of the target collection");
+    copy->add_flag("--aliases", options->aliases, "Copy aliases too");
+    copy->add_option("--shards", options->shards, "Number of shards (default: as in the source)");
+    copy->add_option("--replicas", options->replicas,
+                     "Replication factor (default: as in the source)");
+    copy->add_option("--connections", options->connections, "Concurrent requests")
         ->check(CLI::Range(1, 64))
         ->capture_default_str();
-    runs(copy, options, copy_collections);
+    set_handler(copy, options, copy_collections);
 }
 
-void add_reading_hints(CLI::App* command, InputHints& hints) {
-    const auto option = [&](const char* name, auto& value, const char* what) {
-        return command->add_option(name, value, what)->group("Reading");
+void add_input_options(CLI::App* command, InputHints& hints) {
+    const auto option = [&](const char* name, auto& value, const char* description) {
+        return command->add_option(name, value, description)->group("Input");
     };
-    option("--id", hints.id, "Column or field of the ids");
-    option("--first-id", hints.first_id, "Count records without ids from this number on");
-    option("--vector", hints.vector, "Column or field of the vectors; 'dim_*': one number in each");
-    option("--text", hints.text, "Column or field that a model of the server makes the vector of");
-    option("--model", hints.model, "That model")->capture_default_str();
-    option("--vector-name", hints.vector_name, "Of the collection, where its vectors have names");
-    option("--payload", hints.payload, "File with the payloads of an array of vectors");
-    option("--columns", hints.columns, "Names of the columns, of a table without a header")
+    option("--id", hints.id, "Column or field that holds the point IDs");
+    option("--first-id", hints.first_id, "Number records without an ID, starting at this value");
+    option("--vector", hints.vector,
+           "Column or field that holds the vectors; 'dim_*' reads one dimension per column");
+    option("--text", hints.text, "Column or field of text for the server to embed");
+    option("--model", hints.model, "Model that embeds --text")->capture_default_str();
+    option("--vector-name", hints.vector_name, "Named vector of the collection to write to");
+    option("--payload", hints.payload, "File with the payloads for a .npy file");
+    option("--columns", hints.columns, "Column names for a CSV file without a header")
         ->delimiter(',')
         ->expected(1);
-    option("--encoding", hints.encoding, "Such as windows-1252; otherwise it is found");
+    option("--encoding", hints.encoding, "Text encoding, such as windows-1252 (default: detected)");
     command
         ->add_option_function<std::string>(
             "--separator",
             [&hints](const std::string& text) {
                 hints.separator = text == "tab" || text == "\\t" ? '\t' : text.front();
             },
-            "Between the cells of a table, or `tab`; otherwise it is found")
+            "CSV separator, or `tab` (default: detected)")
         ->check([](const std::string& text) {
-            const bool one = text.size() == 1 || text == "tab" || text == "\\t";
-            return one ? std::string() : std::string("one sign, or `tab`");
+            const bool valid = text.size() == 1 || text == "tab" || text == "\\t";
+            return valid ? std::string() : std::string("expected a single character or `tab`");
         })
-        ->group("Reading");
+        ->group("Input");
     command
         ->add_option_function<std::string>(
             "--decimal",
-            [&hints](const std::string& mark) {
-                hints.decimal = mark == "comma" ? DecimalSeparator::kComma : DecimalSeparator::kPoint;
+            [&hints](const std::string& separator) {
+                hints.decimal =
+                    separator == "comma" ? DecimalSeparator::kComma : DecimalSeparator::kPoint;
             },
-            "What parts decimals, where 1,234 may be either")
+            "Decimal separator, for ambiguous numbers such as 1,234")
         ->check(CLI::IsMember({"comma", "point"}))
-        ->group("Reading");
+        ->group("Input");
 }
 
 void Commands::add_import() {
     auto options = std::make_shared<ImportOptions>();
     options->hints.model = "qdrant/bm25";
-    auto* command = add(&app, "import", "Points from files: JSON lines, CSV, NumPy",
+    auto* command = add(&app, "import", "Import points from JSON Lines, CSV or NumPy files",
                         "import books books.csv --vector embedding");
-    command->add_option("COLLECTION", options->collection, "Made where it is missing")->required();
-    command->add_option("FILES", options->files, "`-` is standard input")->required();
-    command->add_option("--distance", options->distance, "Of a collection that is made")
+    command
+        ->add_option("COLLECTION", options->collection,
+                     "Target collection; created if it does not exist")
+        ->required();
+    command->add_option("FILES", options->files, "Input files; `-` is standard input")->required();
+    command
+        ->add_option("--distance", options->distance,
+                     "Distance metric, if the collection is created")
         ->check(CLI::IsMember(kDistances))
         ->capture_default_str();
     command
         ->add_option_function<std::string>(
             "--on-error",
-            [options](const std::string& how) { options->skip_errors = how == "skip"; },
-            "stop (default) at a record that cannot be read or written, or skip it")
+            [options](const std::string& action) { options->skip_errors = action == "skip"; },
+            "Whether to stop (default) at an invalid record, or to skip it")
         ->check(CLI::IsMember({"stop", "skip"}));
     command->add_flag("--from-start", options->from_start,
-                      "Not where an import that was cut off ended");
-    command->add_option("--batch", options->batch, "Points of a request, at most")
+                      "Start from the first record instead of resuming an interrupted import");
+    command->add_option("--batch", options->batch, "Maximum number of points per request")
         ->check(CLI::Range(1, 100'000))
         ->capture_default_str();
-    command->add_option("--connections", options->connections, "Requests at once")
+    command->add_option("--connections", options->connections, "Concurrent requests")
         ->check(CLI::Range(1, 64))
         ->capture_default_str();
-    add_reading_hints(command, options->hints);
-    runs(command, options, import_files);
+    add_input_options(command, options->hints);
+    set_handler(command, options, import_files);
 }
 
 void Commands::add_export() {
     auto options = std::make_shared<ExportOptions>();
-    auto* command = add(&app, "export", "Points as a file that `import` reads",
+    auto* command = add(&app, "export", "Export points to a file that `import` can read",
                         "export books books.jsonl --filter 'year>=2020'");
     command->add_option("COLLECTION", options->collection)->required();
     command->add_option("FILE", options->file, "`.jsonl`, `.csv` or `.npy`; `-` is standard output")
         ->capture_default_str();
-    command->add_option("--format", options->format, "Otherwise by the name of the file")
+    command->add_option("--format", options->format, "Output format (default: by file extension)")
         ->check(CLI::IsMember({"jsonl", "csv", "npy"}));
     add_filter(command, options->filter);
-    command->add_option("--using", options->using_vector, "Name of the vector, for .npy");
-    command->add_flag("--without-vectors", options->without_vectors);
-    command->add_flag("--plain", options->plain, "Without the lines that mark begin and end");
-    runs(command, options, export_points);
+    command->add_option("--using", options->using_vector, "Named vector to export, for .npy");
+    command->add_flag("--without-vectors", options->without_vectors, "Omit the vectors");
+    command->add_flag("--plain", options->plain, "Omit the begin and end markers");
+    set_handler(command, options, export_points);
 }
 
 void Commands::add_query() {
     auto options = std::make_shared<QueryOptions>();
-    auto* command = add(&app, "query", "The nearest points, or those that a filter leaves",
-                        "query books --id 17 --filter 'city=Berlin year>=2020'");
+    auto* command =
+        add(&app, "query", "Search for nearest neighbours, or list points that match a filter",
+            "query books --id 17 --filter 'city=Berlin year>=2020'");
     command->add_option("COLLECTION", options->collection)->required();
-    command->add_option("--id", options->id, "Nearest to this point");
+    command->add_option("--id", options->id, "Search with the vector of this point");
     command->add_option("--vector", options->vector,
-                        "Nearest to this one: '0.1, 0.2, …', or a file (text, JSON, .npy)");
-    command->add_option("--text", options->text, "Nearest to this text, by a model of the server");
-    command->add_option("--model", options->model)->capture_default_str();
-    command->add_option("--using", options->using_vector, "Name of the vector");
+                        "Search with this vector: '0.1, 0.2, …', or a file (text, JSON, .npy)");
+    command->add_option("--text", options->text, "Search with this text, which the server embeds");
+    command->add_option("--model", options->model, "Model that embeds --text")
+        ->capture_default_str();
+    command->add_option("--using", options->using_vector, "Named vector to search");
     add_filter(command, options->filter);
-    command->add_option("--limit", options->limit, "Hits")->capture_default_str();
+    command->add_option("--limit", options->limit, "Number of results")->capture_default_str();
     command->add_flag("--explain", options->explain,
-                      "Also what it cost, and which index is missing");
-    command->add_flag("--with-vectors", options->with_vectors);
-    runs(command, options, run_query);
+                      "Show the query profile and any missing payload indexes");
+    command->add_flag("--with-vectors", options->with_vectors, "Include the vectors");
+    set_handler(command, options, run_query);
 }
 
 void Commands::add_backup() {
@@ -307,43 +321,45 @@ void Commands::add_backup() {
         std::string name = "latest";
         bool yes = false;
     };
-    auto* backup =
-        add(&app, "backup", "Make a backup of the whole cluster, or look after them", "backup");
+    auto* backup = add(&app, "backup", "Back up the cluster, or manage backups", "backup");
     auto collections = std::make_shared<std::vector<std::string>>();
-    auto* only = backup->add_option("--collection", *collections, "Only this one; may be repeated");
-    only->expected(1)->take_all()->allow_extra_args(false);
+    auto* collection_flag = backup->add_option("--collection", *collections,
+                                               "Back up only this collection; may be repeated");
+    collection_flag->expected(1)->take_all()->allow_extra_args(false);
     backup->callback([this, collections] {
         if (parsed_.run) return;
         parsed_.run = [collections](const Context& context) {
             return create_backup(context, *collections);
         };
     });
-    auto* list = add(backup, "list", "All backups, the newest first", "backup list");
+    auto* list = add(backup, "list", "List backups, newest first", "backup list");
     auto named = std::make_shared<Named>();
-    runs<Named>(list, named,
-                [](const Context& context, const Named&) { return list_backups(context); });
-    auto* verify = add(backup, "verify", "Read a backup back, and compare its checksums",
-                       "backup verify latest");
+    set_handler<Named>(list, named,
+                       [](const Context& context, const Named&) { return list_backups(context); });
+    auto* verify =
+        add(backup, "verify", "Verify the checksums of a backup", "backup verify latest");
     verify->add_option("NAME", named->name)->capture_default_str();
-    runs<Named>(verify, named, [](const Context& context, const Named& options) {
+    set_handler<Named>(verify, named, [](const Context& context, const Named& options) {
         return verify_backup(context, options.name);
     });
     auto* remove = add(backup, "delete", "Delete a backup", "backup delete NAME");
     remove->add_option("NAME", named->name)->required();
-    remove->add_flag("--yes", named->yes, "Without asking");
-    runs<Named>(remove, named, [](const Context& context, const Named& options) {
+    remove->add_flag("--yes", named->yes, "Do not ask for confirmation");
+    set_handler<Named>(remove, named, [](const Context& context, const Named& options) {
         return delete_backup(context, options.name, options.yes);
     });
     for (auto* command : {list, verify, remove})
-        command->excludes(only);
+        command->excludes(collection_flag);
 }
 
 void Commands::add_restore() {
     auto options = std::make_shared<RestoreOptions>();
-    auto* command = add(&app, "restore", "Bring collections back from a backup",
+    auto* command = add(&app, "restore", "Restore collections from a backup",
                         "restore latest --collection books --rename books=books_of_monday");
     command->add_option("NAME", options->name)->capture_default_str();
-    command->add_option("--collection", options->collections, "Only this one; may be repeated")
+    command
+        ->add_option("--collection", options->collections,
+                     "Restore only this collection; may be repeated")
         ->expected(1)
         ->take_all()
         ->allow_extra_args(false);
@@ -351,56 +367,60 @@ void Commands::add_restore() {
         ->expected(1)
         ->take_all()
         ->allow_extra_args(false);
-    command->add_flag("--overwrite", options->overwrite, "Replace collections that are there");
-    runs(command, options, restore_backup);
+    command->add_flag("--overwrite", options->overwrite, "Replace existing collections");
+    set_handler(command, options, restore_backup);
 }
 
 void Commands::add_drain() {
     auto options = std::make_shared<DrainOptions>();
-    auto* command =
-        add(&app, "drain", "Move all data off a peer, before it goes", "drain 10.0.0.3 --remove");
-    command->add_option("PEER", options->peer, "Its id, or a part of its address")->required();
-    command->add_flag("--remove", options->remove, "Take it out of the cluster at the end");
-    command->add_flag("--no-wait", options->no_wait, "Only begin");
-    command->add_flag("--stop", options->stop, "End a drain");
-    runs(command, options, drain_peer);
+    auto* command = add(&app, "drain", "Move all replicas off a peer before removing it",
+                        "drain 10.0.0.3 --remove");
+    command->add_option("PEER", options->peer, "Peer ID, or a unique part of its address")
+        ->required();
+    command->add_flag("--remove", options->remove,
+                      "Remove the peer from the cluster once it is empty");
+    command->add_flag("--no-wait", options->no_wait, "Start the drain without waiting for it");
+    command->add_flag("--stop", options->stop, "Cancel a drain");
+    set_handler(command, options, drain_peer);
 }
 
 void Commands::add_bench() {
     auto options = std::make_shared<BenchOptions>();
-    auto* command =
-        add(&app, "bench", "How fast a server searches and takes points, and its recall",
-            "bench books --seconds 10 --clients 8");
+    auto* command = add(&app, "bench", "Measure search and upload throughput, latency and recall",
+                        "bench books --seconds 10 --clients 8");
     command->add_option("COLLECTION", options->collection,
-                        "Searched, not changed; without one generated points are written to a new "
-                        "collection, which is deleted at the end");
-    command->add_option("--seconds", options->seconds, "Of searches")->capture_default_str();
-    command->add_option("--clients", options->clients, "At once")
+                        "Collection to search (read-only); if omitted, generated points are "
+                        "uploaded to a temporary collection");
+    command->add_option("--seconds", options->seconds, "Duration of the search phase")
+        ->capture_default_str();
+    command->add_option("--clients", options->clients, "Concurrent clients")
         ->check(CLI::Range(1, 1024))
         ->capture_default_str();
-    command->add_option("--limit", options->limit, "Hits of a search")->capture_default_str();
-    command->add_option("--ef", options->ef, "Width of the search; otherwise the server's");
+    command->add_option("--limit", options->limit, "Results per search")->capture_default_str();
+    command->add_option("--ef", options->ef, "hnsw_ef of the searches (default: the server's)");
     command->add_option("--queries", options->queries,
-                        "NumPy file of vectors; otherwise points of the collection");
-    command->add_option("--using", options->using_vector, "Name of the vector");
+                        "NumPy file of query vectors (default: sampled from the collection)");
+    command->add_option("--using", options->using_vector, "Named vector to search");
     add_filter(command, options->filter);
-    command->add_option("--points", options->points, "That are generated")->capture_default_str();
-    command->add_option("--size", options->size, "Numbers of their vectors")
+    command->add_option("--points", options->points, "Number of points to generate")
+        ->capture_default_str();
+    command->add_option("--size", options->size, "Dimensions of the generated vectors")
         ->check(CLI::Range(1, 65'536))
         ->capture_default_str();
-    runs(command, options, run_bench);
+    set_handler(command, options, run_bench);
 }
 
 void Commands::add_completion() {
     auto shell = std::make_shared<std::string>("bash");
-    auto* command = app.add_subcommand("completion", "A script that completes commands in a shell");
+    auto* command = app.add_subcommand("completion", "Print a shell completion script");
     command->footer("Example:\n  source <(qdrantd completion bash)");
     command->add_option("SHELL", *shell)->check(CLI::IsMember({"bash", "zsh", "fish"}))->required();
-    runs<std::string>(command, shell, [](const Context&, const std::string& name) -> Result<int> {
-        QD_ASSIGN(const auto script, completion_script(name, command_specs()));
-        print(script);
-        return kDone;
-    });
+    set_handler<std::string>(
+        command, shell, [](const Context&, const std::string& name) -> Result<int> {
+            QD_ASSIGN(const auto script, completion_script(name, command_specs()));
+            print(script);
+            return kDone;
+        });
 }
 
 Commands::Commands(ParsedArguments& parsed) : parsed_(parsed) {
@@ -418,17 +438,17 @@ Commands::Commands(ParsedArguments& parsed) : parsed_(parsed) {
     add_completion();
 }
 
-void append_words(CLI::App* parent, const std::string& prefix, std::vector<CommandSpec>& words) {
+void append_specs(CLI::App* parent, const std::string& prefix, std::vector<CommandSpec>& specs) {
     for (auto* command : parent->get_subcommands([](CLI::App*) { return true; })) {
-        CommandSpec one{prefix + command->get_name(), command->get_description(), {}};
+        CommandSpec spec{prefix + command->get_name(), command->get_description(), {}};
         for (const auto* option : command->get_options()) {
             if (option->get_lnames().empty()) continue;
-            one.flags.push_back({"--" + option->get_lnames().front(), option->get_description(),
-                                 option->get_items_expected_max() > 0});
+            spec.flags.push_back({"--" + option->get_lnames().front(), option->get_description(),
+                                  option->get_items_expected_max() > 0});
         }
-        const auto name = one.name;
-        words.push_back(std::move(one));
-        append_words(command, name + " ", words);
+        const auto name = spec.name;
+        specs.push_back(std::move(spec));
+        append_specs(command, name + " ", specs);
     }
 }
 
@@ -440,7 +460,7 @@ ParsedArguments parse_arguments(const std::vector<std::string>& arguments) {
     default_from_environment("QDRANTD_CA_FILE", parsed.context.server.ca_file);
     Commands commands(parsed);
     try {
-        // CLI11 takes the arguments last first.
+        // CLI11 expects the arguments in reverse order.
         commands.app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
     } catch (const CLI::ParseError& error) {
         std::ostringstream out;
@@ -455,9 +475,9 @@ ParsedArguments parse_arguments(const std::vector<std::string>& arguments) {
 std::vector<CommandSpec> command_specs() {
     ParsedArguments parsed;
     Commands commands(parsed);
-    std::vector<CommandSpec> words;
-    append_words(&commands.app, "", words);
-    return words;
+    std::vector<CommandSpec> specs;
+    append_specs(&commands.app, "", specs);
+    return specs;
 }
 
 }  // namespace qdrantd::cli

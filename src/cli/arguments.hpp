@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The commands and their flags. parse_arguments() never prints and never exits. Thread safety:
-// values. Errors: a bad command line gives exit status 2 and a text for standard error.
+// Defines the commands and their flags. parse_arguments() neither prints nor exits.
+// Thread safety: value types.
+// Errors: an invalid command line gives exit status 2 and a message for standard error.
 #pragma once
 
 #include <functional>
@@ -14,7 +15,7 @@
 namespace qdrantd::cli {
 
 struct ParsedArguments {
-    /// Set when the program ends here, with this status.
+    /// If set, the program exits with this status instead of running a command.
     std::optional<int> exit_status;
     std::string out;  // for standard output
     std::string err;  // for standard error
@@ -25,9 +26,9 @@ struct ParsedArguments {
     std::function<Result<int>(const Context&)> run;
 };
 
-/// `arguments` without the name of the program; the first names a command.
+/// `arguments` excludes the program name, so the first one names the command.
 ParsedArguments parse_arguments(const std::vector<std::string>& arguments);
-/// All commands, for the completion of shells.
+/// Describes all commands, for shell completion.
 std::vector<CommandSpec> command_specs();
 
 }  // namespace qdrantd::cli

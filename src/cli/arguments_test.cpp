@@ -27,23 +27,23 @@ TEST(Arguments, EveryCommandHasHelpWithAnExample) {
         const auto parsed = parse_arguments(arguments);
         EXPECT_EQ(parsed.exit_status, kDone) << command.name << parsed.err;
         EXPECT_NE(parsed.out.find("Example:"), std::string::npos) << command.name;
-        EXPECT_FALSE(command.what.empty());
+        EXPECT_FALSE(command.description.empty());
     }
     const auto help = commands_help();
     EXPECT_EQ(static_cast<std::size_t>(std::count(help.begin(), help.end(), '\n')), commands + 1);
 }
 
-TEST(Arguments, CommandsAreParsedOrRefused) {
+TEST(Arguments, ParsesValidCommandsAndRejectsInvalidOnes) {
     const auto parsed = parse_arguments({"status", "--url", "http://a:1", "--json"});
     EXPECT_FALSE(parsed.exit_status.has_value()) << parsed.err;
     EXPECT_EQ(parsed.context.server.url, "http://a:1");
     EXPECT_TRUE(parsed.context.json);
     EXPECT_TRUE(static_cast<bool>(parsed.run));
-    for (const auto& wrong :
+    for (const auto& invalid :
          std::vector<std::vector<std::string>>{{"import", "books"},
                                                {"status", "--no-such-flag"},
                                                {"import", "a", "b", "--distance", "x"}}) {
-        EXPECT_EQ(parse_arguments(wrong).exit_status, kBadCommandLine) << wrong.back();
+        EXPECT_EQ(parse_arguments(invalid).exit_status, kBadCommandLine) << invalid.back();
     }
     EXPECT_FALSE(is_command("--uri"));
     EXPECT_FALSE(is_command(""));
@@ -114,7 +114,7 @@ TEST_F(EveryCommand, OnlyThoseThatDeleteOrOverwriteAreDestructive) {
 
 TEST(Completion, ScriptsNameCommandsAndFlags) {
     const std::vector<CommandSpec> commands{
-        {"collections", "Look after them", {{"--url", "it's", true}}},
+        {"collections", "Manage collections", {{"--url", "it's", true}}},
         {"collections copy", "Copy", {{"--from", "", true}}}};
     for (const auto* shell : {"bash", "zsh", "fish"}) {
         const auto script = completion_script(shell, commands);

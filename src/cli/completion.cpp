@@ -7,8 +7,7 @@ namespace qdrantd::cli {
 
 namespace {
 
-/// In single quotes of a shell.
-std::string in_quotes(std::string_view text) {
+std::string shell_quote(std::string_view text) {
     std::string out = "'";
     for (const char c : text) {
         if (c == '\'') {
@@ -27,8 +26,8 @@ std::string flags_of(const CommandSpec& command) {
     return flags;
 }
 
-/// What may follow `parent`; empty: the commands themselves.
-std::string words_below(const std::vector<CommandSpec>& commands, std::string_view parent) {
+/// Returns the subcommands of `parent`, or the top-level commands if `parent` is empty.
+std::string subcommands_of(const std::vector<CommandSpec>& commands, std::string_view parent) {
     std::string words;
     for (const auto& command : commands) {
         std::string_view name = command.name;
@@ -45,13 +44,14 @@ std::string words_below(const std::vector<CommandSpec>& commands, std::string_vi
     return words;
 }
 
-/// bash and zsh: words by what stands before them; without any, names of files.
-std::string cases(const std::vector<CommandSpec>& commands) {
+/// Returns the `case` branches for bash and zsh, which select the candidates by the preceding
+/// words. A command without subcommands completes file names.
+std::string case_branches(const std::vector<CommandSpec>& commands) {
     std::string text;
     for (const auto& command : commands) {
-        text += fmt::format("    {}) flags={}; words={} ;;\n", in_quotes(command.name),
-                            in_quotes(flags_of(command)),
-                            in_quotes(words_below(commands, command.name)));
+        text += fmt::format("    {}) flags={}; words={} ;;\n", shell_quote(command.name),
+                            shell_quote(flags_of(command)),
+                            shell_quote(subcommands_of(commands, command.name)));
     }
     return text;
 }
@@ -71,7 +71,7 @@ _qdrantd() {{
 }}
 complete -o default -F _qdrantd qdrantd
 )",
-                       in_quotes(words_below(commands, "")), cases(commands));
+                       shell_quote(subcommands_of(commands, "")), case_branches(commands));
 }
 
 std::string zsh_script(const std::vector<CommandSpec>& commands) {
@@ -95,8 +95,8 @@ _qdrantd() {{
 }}
 compdef _qdrantd qdrantd
 )",
-                       in_quotes(words_below(commands, "")), [&] {
-                           auto text = cases(commands);
+                       shell_quote(subcommands_of(commands, "")), [&] {
+                           auto text = case_branches(commands);
                            for (auto at = text.find("; words="); at != std::string::npos;
                                 at = text.find("; words=", at))
                                text.replace(at, 8, "; known=");
@@ -107,20 +107,21 @@ compdef _qdrantd qdrantd
 std::string fish_script(const std::vector<CommandSpec>& commands) {
     std::string text = "# Completion of qdrantd for fish: qdrantd completion fish | source\n";
     for (const auto& command : commands) {
-        const auto blank = command.name.rfind(' ');
-        const auto parent = blank == std::string::npos ? "" : command.name.substr(0, blank);
+        const auto space = command.name.rfind(' ');
+        const auto parent = space == std::string::npos ? "" : command.name.substr(0, space);
         const auto condition = parent.empty()
                                    ? std::string("__fish_use_subcommand")
                                    : fmt::format("__fish_seen_subcommand_from {}", parent);
-        text += fmt::format("complete -c qdrantd -n {} -a {} -d {}\n", in_quotes(condition),
-                            in_quotes(command.name.substr(blank + 1)), in_quotes(command.what));
+        text += fmt::format("complete -c qdrantd -n {} -a {} -d {}\n", shell_quote(condition),
+                            shell_quote(command.name.substr(space + 1)),
+                            shell_quote(command.description));
         for (const auto& flag : command.flags) {
             if (!flag.name.starts_with("--")) continue;
             text += fmt::format("complete -c qdrantd -n {} -l {}{} -d {}\n",
-                                in_quotes(fmt::format("__fish_seen_subcommand_from {}",
-                                                      command.name.substr(blank + 1))),
+                                shell_quote(fmt::format("__fish_seen_subcommand_from {}",
+                                                        command.name.substr(space + 1))),
                                 flag.name.substr(2), flag.takes_value ? " -r" : "",
-                                in_quotes(flag.what));
+                                shell_quote(flag.description));
         }
     }
     return text;
@@ -134,7 +135,7 @@ Result<std::string> completion_script(std::string_view shell,
     if (shell == "zsh") return zsh_script(commands);
     if (shell == "fish") return fish_script(commands);
     return Error{ErrorCode::kBadInput,
-                 fmt::format("no completion for {}: bash, zsh or fish", shell)};
+                 fmt::format("unsupported shell {}: expected bash, zsh or fish", shell)};
 }
 
 }  // namespace qdrantd::cli

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scripts that complete commands and flags in a shell. Thread safety: pure functions.
+// Generates shell completion scripts.
+// Thread safety: pure functions.
 #pragma once
 
 #include <string>
@@ -12,16 +13,16 @@ namespace qdrantd::cli {
 
 struct FlagSpec {
     std::string name;  // `--url`
-    std::string what;
+    std::string description;
     bool takes_value = false;
 };
 struct CommandSpec {
     std::string name;  // `collections copy`
-    std::string what;
+    std::string description;
     std::vector<FlagSpec> flags;
 };
 
-/// `shell`: bash, zsh or fish.
+/// `shell` is bash, zsh or fish.
 Result<std::string> completion_script(std::string_view shell,
                                       const std::vector<CommandSpec>& commands);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What every command is told. Thread safety: value.
+// The options and exit statuses that all commands share.
+// Thread safety: value types.
 #pragma once
 
 #include <string>
@@ -12,16 +13,16 @@ namespace qdrantd::cli {
 
 struct Context {
     ServerAddress server;
-    bool json = false;  // the result as JSON, for programs
+    bool json = false;  // print the result as JSON
 };
 
-/// The status of the process. Errors that a command returns have theirs by their code (run.cpp).
+/// The process exit status. run.cpp maps the code of a returned error to one of these.
 enum ExitStatus {
     kDone = 0,
-    kFailed = 1,  // or something was found that needs a person
+    kFailed = 1,  // also used when a check finds a problem that needs action
     kBadCommandLine = 2,
     kUnreachable = 3,
-    kPartialSuccess = 4,  // some records were left out
+    kPartialSuccess = 4,  // some records were skipped
 };
 
 }  // namespace qdrantd::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tables that nobody would call one.
+// Fuzzes the CSV reader, column type inference and layout detection.
 #include "cli/formats/cell_types.hpp"
 #include "cli/formats/csv_layout.hpp"
 #include "cli/formats/csv_reader.hpp"
@@ -10,7 +10,7 @@ namespace {
 
 using Rows = std::vector<std::vector<std::string>>;
 
-/// `step`: how much of the text comes at a time.
+/// Feeds the text to the reader in chunks of `step` bytes.
 Rows rows_of(std::string_view text, std::size_t step) {
     CsvReader reader(
         [&](std::string& out) -> Result<bool> {
@@ -31,7 +31,7 @@ Rows rows_of(std::string_view text, std::size_t step) {
     return rows;
 }
 
-std::string written(const Rows& rows) {
+std::string to_csv(const Rows& rows) {
     std::string text;
     for (const auto& row : rows) {
         for (std::size_t i = 0; i < row.size(); ++i) {
@@ -52,14 +52,15 @@ std::string written(const Rows& rows) {
 QD_FUZZ_TARGET(csv_fuzz) {
     const auto rows = rows_of(input, input.size() + 1);
     QD_HOLDS(rows == rows_of(input, 1));
-    QD_HOLDS(rows == rows_of(written(rows), 7));
-    ColumnProfile look;
+    QD_HOLDS(rows == rows_of(to_csv(rows), 7));
+    ColumnProfile profile;
     for (const auto& row : rows)
-        look.look(row.front(), 1);
+        profile.observe(row.front(), 1);
     for (const auto& row : rows) {
-        if (look.empty() || row.front().find_first_not_of(" \t\r\n") == std::string::npos) continue;
+        if (profile.empty() || row.front().find_first_not_of(" \t\r\n") == std::string::npos)
+            continue;
         std::string json;
-        append_cell(json, row.front(), look.type(DecimalSeparator::kUnknown));
+        append_cell(json, row.front(), profile.type(DecimalSeparator::kUnknown));
         QD_HOLDS(!json.empty());
     }
     static_cast<void>(detect_layout(input, {}).ok());

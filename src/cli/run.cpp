@@ -7,31 +7,31 @@
 
 #include <fmt/format.h>
 
-#include "cli/client/api_key.hpp"
 #include "cli/arguments.hpp"
+#include "cli/client/api_key.hpp"
 #include "cli/io/terminal.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-struct CommandLineOf {
-    std::string_view name, what;
+struct CommandSummary {
+    std::string_view name, description;
 };
-constexpr std::array<CommandLineOf, 11> kCommands{
-    {{"status", "how the cluster is, on one screen"},
-     {"doctor", "what commonly goes wrong, and what to do"},
-     {"collections", "list, show, create, delete; copy from another server"},
-     {"import", "points from JSON lines, CSV and NumPy files"},
-     {"export", "points as such files"},
-     {"query", "search by id, vector, text or filter"},
-     {"backup", "back up the whole cluster"},
-     {"restore", "bring collections back from a backup"},
-     {"drain", "move all data off a peer"},
-     {"bench", "measure searches and uploads"},
-     {"completion", "complete commands in bash, zsh or fish"}}};
+constexpr std::array<CommandSummary, 11> kCommands{
+    {{"status", "show cluster health, peers and collections"},
+     {"doctor", "check for common problems and suggest fixes"},
+     {"collections", "list, show, create, delete and copy collections"},
+     {"import", "import points from JSON Lines, CSV or NumPy files"},
+     {"export", "export points to JSON Lines, CSV or NumPy files"},
+     {"query", "search by ID, vector, text or filter"},
+     {"backup", "back up the cluster, or manage backups"},
+     {"restore", "restore collections from a backup"},
+     {"drain", "move all replicas off a peer"},
+     {"bench", "measure throughput, latency and recall"},
+     {"completion", "print a completion script for bash, zsh or fish"}}};
 
-int status_of(const Error& error) {
+int exit_status_of(const Error& error) {
     switch (error.code) {
         case ErrorCode::kUnavailable:
         case ErrorCode::kPreconditionFailed:
@@ -49,9 +49,9 @@ bool is_command(std::string_view argument) {
 }
 
 std::string commands_help() {
-    std::string text = "Commands, for a server that runs (`qdrantd COMMAND --help`):\n";
+    std::string text = "Client commands for a running server (see `qdrantd COMMAND --help`):\n";
     for (const auto& command : kCommands)
-        text += fmt::format("  {:<12} {}\n", command.name, command.what);
+        text += fmt::format("  {:<12} {}\n", command.name, command.description);
     return text;
 }
 
@@ -65,10 +65,10 @@ int run_command(const std::vector<std::string>& arguments) {
     if (key.ok()) parsed.context.server.api_key = *key;
     if (parsed.destructive)
         note(fmt::format("Server: {}", RestClient(parsed.context.server).display_url()));
-    const auto done = key.ok() ? parsed.run(parsed.context) : Result<int>(key.error());
-    if (done.ok()) return *done;
-    note(fmt::format("Error: {}", done.error().message));
-    return status_of(done.error());
+    const auto result = key.ok() ? parsed.run(parsed.context) : Result<int>(key.error());
+    if (result.ok()) return *result;
+    note(fmt::format("Error: {}", result.error().message));
+    return exit_status_of(result.error());
 }
 
 }  // namespace qdrantd::cli

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of the binary against the shared server, whose collections are gone after each test."""
+"""Fixtures that run the CLI against a shared server."""
 
 import threading
 from collections.abc import Callable, Iterator
@@ -15,10 +15,10 @@ from support.server_process import ServerProcess
 
 @pytest.fixture
 def rest(shared_server: ServerProcess) -> Iterator[RestClient]:
-    """Its collections are gone when the test ends."""
+    """A client for the shared server. All collections are deleted after the test."""
     yield shared_server.client
-    for one in shared_server.client.get("/collections").result["collections"]:
-        shared_server.client.collection(one["name"]).drop()
+    for collection in shared_server.client.get("/collections").result["collections"]:
+        shared_server.client.collection(collection["name"]).drop()
 
 
 @pytest.fixture
@@ -32,11 +32,12 @@ def cli_of(tmp_path: Path) -> Callable[[ServerProcess], CommandLine]:
 
 
 @pytest.fixture
-def door(shared_server: ServerProcess) -> Iterator[MoodyDoor]:
-    made = MoodyDoor(shared_server)
-    thread = threading.Thread(target=made.serve_forever, kwargs={"poll_interval": 0.01})
+def proxy(shared_server: ServerProcess) -> Iterator[MoodyDoor]:
+    """A proxy in front of the shared server that can reject writes."""
+    server = MoodyDoor(shared_server)
+    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
     thread.start()
-    yield made
-    made.shutdown()
+    yield server
+    server.shutdown()
     thread.join()
-    made.server_close()
+    server.server_close()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What people look at and ask for, and the statuses that scripts go by."""
+"""Inspection, query and collection commands, global flags and exit statuses."""
 
 import json
 import socket
@@ -18,11 +18,11 @@ from support.server_process import ServerProcess
 
 @pytest.fixture
 def cities(rest: RestClient) -> str:
-    made = rest.collection("cities")
-    assert made.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
-    made.upsert([{"id": 1, "vector": [1, 0], "payload": {"city": "Berlin", "year": 2020}},
-                 {"id": 2, "vector": [2, 0], "payload": {"city": "Berlin", "year": 2010}},
-                 {"id": 3, "vector": [3, 0], "payload": {"city": "New York\x1b[31m", "year": 2021}}]).result
+    collection = rest.collection("cities")
+    assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
+    collection.upsert([{"id": 1, "vector": [1, 0], "payload": {"city": "Berlin", "year": 2020}},
+                       {"id": 2, "vector": [2, 0], "payload": {"city": "Berlin", "year": 2010}},
+                       {"id": 3, "vector": [3, 0], "payload": {"city": "New York\x1b[31m", "year": 2021}}]).result
     return "cities"
 
 
@@ -30,14 +30,14 @@ def test_status(cli: CommandLine, cities: str) -> None:
     text = cli.run("status").stdout
     assert text.startswith("ok: ")
     assert "1 server, 1 collection, 3 points" in text
-    told = cli.json("status")
-    assert told["health"]["verdict"] == "ok"
-    assert told["collections"][0]["name"] == cities and told["collections"][0]["points"] == 3
+    report = cli.json("status")
+    assert report["health"]["verdict"] == "ok"
+    assert report["collections"][0]["name"] == cities and report["collections"][0]["points"] == 3
 
 
 def test_query(cli: CommandLine, cities: str) -> None:
-    def hits(*words: str) -> list[int]:
-        return [hit["id"] for hit in cli.json("query", cities, *words)["points"]]
+    def hits(*arguments: str) -> list[int]:
+        return [hit["id"] for hit in cli.json("query", cities, *arguments)["points"]]
     assert hits("--id", "1") == [3, 2]
     assert hits("--vector", "1, 0") == [3, 2, 1]
     assert hits("--vector", str(cli.file("v.txt", "[1, 0]")), "--limit", "1") == [3]
@@ -48,32 +48,32 @@ def test_query(cli: CommandLine, cities: str) -> None:
     assert "\x1b" not in text
 
 
-def test_the_only_vector_of_a_kind_needs_no_name(cli: CommandLine, rest: RestClient) -> None:
+def test_query_infers_the_only_dense_or_sparse_vector(cli: CommandLine, rest: RestClient) -> None:
     words = {"indices": [1], "values": [1]}
     for name, vectors in (("one", {"a": [1, 0]}), ("two", {"a": [1, 0], "b": [1, 0]})):
         body = {"vectors": {vector: {"size": 2, "distance": "Dot"} for vector in vectors}, "sparse_vectors": {"words": {}}}
         assert rest.collection(name).create(body).result is True
         rest.collection(name).upsert([{"id": n, "vector": {**vectors, "words": words}} for n in (1, 2)]).result
-    for given in (("--id", "1"), ("--vector", "1,0"), ("--vector", json.dumps(words))):
-        assert 2 in [hit["id"] for hit in cli.json("query", "one", *given)["points"]], given
+    for flags in (("--id", "1"), ("--vector", "1,0"), ("--vector", json.dumps(words))):
+        assert 2 in [hit["id"] for hit in cli.json("query", "one", *flags)["points"]], flags
     assert "name one with --using: a, b" in cli.run("query", "two", "--id", "1", status=1).stderr
 
 
 def test_collections(cli: CommandLine, cities: str, rest: RestClient) -> None:
     cli.run("collections", "create", "new one", "--size", "3", "--distance", "Euclid")
     assert rest.collection("new one").info().result["config"]["params"]["vectors"] == {"size": 3, "distance": "Euclid"}
-    assert [one["name"] for one in cli.json("collections")["collections"]] == [cities, "new one"]
-    assert "3 numbers, Euclid" in cli.run("collections", "show", "new one").stdout
+    assert [entry["name"] for entry in cli.json("collections")["collections"]] == [cities, "new one"]
+    assert "3 dimensions, Euclid" in cli.run("collections", "show", "new one").stdout
     assert "--yes" in cli.run("collections", "delete", "new one", status=1).stderr
     cli.run("collections", "delete", "new one", "--yes")
     assert cli.json("collections", "list")["collections"] == cli.json("collections")["collections"]
     assert len(cli.json("collections")["collections"]) == 1
 
 
-def test_statuses(cli: CommandLine) -> None:
-    with socket.socket() as silent:  # it has a port, and does not listen
-        silent.bind(("127.0.0.1", 0))
-        assert "--url" in cli.run("status", url=f"http://127.0.0.1:{silent.getsockname()[1]}", status=3).stderr
+def test_exit_statuses(cli: CommandLine) -> None:
+    with socket.socket() as unused:  # bound but not listening, so connections are refused
+        unused.bind(("127.0.0.1", 0))
+        assert "--url" in cli.run("status", url=f"http://127.0.0.1:{unused.getsockname()[1]}", status=3).stderr
     assert "missing" in cli.run("query", "missing", "--id", "1", status=1).stderr
     cli.run("query", status=2)
     cli.run("status", "--no-such-flag", status=2)
@@ -81,8 +81,8 @@ def test_statuses(cli: CommandLine) -> None:
     assert "import" in cli.run("--help").stdout
 
 
-def test_a_server_with_a_key_and_a_certificate(new_server: Callable[..., Any], cli_of: Callable[[ServerProcess], CommandLine],
-                                               tmp_path: Path) -> None:
+def test_api_key_and_tls(new_server: Callable[..., Any], cli_of: Callable[[ServerProcess], CommandLine],
+                         tmp_path: Path) -> None:
     authority = Authority(tmp_path)
     settings = authority.settings(authority.issue("server"), QDRANT__SERVICE__ENABLE_TLS="true", QDRANT__SERVICE__API_KEY="secret")
     server = new_server(kind=lambda folder: TlsServer(folder, authority.trusting(), settings=settings)).start()
@@ -103,17 +103,17 @@ def test_a_server_with_a_key_and_a_certificate(new_server: Callable[..., Any], c
 def test_the_url_flag_overrides_the_environment_and_is_printed(cli: CommandLine, rest: RestClient, cities: str, new_server: Any) -> None:
     other = new_server().start()
     assert other.client.collection(cities).create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
-    done = cli.run("collections", "delete", cities, "--yes", "--url", other.url.replace("//", "//ann:secret@"))
-    assert done.stderr == f"Server: {other.url}\n"
+    result = cli.run("collections", "delete", cities, "--yes", "--url", other.url.replace("//", "//ann:secret@"))
+    assert result.stderr == f"Server: {other.url}\n"
     assert other.client.get("/collections").result["collections"] == []
     assert rest.collection(cities).count().result["count"] == 3
 
 
 def test_doctor(cli: CommandLine, cities: str, tmp_path: Path) -> None:
-    told = cli.json("doctor")
-    assert told["problems"] == 0
-    assert any("asks for no key" in one["message"] for one in told["findings"])
-    assert any("no backups" in one["message"] and one["next"] for one in told["findings"])
+    report = cli.json("doctor")
+    assert report["problems"] == 0
+    assert any("does not require an API key" in finding["message"] for finding in report["findings"])
+    assert any("no backups" in finding["message"] and finding["next"] for finding in report["findings"])
 
 
 def test_bash_completes_commands_and_flags(cli: CommandLine) -> None:
@@ -121,8 +121,8 @@ def test_bash_completes_commands_and_flags(cli: CommandLine) -> None:
 
     def completed(*words: str) -> list[str]:
         quoted = " ".join(f"'{word}'" for word in ("qdrantd", *words))
-        asked = f"source {script}; COMP_WORDS=({quoted}); COMP_CWORD={len(words)}; _qdrantd; printf '%s\\n' \"${{COMPREPLY[@]}}\""
-        return subprocess.run(["bash", "-c", asked], capture_output=True, text=True, check=True).stdout.split()
+        command = f"source {script}; COMP_WORDS=({quoted}); COMP_CWORD={len(words)}; _qdrantd; printf '%s\\n' \"${{COMPREPLY[@]}}\""
+        return subprocess.run(["bash", "-c", command], capture_output=True, text=True, check=True).stdout.split()
     assert completed("im") == ["import"]
     assert completed("collections", "c") == ["create", "copy"]
     assert "--from" in completed("collections", "copy", "--f")

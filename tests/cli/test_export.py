@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is exported comes back equal, and a part is never taken for the whole."""
+"""Exports survive a round trip through `import`, and truncated exports are detected."""
 
 import csv
 from pathlib import Path
@@ -13,26 +13,26 @@ from support.rest_client import RestClient
 
 @pytest.fixture
 def books(rest: RestClient) -> str:
-    made = rest.collection("books")
-    assert made.create({"vectors": {"size": 2, "distance": "Euclid"}, "metadata": {"owner": "ann"}}).result is True
+    collection = rest.collection("books")
+    assert collection.create({"vectors": {"size": 2, "distance": "Euclid"}, "metadata": {"owner": "ann"}}).result is True
     assert rest.put("/collections/books/index", {"field_name": "year", "field_schema": "integer"}, wait=True).status == 200
-    made.upsert([{"id": n, "vector": [n / 8, 1], "payload": {"year": 2000 + n, "title": f"b {n}; \"x\"", "tags": ["a", "b"]}}
-                 for n in range(1200)]).result
+    collection.upsert([{"id": n, "vector": [n / 8, 1], "payload": {"year": 2000 + n, "title": f"b {n}; \"x\"", "tags": ["a", "b"]}}
+                       for n in range(1200)]).result
     return "books"
 
 
-@pytest.mark.parametrize("ending", ["jsonl", "csv", "npy"])
-def test_every_format_comes_back(cli: CommandLine, rest: RestClient, books: str, ending: str) -> None:
-    cli.run("export", books, f"b.{ending}")
-    cli.run("import", "back", f"b.{ending}", "--distance", "Euclid")
+@pytest.mark.parametrize("extension", ["jsonl", "csv", "npy"])
+def test_every_format_round_trips(cli: CommandLine, rest: RestClient, books: str, extension: str) -> None:
+    cli.run("export", books, f"b.{extension}")
+    cli.run("import", "back", f"b.{extension}", "--distance", "Euclid")
     assert points_of(rest, "back") == points_of(rest, books)
 
 
-def test_a_table_tells_text_from_numbers(cli: CommandLine, rest: RestClient) -> None:
-    made = rest.collection("texts")
-    assert made.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
+def test_csv_distinguishes_text_from_numbers(cli: CommandLine, rest: RestClient) -> None:
+    collection = rest.collection("texts")
+    assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
     payloads = [{"zip": "12345", "note": ""}, {"zip": "true", "n": 5}, {"zip": 12345, "n": 5.5}, {"zip": "3,14", "note": "New York"}, {}]
-    made.upsert([{"id": n, "vector": [1, n], "payload": payload} for n, payload in enumerate(payloads)]).result
+    collection.upsert([{"id": n, "vector": [1, n], "payload": payload} for n, payload in enumerate(payloads)]).result
     cli.run("export", "texts", "t.csv")
     cli.run("import", "again", "t.csv", "--distance", "Dot")
     assert [payload or {} for _, payload in points_of(rest, "again").values()] == payloads
@@ -40,9 +40,9 @@ def test_a_table_tells_text_from_numbers(cli: CommandLine, rest: RestClient) -> 
 
 def csv_round_trip(cli: CommandLine, rest: RestClient, payloads: list[dict[str, Any]]) -> list[list[str]]:
     """Checks that the payloads survive an export and an import, and returns the rows of the file."""
-    made = rest.collection("source")
-    assert made.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
-    assert made.upsert([{"id": n, "vector": [1, n], "payload": payload} for n, payload in enumerate(payloads)]).result
+    collection = rest.collection("source")
+    assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
+    assert collection.upsert([{"id": n, "vector": [1, n], "payload": payload} for n, payload in enumerate(payloads)]).result
     cli.run("export", "source", "t.csv")
     cli.run("import", "again", "t.csv", "--distance", "Dot")
     assert [payload for _, payload in points_of(rest, "again").values()] == payloads
@@ -59,12 +59,12 @@ def test_formulas_are_exported_as_text_and_imported_unchanged(cli: CommandLine, 
     assert {row[3] for row in rows} == {"-5"}
 
 
-def test_every_double_comes_back_as_a_number(cli: CommandLine, rest: RestClient) -> None:
+def test_every_double_round_trips_as_a_number(cli: CommandLine, rest: RestClient) -> None:
     numbers = [0.1 + 0.2, 0.027559113243068367, -0.00012345678901234567, 1e21, 1e15, 1.5e300, 1e-7, 5e-324, 123456789012345680.0, 100.0]
     csv_round_trip(cli, rest, [{"x": number} for number in numbers])
 
 
-def test_the_collection_is_made_like_the_one_it_comes_from(cli: CommandLine, rest: RestClient, books: str) -> None:
+def test_import_recreates_the_exported_collection(cli: CommandLine, rest: RestClient, books: str) -> None:
     out = cli.run("export", books, "--filter", "year>=2100 year<2110").stdout
     cli.run("import", "some", "-", stdin=out)
     assert set(points_of(rest, "some")) == set(range(100, 110))
@@ -74,28 +74,28 @@ def test_the_collection_is_made_like_the_one_it_comes_from(cli: CommandLine, res
     assert info["payload_schema"]["year"]["data_type"] == "integer"
 
 
-def test_a_part_is_not_taken_for_the_whole(cli: CommandLine, books: str) -> None:
+def test_a_truncated_export_is_detected(cli: CommandLine, books: str) -> None:
     out = cli.run("export", books).stdout
-    cut = "".join(out.splitlines(keepends=True)[:500])
-    assert "cut off" in cli.run("import", "part", "-", stdin=cut, status=1).stderr
-    assert "mark of its end" in cli.run("export", books, "--format", "csv", status=1).stderr
+    truncated = "".join(out.splitlines(keepends=True)[:500])
+    assert "truncated" in cli.run("import", "part", "-", stdin=truncated, status=1).stderr
+    assert "no end marker" in cli.run("export", books, "--format", "csv", status=1).stderr
     assert cli.run("export", books, "--format", "csv", "--plain").stdout.startswith("id,vector,")
     assert len(cli.run("export", books, "--plain").stdout.splitlines()) == 1200
 
 
-def test_points_do_not_lose_their_vectors(cli: CommandLine, rest: RestClient, books: str) -> None:
+def test_importing_an_export_without_vectors_is_rejected(cli: CommandLine, rest: RestClient, books: str) -> None:
     cli.run("export", books, "payloads.jsonl", "--without-vectors")
-    assert "would lose the one that it has" in cli.run("import", books, "payloads.jsonl", status=1).stderr
+    assert "would erase the vector" in cli.run("import", books, "payloads.jsonl", status=1).stderr
     assert points_of(rest, books)[8][0] == [1.0, 1.0]
 
 
-def test_nothing_is_left_of_an_export_that_failed(cli: CommandLine, books: str) -> None:
-    kept = cli.file("old.jsonl", "old")
-    cli.run("export", "missing", kept, status=1)
-    assert kept.read_text() == "old"
+def test_a_failed_export_leaves_the_existing_file_untouched(cli: CommandLine, books: str) -> None:
+    existing = cli.file("old.jsonl", "old")
+    cli.run("export", "missing", existing, status=1)
+    assert existing.read_text() == "old"
     assert [path.name for path in Path(cli.folder).glob("old*")] == ["old.jsonl"]
 
 
-def test_a_collection_that_allows_few_points_at_once(cli: CommandLine, rest: RestClient, books: str) -> None:
+def test_export_respects_the_strict_mode_query_limit(cli: CommandLine, rest: RestClient, books: str) -> None:
     assert rest.collection(books).patch({"strict_mode_config": {"enabled": True, "max_query_limit": 100}}).status == 200
     assert len(cli.run("export", books, "--plain").stdout.splitlines()) == 1200

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Moving over from another server, backups, an emptied peer, and measuring."""
+"""The commands `collections copy`, `backup`, `restore`, `drain` and `bench`."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -13,13 +13,13 @@ from support.rest_client import RestClient
 from support.server_process import ServerProcess
 
 
-def fill(client: RestClient, name: str, count: int, **more: Any) -> None:
-    made = client.collection(name)
-    assert made.create({"vectors": {"a": {"size": 2, "distance": "Dot"}}, "sparse_vectors": {"s": {}}, **more}).result is True
-    made.upsert([{"id": n, "vector": {"a": [n, 1], "s": {"indices": [n], "values": [0.5]}}, "payload": {"n": n}} for n in range(count)]).result
+def fill(client: RestClient, name: str, count: int, **config: Any) -> None:
+    collection = client.collection(name)
+    assert collection.create({"vectors": {"a": {"size": 2, "distance": "Dot"}}, "sparse_vectors": {"s": {}}, **config}).result is True
+    collection.upsert([{"id": n, "vector": {"a": [n, 1], "s": {"indices": [n], "values": [0.5]}}, "payload": {"n": n}} for n in range(count)]).result
 
 
-def test_collections_move_over_from_another_server(cli: CommandLine, rest: RestClient, new_server: Callable[..., ServerProcess]) -> None:
+def test_collections_are_copied_from_another_server(cli: CommandLine, rest: RestClient, new_server: Callable[..., ServerProcess]) -> None:
     old = new_server().start()
     fill(old.client, "docs", 1300)
     old.client.put("/collections/docs/index", {"field_name": "n", "field_schema": {"type": "integer", "range": False, "lookup": True}}, wait=True)
@@ -28,16 +28,16 @@ def test_collections_move_over_from_another_server(cli: CommandLine, rest: RestC
     cli.run("collections", "copy", "--all", "--from", source, "--aliases")
     assert points_of(rest, "docs") == points_of(old.client, "docs")
     assert rest.get("/collections/texts").status == 200
-    here, there = (client.collection("docs").info().result for client in (rest, old.client))
-    assert here["config"] == there["config"] and here["payload_schema"] == there["payload_schema"]
+    copied, original = (client.collection("docs").info().result for client in (rest, old.client))
+    assert copied["config"] == original["config"] and copied["payload_schema"] == original["payload_schema"]
     assert "--as" in cli.run("collections", "copy", "docs", "--from", source, status=1).stderr
     cli.run("collections", "copy", "docs", "--from", source, "--as", "other")
     assert len(points_of(rest, "other")) == 1300
     assert not list(cli.folder.glob("*.qdrantd-copy"))
 
 
-def test_a_copy_of_all_goes_on_with_the_collections_that_are_left(cli: CommandLine, rest: RestClient,
-                                                                  new_server: Callable[..., ServerProcess]) -> None:
+def test_copy_all_resumes_with_the_remaining_collections(cli: CommandLine, rest: RestClient,
+                                                         new_server: Callable[..., ServerProcess]) -> None:
     target = new_server()
     target.start()
     for name in ("first", "second"):
@@ -45,7 +45,7 @@ def test_a_copy_of_all_goes_on_with_the_collections_that_are_left(cli: CommandLi
         rest.collection(name).upsert([{"id": 1, "vector": [1]}]).result
     target.client.collection("second").create({"vectors": {"size": 1, "distance": "Dot"}}).result
     copy = ("collections", "copy", "--all", "--from", cli.url)
-    assert "second is there already" in cli.run(*copy, url=target.url, status=1).stderr
+    assert "second already exists" in cli.run(*copy, url=target.url, status=1).stderr
     target.client.collection("second").drop()
     cli.run(*copy, url=target.url)
     for name in ("first", "second"):
@@ -53,22 +53,22 @@ def test_a_copy_of_all_goes_on_with_the_collections_that_are_left(cli: CommandLi
     assert not list(cli.folder.glob("*.qdrantd-copy"))
 
 
-def test_a_copy_that_was_cut_off_goes_on(cli: CommandLine, rest: RestClient, door: MoodyDoor) -> None:
+def test_an_interrupted_copy_resumes(cli: CommandLine, rest: RestClient, proxy: MoodyDoor) -> None:
     fill(rest, "docs", 1300)
     copy = ("collections", "copy", "docs", "--from", cli.url, "--as", "other", "--connections", "1")
-    door.closed_after = 1
-    cli.run(*copy, url=door.url, status=1)
+    proxy.closed_after = 1
+    cli.run(*copy, url=proxy.url, status=1)
     assert len(points_of(rest, "other")) == 500
-    door.closed_after, door.written = None, 0
-    assert "going on" in cli.run(*copy, url=door.url).stderr
-    assert door.written == 2
+    proxy.closed_after, proxy.written = None, 0
+    assert "resuming" in cli.run(*copy, url=proxy.url).stderr
+    assert proxy.written == 2
     assert points_of(rest, "other") == points_of(rest, "docs")
 
 
 def test_backups(new_server: Callable[..., ServerProcess], cli_of: Callable[[ServerProcess], CommandLine], tmp_path: Path) -> None:
-    folder = tmp_path / "backups"
-    folder.mkdir()
-    server = new_server(settings={"QDRANT__BACKUPS__FOLDER": str(folder)}).start()
+    directory = tmp_path / "backups"
+    directory.mkdir()
+    server = new_server(settings={"QDRANT__BACKUPS__FOLDER": str(directory)}).start()
     fill(server.client, "docs", 10)
     cli = cli_of(server)
     assert "no backup yet" in cli.run("doctor", status=1).stdout
@@ -84,12 +84,12 @@ def test_backups(new_server: Callable[..., ServerProcess], cli_of: Callable[[Ser
     assert cli.json("backup", "list")["backups"] == []
 
 
-def test_shard_keys_are_copied_and_a_peer_is_emptied(new_server: Callable[..., PeerProcess], cli_of: Callable[[ServerProcess], CommandLine]) -> None:
+def test_shard_keys_are_copied_and_a_peer_is_drained(new_server: Callable[..., PeerProcess], cli_of: Callable[[ServerProcess], CommandLine]) -> None:
     def make(**options: Any) -> PeerProcess:
         return new_server(**options)
     cluster = PeerGroup(make, 2)
     fill(cluster[0].client, "docs", 10, shard_number=2)
-    cli, gone = cli_of(cluster[0]), str(cluster[1].id)
+    cli, drained = cli_of(cluster[0]), str(cluster[1].id)
     keyed = cluster[0].client.collection("keyed")
     assert keyed.create({"vectors": {"size": 1, "distance": "Dot"}, "sharding_method": "custom"}).result is True
     for number, key in enumerate(("a", 7)):
@@ -99,16 +99,16 @@ def test_shard_keys_are_copied_and_a_peer_is_emptied(new_server: Callable[..., P
     cli.run("export", "keyed", "keyed.jsonl")
     cli.run("import", "imported", "keyed.jsonl")
     for name in ("copied", "imported"):
-        found = cluster[0].client.post(f"/collections/{name}/points/scroll", {"shard_key": 7}).result["points"]
-        assert [point["id"] for point in found] == [1]
+        points = cluster[0].client.post(f"/collections/{name}/points/scroll", {"shard_key": 7}).result["points"]
+        assert [point["id"] for point in points] == [1]
     assert "2 peers" in cli.run("status").stdout
-    assert "is empty" in cli.run("drain", gone, "--remove").stdout
-    assert gone not in cli.run("status").stdout
+    assert "is empty" in cli.run("drain", drained, "--remove").stdout
+    assert drained not in cli.run("status").stdout
     assert len(points_of(cluster[0].client, "docs")) == 10
 
 
 def test_bench(cli: CommandLine, rest: RestClient) -> None:
-    told = cli.json("bench", "--points", "2000", "--size", "8", "--seconds", "1")
-    assert told["upload"]["requests"] == 10 and told["search"]["requests"] > 10
-    assert told["recall"] > 0.9
+    report = cli.json("bench", "--points", "2000", "--size", "8", "--seconds", "1")
+    assert report["upload"]["requests"] == 10 and report["search"]["requests"] > 10
+    assert report["recall"] > 0.9
     assert rest.get("/collections").result["collections"] == []

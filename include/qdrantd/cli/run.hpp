@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The commands for people who run or use a server: `qdrantd status`, `qdrantd import` and others
-// (docs/command-line.md). They ask a running server over REST. How to use: run_command() where
-// is_command() says so of the first argument. Thread safety: once a process. Errors: printed; the
-// result is the status that the process ends with.
+// The command-line client: `qdrantd status`, `qdrantd import` and the other subcommands
+// (docs/reference/cli.md). They call the REST API of a running server.
+// How to use: call run_command() if is_command() is true for the first argument.
+// Thread safety: not thread-safe; run one command per process.
+// Errors: run_command() prints them and returns the process exit status.
 #pragma once
 
 #include <string>
@@ -12,9 +13,9 @@
 namespace qdrantd::cli {
 
 bool is_command(std::string_view argument);
-/// `arguments` without the name of the program.
+/// `arguments` excludes the program name.
 int run_command(const std::vector<std::string>& arguments);
-/// One line for each command, for the program's own help.
+/// Returns one line per command, for the server's --help.
 std::string commands_help();
 
 }  // namespace qdrantd::cli

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keys stand in files and variables, and not among the arguments, which other users of a machine
-// can see. Thread safety: reads the environment. Errors: of the file.
+// Reads an API key from a file or the environment. Keys are never passed as arguments, because
+// other users of the machine can see those.
+// Thread safety: reads the environment.
+// Errors: those of InputFile.
 #pragma once
 
 #include <initializer_list>
@@ -10,7 +12,7 @@
 
 namespace qdrantd::cli {
 
-/// Of the file where one is named, else of the first variable that is set; empty: there is none.
+/// Reads `file` if it is given, else the first variable that is set. Returns "" without a key.
 Result<std::string> read_api_key(const std::string& file,
                                  std::initializer_list<const char*> variables);
 

@@ -24,59 +24,59 @@ constexpr std::array<std::string_view, 9> kParameters = {"vectors",
                                                          "id_tracker"};
 constexpr std::array<std::string_view, 5> kConfigurations = {
     "hnsw_config", "wal_config", "quantization_config", "strict_mode_config", "metadata"};
-/// Taken by a change only.
-constexpr std::array<std::string_view, 2> kLaterParameters = {"read_fan_out_factor",
-                                                              "read_fan_out_delay_ms"};
+/// Only an update request accepts these parameters.
+constexpr std::array<std::string_view, 2> kUpdateOnlyParameters = {"read_fan_out_factor",
+                                                                   "read_fan_out_delay_ms"};
 
-/// True where `from` has any of them.
+/// Copies the named fields. Returns true if `from` has any of them.
 bool add_fields(JsonObjectBuilder& out, const Json& from, Names names) {
-    bool some = false;
+    bool added = false;
     for (const auto name : names) {
         const auto value = from[name];
         if (!value.given()) continue;
         out.add_json(name, value.dump());
-        some = true;
+        added = true;
     }
-    return some;
+    return added;
 }
 
-struct VectorKinds {
+struct VectorConfigs {
     JsonObjectBuilder dense, sparse;
     bool has_dense = false, has_sparse = false;
 };
 
-std::string dense_kind(std::size_t size, std::string_view distance, bool several) {
-    JsonObjectBuilder kind;
-    kind.add("size", std::uint64_t{size}).add("distance", distance);
-    if (several) kind.add_json("multivector_config", R"({"comparator":"max_sim"})");
-    return kind.done();
+std::string dense_config(std::size_t size, std::string_view distance, bool is_multivector) {
+    JsonObjectBuilder params;
+    params.add("size", std::uint64_t{size}).add("distance", distance);
+    if (is_multivector) params.add_json("multivector_config", R"({"comparator":"max_sim"})");
+    return params.done();
 }
 
-/// Of one vector as JSON; `name` is empty for the one without a name.
-Status add_kind(VectorKinds& kinds, const std::string& name, const Json& vector,
-                std::string_view distance, std::string& unnamed) {
-    const auto numbers = vector.items();
+/// Adds the configuration for one sample vector. `name` is empty for the unnamed vector.
+Status add_vector_config(VectorConfigs& configs, const std::string& name, const Json& vector,
+                         std::string_view distance, std::string& unnamed) {
+    const auto elements = vector.items();
     if (vector["indices"].given() || vector["model"].text() == kBm25) {
         if (name.empty())
-            return Error{ErrorCode::kBadInput,
-                         "sparse vectors have a name; give one with --vector-name"};
-        kinds.has_sparse = true;
-        kinds.sparse.add_json(name, vector["indices"].given() ? "{}" : R"({"modifier":"idf"})");
+            return Error{ErrorCode::kBadInput, "sparse vectors must be named; pass --vector-name"};
+        configs.has_sparse = true;
+        configs.sparse.add_json(name, vector["indices"].given() ? "{}" : R"({"modifier":"idf"})");
         return {};
     }
-    if (numbers.empty()) {
+    if (elements.empty()) {
         return Error{ErrorCode::kBadInput,
-                     "the collection is not there, and only its model knows how long the vectors "
-                     "are; make it first with `qdrantd collections create`"};
+                     "the collection does not exist, and its dimensions depend on the model; "
+                     "create it first with `qdrantd collections create`"};
     }
-    const bool several = numbers.front().is_array();
-    const auto kind =
-        dense_kind(several ? numbers.front().items().size() : numbers.size(), distance, several);
+    const bool is_multivector = elements.front().is_array();
+    const auto params =
+        dense_config(is_multivector ? elements.front().items().size() : elements.size(), distance,
+                     is_multivector);
     if (name.empty()) {
-        unnamed = kind;
+        unnamed = params;
     } else {
-        kinds.has_dense = true;
-        kinds.dense.add_json(name, kind);
+        configs.has_dense = true;
+        configs.dense.add_json(name, params);
     }
     return {};
 }
@@ -89,7 +89,7 @@ Result<std::string> fetch_collection_spec(RestClient& server, const std::string&
     JsonObjectBuilder create;
     add_fields(create, config["params"], kParameters);
     add_fields(create, config, kConfigurations);
-    // It is asked for by another name than it is told by.
+    // The field is `optimizer_config` in the response, but `optimizers_config` in the request.
     const auto optimizers = config["optimizer_config"];
     if (optimizers.given()) create.add_json("optimizers_config", optimizers.dump());
     JsonObjectBuilder indexes;
@@ -97,62 +97,65 @@ Result<std::string> fetch_collection_spec(RestClient& server, const std::string&
         const auto parameters = schema["params"];
         indexes.add_json(field, (parameters.given() ? parameters : schema["data_type"]).dump());
     }
-    JsonObjectBuilder recipe;
-    recipe.add_json("create", create.done()).add_json("indexes", indexes.done());
-    JsonObjectBuilder later;
-    if (add_fields(later, config["params"], kLaterParameters))
-        recipe.add_json("change", JsonObjectBuilder().add_json("params", later.done()).done());
+    JsonObjectBuilder spec;
+    spec.add_json("create", create.done()).add_json("indexes", indexes.done());
+    JsonObjectBuilder update_params;
+    if (add_fields(update_params, config["params"], kUpdateOnlyParameters))
+        spec.add_json("change",
+                      JsonObjectBuilder().add_json("params", update_params.done()).done());
     if (config["params"]["sharding_method"].text() == "custom") {
         QD_ASSIGN(const auto shards, server.get(collection_path(name) + "/shards"));
         std::vector<std::string> keys;
-        for (const auto& one : shards["result"]["shard_keys"].items())
-            keys.push_back(one["key"].dump());
-        recipe.add_json("shard_keys", json_array(keys));
+        for (const auto& entry : shards["result"]["shard_keys"].items())
+            keys.push_back(entry["key"].dump());
+        spec.add_json("shard_keys", json_array(keys));
     }
-    return recipe.done();
+    return spec.done();
 }
 
 Result<std::string> infer_collection_spec(const Json& point, std::string_view distance) {
-    VectorKinds kinds;
+    VectorConfigs configs;
     std::string unnamed;
     const auto vector = point["vector"];
     const bool named = vector.is_object() && !vector["indices"].given() && !vector["model"].given();
     if (named) {
-        for (const auto& [name, one] : vector.members())
-            QD_TRY(add_kind(kinds, name, one, distance, unnamed));
+        for (const auto& [name, entry] : vector.members())
+            QD_TRY(add_vector_config(configs, name, entry, distance, unnamed));
     } else {
-        QD_TRY(add_kind(kinds, "", vector, distance, unnamed));
+        QD_TRY(add_vector_config(configs, "", vector, distance, unnamed));
     }
-    if (unnamed.empty() && !kinds.has_dense && !kinds.has_sparse) {
+    if (unnamed.empty() && !configs.has_dense && !configs.has_sparse) {
         return Error{ErrorCode::kBadInput,
-                     "the collection is not there, and the first point has no vector to make it "
-                     "for; make it first with `qdrantd collections create`"};
+                     "the collection does not exist, and the first point has no vector to infer "
+                     "its configuration from; create it first with `qdrantd collections create`"};
     }
     JsonObjectBuilder create;
-    create.add_json("vectors", unnamed.empty() ? kinds.dense.done() : unnamed);
-    if (kinds.has_sparse) create.add_json("sparse_vectors", kinds.sparse.done());
+    create.add_json("vectors", unnamed.empty() ? configs.dense.done() : unnamed);
+    if (configs.has_sparse) create.add_json("sparse_vectors", configs.sparse.done());
     return JsonObjectBuilder().add_json("create", create.done()).done();
 }
 
-Status create_collection_from_spec(RestClient& server, const std::string& name, const Json& recipe) {
-    QD_TRY(server.put(collection_path(name), recipe["create"].dump()));
-    if (recipe["change"].given())
-        QD_TRY(server.call("PATCH", collection_path(name), recipe["change"].dump()));
-    for (const auto& key : recipe["shard_keys"].items()) {
+Status create_collection_from_spec(RestClient& server, const std::string& name, const Json& spec) {
+    QD_TRY(server.put(collection_path(name), spec["create"].dump()));
+    if (spec["change"].given())
+        QD_TRY(server.call("PATCH", collection_path(name), spec["change"].dump()));
+    for (const auto& key : spec["shard_keys"].items()) {
         QD_TRY(server.put(collection_path(name) + "/shards",
                           JsonObjectBuilder().add_json("shard_key", key.dump()).done()));
     }
-    for (const auto& [field, schema] : recipe["indexes"].members()) {
-        const auto body =
-            JsonObjectBuilder().add("field_name", field).add_json("field_schema", schema.dump()).done();
+    for (const auto& [field, schema] : spec["indexes"].members()) {
+        const auto body = JsonObjectBuilder()
+                              .add("field_name", field)
+                              .add_json("field_schema", schema.dump())
+                              .done();
         QD_TRY(server.put(collection_path(name) + "/index?wait=true", body));
     }
     return {};
 }
 
 Result<bool> collection_exists(RestClient& server, const std::string& name) {
-    QD_ASSIGN(const auto answer, server.get(collection_path(name) + "/exists"));
-    return answer["result"]["exists"].boolean();
+    QD_ASSIGN(const auto response, server.get(collection_path(name) + "/exists"));
+    return response["result"]["exists"].boolean();
 }
 
 Result<std::uint64_t> count_points(RestClient& server, const std::string& name,
@@ -160,8 +163,9 @@ Result<std::uint64_t> count_points(RestClient& server, const std::string& name,
     JsonObjectBuilder body;
     body.add("exact", true);
     if (!filter.empty()) body.add_json("filter", filter);
-    QD_ASSIGN(const auto answer, server.post(collection_path(name) + "/points/count", body.done()));
-    return static_cast<std::uint64_t>(answer["result"]["count"].integer());
+    QD_ASSIGN(const auto response,
+              server.post(collection_path(name) + "/points/count", body.done()));
+    return static_cast<std::uint64_t>(response["result"]["count"].integer());
 }
 
 }  // namespace qdrantd::cli

@@ -11,42 +11,44 @@
 namespace qdrantd::cli {
 
 Result<std::vector<std::string>> collection_names(RestClient& server) {
-    QD_ASSIGN(const auto answer, server.get("/collections"));
+    QD_ASSIGN(const auto response, server.get("/collections"));
     std::vector<std::string> names;
-    for (const auto& one : answer["result"]["collections"].items())
-        names.push_back(one["name"].text());
+    for (const auto& entry : response["result"]["collections"].items())
+        names.push_back(entry["name"].text());
     std::sort(names.begin(), names.end());
     return names;
 }
 
 Result<CollectionSummary> fetch_collection_summary(RestClient& server, const std::string& name) {
-    CollectionSummary look;
-    look.name = name;
+    CollectionSummary summary;
+    summary.name = name;
     QD_ASSIGN(const auto info, server.get(collection_path(name)));
     const auto result = info["result"];
-    look.state = result["status"].text();
-    look.points = static_cast<std::uint64_t>(result["points_count"].integer());
-    look.why = result["optimizer_status"]["error"].text();
-    QD_ASSIGN(const auto spread, server.get(collection_path(name) + "/cluster"));
-    look.shards = static_cast<std::uint64_t>(spread["result"]["shard_count"].integer());
-    for (const auto* side : {"local_shards", "remote_shards"}) {
-        for (const auto& copy : spread["result"][side].items()) {
-            ++look.replicas;
-            const auto state = copy["state"].text();
-            look.active_replicas += state == "Active" || state == "Listener" ? 1U : 0U;
+    summary.state = result["status"].text();
+    summary.points = static_cast<std::uint64_t>(result["points_count"].integer());
+    summary.reason = result["optimizer_status"]["error"].text();
+    QD_ASSIGN(const auto cluster_info, server.get(collection_path(name) + "/cluster"));
+    summary.shards = static_cast<std::uint64_t>(cluster_info["result"]["shard_count"].integer());
+    for (const auto* location : {"local_shards", "remote_shards"}) {
+        for (const auto& replica : cluster_info["result"][location].items()) {
+            ++summary.replicas;
+            const auto state = replica["state"].text();
+            summary.active_replicas += state == "Active" || state == "Listener" ? 1U : 0U;
         }
     }
-    // Those that were never made are missing, too.
-    const auto wanted = result["config"]["params"]["replication_factor"].integer();
-    look.replicas = std::max(look.replicas, look.shards * static_cast<std::uint64_t>(wanted));
-    return look;
+    // Replicas that were never created count as missing too.
+    const auto replication_factor = result["config"]["params"]["replication_factor"].integer();
+    summary.replicas =
+        std::max(summary.replicas, summary.shards * static_cast<std::uint64_t>(replication_factor));
+    return summary;
 }
 
-Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server, const Json& silent_peers) {
-    QD_ASSIGN(const auto answer, server.get("/cluster"));
-    const auto cluster = answer["result"];
+Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server,
+                                                      const Json& unresponsive_peers) {
+    QD_ASSIGN(const auto response, server.get("/cluster"));
+    const auto cluster = response["result"];
     std::set<std::string> unresponsive;
-    for (const auto& peer : silent_peers.items())
+    for (const auto& peer : unresponsive_peers.items())
         unresponsive.insert(peer.dump());
     std::vector<PeerSummary> peers;
     for (const auto& [id, peer] : cluster["peers"].members()) {
@@ -57,14 +59,14 @@ Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server, const 
 }
 
 Result<Json> fetch_health(RestClient& server) {
-    auto answer = server.get("/cluster/health");
-    if (answer.ok()) return (*answer)["result"];
-    if (answer.error().code == ErrorCode::kNotFound) return Json();
-    return answer;
+    auto response = server.get("/cluster/health");
+    if (response.ok()) return (*response)["result"];
+    if (response.error().code == ErrorCode::kNotFound) return Json();
+    return response;
 }
 
-Health parse_health(const Json& answer) {
-    return {answer["verdict"].text(), answer["summary"].text(), answer["findings"].items()};
+Health parse_health(const Json& response) {
+    return {response["verdict"].text(), response["summary"].text(), response["findings"].items()};
 }
 
 }  // namespace qdrantd::cli

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a server says of its cluster and its collections, for commands that show or judge it. Thread
-// safety: free functions; a Server has one user. Servers that have no `/cluster/health` are asked
-// for what they have.
+// Fetches summaries of a cluster and its collections, for `status`, `doctor` and other commands.
+// Servers without `/cluster/health` are supported too.
+// Thread safety: stateless functions; a RestClient must not be shared between threads.
 #pragma once
 
 #include <cstdint>
@@ -10,15 +10,15 @@
 
 #include <qdrantd/base/result.hpp>
 
-#include "cli/formats/json.hpp"
 #include "cli/client/rest_client.hpp"
+#include "cli/formats/json.hpp"
 
 namespace qdrantd::cli {
 
 struct CollectionSummary {
     std::string name;
-    std::string state;  // green, yellow, grey, red
-    std::string why;    // of a state other than green; may be empty
+    std::string state;   // green, yellow, grey, red
+    std::string reason;  // explains a state other than green; may be empty
     std::uint64_t points = 0;
     std::uint64_t shards = 0;
     std::uint64_t replicas = 0, active_replicas = 0;
@@ -30,16 +30,17 @@ struct PeerSummary {
 };
 
 struct Health {
-    std::string verdict;  // empty: the server has none
+    std::string verdict;  // empty if the server does not report health
     std::string summary;
     std::vector<Json> findings;
 };
 
 Result<std::vector<std::string>> collection_names(RestClient& server);
 Result<CollectionSummary> fetch_collection_summary(RestClient& server, const std::string& name);
-/// None of a process that stands alone.
-Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server, const Json& silent_peers);
+/// Returns an empty list for a standalone server.
+Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server,
+                                                      const Json& unresponsive_peers);
 Result<Json> fetch_health(RestClient& server);
-Health parse_health(const Json& answer);
+Health parse_health(const Json& response);
 
 }  // namespace qdrantd::cli

@@ -25,7 +25,7 @@ ScrolledPoint point_of(const std::vector<RawMember>& members) {
     return point;
 }
 
-/// Of the text of an answer, which has room for the parser behind it.
+/// Parses a scroll response. REQUIRES: `body` has spare capacity for simdjson's padding.
 simdjson::error_code read_page(const std::string& body, std::vector<ScrolledPoint>& points,
                                std::string& offset) {
     thread_local simdjson::ondemand::parser parser;
@@ -37,9 +37,9 @@ simdjson::error_code read_page(const std::string& body, std::vector<ScrolledPoin
     simdjson::ondemand::array list;
     if (const auto code = result["points"].get_array().get(list)) return code;
     std::vector<RawMember> members;
-    for (auto one : list) {
+    for (auto element : list) {
         simdjson::ondemand::object point;
-        if (const auto code = one.get_object().get(point)) return code;
+        if (const auto code = element.get_object().get(point)) return code;
         members.clear();
         if (const auto code = read_members(point, members)) return code;
         points.push_back(point_of(members));
@@ -65,24 +65,24 @@ std::string ScrolledPoint::text(bool with_vector) const {
 Result<bool> PointScroller::next() {
     if (ended_) return false;
     const auto path = collection_path(options_.collection) + "/points/scroll";
-    net::HttpResponse answer;
+    net::HttpResponse response;
     for (;; options_.points /= 2) {
         JsonObjectBuilder request;
         request.add("limit", options_.points);
         request.add("with_payload", options_.payload).add("with_vector", options_.vectors);
         if (!options_.filter.empty()) request.add_json("filter", options_.filter);
         if (!options_.offset.empty()) request.add_json("offset", options_.offset);
-        QD_ASSIGN(answer, server_.send_with_retries("POST", path, request.done()));
-        // So many may be more than the collection allows, or than an answer holds.
-        if (answer.status != 400 || options_.points <= 1) break;
+        QD_ASSIGN(response, server_.send_with_retries("POST", path, request.done()));
+        // The page may exceed the strict mode limit or the maximum response size, so halve it.
+        if (response.status != 400 || options_.points <= 1) break;
     }
-    QD_TRY(check_response(answer));
+    QD_TRY(check_response(response));
     points_.clear();
     options_.offset.clear();
-    body_ = std::move(answer.body);
+    body_ = std::move(response.body);
     body_.reserve(body_.size() + simdjson::SIMDJSON_PADDING);
     if (const auto code = read_page(body_, points_, options_.offset)) {
-        return Error{ErrorCode::kInternal, fmt::format("the answer to {} cannot be read: {}", path,
+        return Error{ErrorCode::kInternal, fmt::format("malformed response from {}: {}", path,
                                                        simdjson::error_message(code))};
     }
     ended_ = options_.offset.empty();

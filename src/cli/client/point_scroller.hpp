@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The points of a collection page by page, in the order of their ids, as they stand in the answers.
-// How to use: next() until it gives false. Thread safety: none. Errors: of the server.
+// Scrolls through a collection in ID order, and exposes each point as raw JSON.
+// How to use: call next() until it returns false.
+// Thread safety: not thread-safe.
+// Errors: those of RestClient.
 #pragma once
 
 #include <cstdint>
@@ -19,15 +21,15 @@ struct ScrollOptions {
     std::string filter;  // JSON; empty: all points
     bool vectors = true;
     bool payload = true;
-    std::uint64_t points = 500;  // of a page
-    std::string offset;          // JSON of the id to begin at; empty: the first
+    std::uint64_t points = 500;  // the page size
+    std::string offset;          // the first ID, as JSON; empty: start at the beginning
 };
 
-/// JSON of each part; empty: there is none.
+/// The raw JSON of each part of a point. A missing part is empty.
 struct ScrolledPoint {
     std::string_view id, vector, payload, shard_key;
-    /// As it is written to a collection. Without its vector it cannot be: it would lose the old
-    /// one.
+    /// Formats the point for an upsert. The result for `with_vector == false` must not be upserted,
+    /// because the stored point would lose its vector.
     [[nodiscard]] std::string text(bool with_vector = true) const;
 };
 
@@ -37,9 +39,9 @@ class PointScroller {
         : server_(server), options_(std::move(options)) {}
 
     Result<bool> next();
-    /// Until next() is called again.
+    /// The points are valid until the next call of next().
     [[nodiscard]] const std::vector<ScrolledPoint>& points() const { return points_; }
-    /// Where the following page begins, as JSON; empty: this one is the last.
+    /// The offset of the next page, as JSON. It is empty after the last page.
     [[nodiscard]] const std::string& offset() const { return options_.offset; }
 
   private:

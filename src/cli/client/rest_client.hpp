@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A running server, asked over REST. How to use: one Server for each thread; paths begin with `/`,
-// names in them go through url_encode(). Thread safety: none. Errors: kUnavailable where it cannot
-// be reached, with what to try; kPreconditionFailed where its certificate is not accepted; else
-// what the server says, with a code after its status.
+// A client for the REST API of a running server.
+// How to use: create one RestClient per thread. Paths begin with `/`, and names in them must go
+// through url_encode().
+// Thread safety: not thread-safe.
+// Errors: kUnavailable, with a hint, if the server is unreachable; kPreconditionFailed if its
+// certificate is rejected; otherwise the server's message, with a code for the HTTP status.
 #pragma once
 
 #include <chrono>
@@ -20,20 +22,20 @@ namespace qdrantd::cli {
 struct ServerAddress {
     std::string url = "http://localhost:6333";
     std::string api_key;
-    std::string ca_file;                // PEM; beside the authorities of the system
-    std::chrono::seconds timeout{600};  // of one request
+    std::string ca_file;                // PEM; trusted in addition to the system's CAs
+    std::chrono::seconds timeout{600};  // per request
 };
 
-/// `text` with all that has a meaning in a path or a query encoded.
+/// Percent-encodes every character that is not unreserved.
 std::string url_encode(std::string_view text);
-/// A URL as people type it: without a scheme it is http, a slash at the end goes.
+/// Adds `http://` if the scheme is missing, and removes trailing slashes.
 std::string normalize_url(std::string_view url);
 
 class RestClient {
   public:
     explicit RestClient(ServerAddress address);
 
-    /// The answer, parsed. Anything but 2xx is an error.
+    /// These return the parsed response. Any status other than 2xx is an error.
     Result<Json> get(const std::string& path) { return call("GET", path, {}); }
     Result<Json> post(const std::string& path, std::string_view body = {}) {
         return call("POST", path, body);
@@ -43,15 +45,15 @@ class RestClient {
     }
     Result<Json> remove(const std::string& path) { return call("DELETE", path, {}); }
     Result<Json> call(const std::string& method, const std::string& path, std::string_view body);
-    /// The answer as it came, whatever its status.
+    /// Returns the raw response, whatever its status.
     Result<net::HttpResponse> send(const std::string& method, const std::string& path,
-                                 std::string_view body);
-    /// Sent again, later and later, while the server is too busy, restarts, or hangs up.
+                                   std::string_view body);
+    /// Retries with exponential backoff while the server is overloaded, restarts or disconnects.
     Result<net::HttpResponse> send_with_retries(const std::string& method, const std::string& path,
-                                           std::string_view body);
+                                                std::string_view body);
 
     [[nodiscard]] const ServerAddress& address() const { return address_; }
-    /// For people and files: without a password.
+    /// Returns the URL without credentials, for messages and files.
     [[nodiscard]] std::string display_url() const;
 
   private:
@@ -59,7 +61,7 @@ class RestClient {
     net::HttpSession session_;
 };
 
-/// What is wrong with an answer; no error where its status is 2xx.
-Status check_response(const net::HttpResponse& answer);
+/// Converts a response with a status other than 2xx into an error.
+Status check_response(const net::HttpResponse& response);
 
 }  // namespace qdrantd::cli

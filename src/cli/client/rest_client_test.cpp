@@ -10,21 +10,21 @@
 namespace qdrantd::cli {
 namespace {
 
-TEST(RestClient, NoPatienceMendsCertificates) {
+TEST(RestClient, DoesNotRetryCertificateErrors) {
     using boost::asio::ip::tcp;
     boost::asio::io_context context;
-    const tcp::acceptor door(context, {boost::asio::ip::address_v4::loopback(), 0});
+    const tcp::acceptor listener(context, {boost::asio::ip::address_v4::loopback(), 0});
     ServerAddress address;
-    address.url = fmt::format("https://127.0.0.1:{}", door.local_endpoint().port());
+    address.url = fmt::format("https://127.0.0.1:{}", listener.local_endpoint().port());
     address.ca_file = "/no/such/file.pem";
-    // A server that restarts would be waited for, for minutes.
-    const auto answer = RestClient(address).send_with_retries("GET", "/", {});
-    ASSERT_FALSE(answer.ok());
-    EXPECT_EQ(answer.error().code, ErrorCode::kPreconditionFailed);
-    EXPECT_NE(answer.error().message.find("--ca-file"), std::string::npos);
+    // A transient error would be retried for minutes.
+    const auto response = RestClient(address).send_with_retries("GET", "/", {});
+    ASSERT_FALSE(response.ok());
+    EXPECT_EQ(response.error().code, ErrorCode::kPreconditionFailed);
+    EXPECT_NE(response.error().message.find("--ca-file"), std::string::npos);
 }
 
-TEST(RestClient, IsNamedWithoutItsPassword) {
+TEST(RestClient, DisplayUrlOmitsCredentials) {
     ServerAddress address;
     address.url = "ann:secret@host:6333/";
     EXPECT_EQ(RestClient(address).display_url(), "http://host:6333");

@@ -11,10 +11,10 @@ namespace qdrantd::cli {
 
 namespace {
 
-/// The fault is in what was sent, perhaps in a single point of it.
+/// Whether the status blames the request body, possibly only one of its points.
 bool blames_points(long status) { return status == 400 || status == 413 || status == 422; }
 
-/// Of a point as PointJsonBuilder and ScrolledPoint write it: the id comes first.
+/// Relies on PointJsonBuilder and ScrolledPoint writing the ID first.
 std::string_view id_of(std::string_view point) {
     const auto begin = std::min(point.find(':'), point.size());
     return point.substr(begin, point.find_first_of(",}", begin) - begin);
@@ -36,16 +36,18 @@ std::string_view Batch::text(std::size_t first, std::size_t last) const {
 }
 
 Uploader::Uploader(const ServerAddress& server, const std::string& collection,
-                   std::size_t connections, RejectionHandler on_refused)
+                   std::size_t connections, RejectionHandler on_rejected)
     : server_(server),
       path_(collection_path(collection) + "/points?wait=true"),
-      on_rejected_(std::move(on_refused)),
+      on_rejected_(std::move(on_rejected)),
       waiting_max_(connections) {
     for (std::size_t i = 0; i < connections; ++i)
         threads_.emplace_back([this] { work(); });
 }
 
-Uploader::~Uploader() { ignore_result(finish(), "who wants to know calls it himself"); }
+Uploader::~Uploader() {
+    ignore_result(finish(), "callers that need the result call finish() themselves");
+}
 
 Status Uploader::outcome() const {
     if (error_) return *error_;
@@ -86,8 +88,8 @@ std::uint64_t Uploader::completed_records() const {
 
 void Uploader::mark_completed(std::uint64_t number, std::uint64_t records) {
     completed_out_of_order_.emplace(number, records);
-    for (auto at = completed_out_of_order_.begin(); at != completed_out_of_order_.end() && at->first == next_completed_;
-         ++next_completed_) {
+    for (auto at = completed_out_of_order_.begin();
+         at != completed_out_of_order_.end() && at->first == next_completed_; ++next_completed_) {
         completed_records_ = at->second;
         at = completed_out_of_order_.erase(at);
     }
@@ -116,21 +118,22 @@ void Uploader::work() {
     }
 }
 
-Status Uploader::write(RestClient& server, const Batch& batch, std::size_t first, std::size_t last) {
+Status Uploader::write(RestClient& server, const Batch& batch, std::size_t first,
+                       std::size_t last) {
     std::string body = R"({"points":[)";
     body += batch.text(first, last);
     body += "]";
     if (!batch.shard_key.empty()) body += fmt::format(R"(,"shard_key":{})", batch.shard_key);
     body += "}";
-    QD_ASSIGN(const auto answer, server.send_with_retries("PUT", path_, body));
-    auto rejection = check_response(answer);
+    QD_ASSIGN(const auto response, server.send_with_retries("PUT", path_, body));
+    auto rejection = check_response(response);
     if (rejection.ok()) {
         points_ += last - first;
         return {};
     }
-    if (!blames_points(answer.status)) return rejection;
+    if (!blames_points(response.status)) return rejection;
     if (last - first > 1) {
-        // One of them is wrong: by halves it is found, and the others are written.
+        // Bisect the batch to isolate the invalid points and write all others.
         const auto middle = first + (last - first) / 2;
         QD_TRY(write(server, batch, first, middle));
         return write(server, batch, middle, last);

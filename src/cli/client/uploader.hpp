@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes points to a collection over several connections at once. How to use: add() batches in
-// their order, then finish(). It holds back the caller while all connections are busy, and waits
-// longer and longer where the server is. Thread safety: one caller; the counters may be read
-// anywhere. Errors: the first that ends the work; a point that the server refuses is told to
-// `on_refused`.
+// Upserts batches of points over several concurrent connections.
+// How to use: add() the batches in order, then call finish(). add() blocks while all connections
+// are busy, and requests back off exponentially while the server is overloaded.
+// Thread safety: one thread calls add() and finish(); any thread may read the counters.
+// Errors: the first fatal error is returned. A point that the server rejects is reported to
+// `on_rejected`.
 #pragma once
 
 #include <atomic>
@@ -26,20 +27,19 @@
 
 namespace qdrantd::cli {
 
-/// Points as JSON. Its records are counted from the first of the file on, with those that were left
-/// out.
+/// A batch of points, serialized as JSON.
 class Batch {
   public:
     void add(std::string_view point, std::uint64_t line);
     [[nodiscard]] std::size_t points() const { return ends_.size(); }
     [[nodiscard]] std::size_t bytes() const { return text_.size(); }
-    /// Points `first` to `last` - 1, with commas between.
+    /// Returns the points in [first, last), separated by commas.
     [[nodiscard]] std::string_view text(std::size_t first, std::size_t last) const;
     [[nodiscard]] std::uint64_t line(std::size_t point) const { return lines_[point]; }
-    /// Hashes of the ids.
+    /// The hashes of the point IDs.
     [[nodiscard]] const std::vector<std::size_t>& ids() const { return ids_; }
 
-    std::uint64_t records = 0;  // of the file, up to the end of this batch
+    std::uint64_t records = 0;  // input records up to the end of this batch, including skipped ones
     std::string shard_key;      // JSON; empty: none
 
   private:
@@ -51,11 +51,11 @@ class Batch {
 
 class Uploader {
   public:
-    /// True: go on without this point. Called by one thread at a time.
-    using RejectionHandler = std::function<bool(std::uint64_t line, const Error& why)>;
+    /// Returns true to skip the point and continue. Calls are serialized.
+    using RejectionHandler = std::function<bool(std::uint64_t line, const Error& error)>;
 
     Uploader(const ServerAddress& server, const std::string& collection, std::size_t connections,
-             RejectionHandler on_refused);
+             RejectionHandler on_rejected);
     ~Uploader();
     Uploader(const Uploader&) = delete;
     Uploader& operator=(const Uploader&) = delete;
@@ -63,9 +63,9 @@ class Uploader {
     Status add(Batch batch);
     Status finish();
 
-    /// Points that the server has acknowledged.
+    /// The number of points that the server has acknowledged.
     [[nodiscard]] std::uint64_t points() const { return points_; }
-    /// All records up to this one are settled: a later run may begin behind it.
+    /// The length of the input prefix that is fully processed. A later run may resume after it.
     [[nodiscard]] std::uint64_t completed_records() const;
 
   private:
@@ -86,13 +86,14 @@ class Uploader {
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::deque<Job> waiting_;  // at most one for each connection
-    /// Of batches that are not written yet: a later record of a point waits for the earlier one.
+    /// The IDs in unfinished batches. A later record for the same point waits for the earlier one.
     std::unordered_set<std::size_t> ids_in_flight_;
     std::size_t waiting_max_;
     std::uint64_t next_number_ = 0;
     std::uint64_t next_completed_ = 0;
     std::uint64_t completed_records_ = 0;
-    std::map<std::uint64_t, std::uint64_t> completed_out_of_order_;  // records, by number of the batch
+    /// Maps a batch number to its `records`.
+    std::map<std::uint64_t, std::uint64_t> completed_out_of_order_;
     std::optional<Error> error_;
     bool closed_ = false;
     std::mutex rejection_mutex_;

@@ -7,24 +7,24 @@
 #include <fmt/format.h>
 
 #include "cli/commands/collections.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::chrono::milliseconds kBetweenLooks{200};
+constexpr std::chrono::milliseconds kBackupPollInterval{200};
 
 std::string backup_path(std::string_view name) { return "/backups/" + url_encode(name); }
 
-std::uint64_t figure(const Json& value) { return static_cast<std::uint64_t>(value.integer()); }
+std::uint64_t to_count(const Json& value) { return static_cast<std::uint64_t>(value.integer()); }
 
 /// Resolves `latest` to the newest complete backup.
-Result<std::string> name_of(RestClient& server, const std::string& asked) {
-    if (asked != "latest") return asked;
-    QD_ASSIGN(const auto answer, server.get("/backups"));
-    for (const auto& backup : answer["result"]["backups"].items()) {
+Result<std::string> resolve_backup_name(RestClient& server, const std::string& requested) {
+    if (requested != "latest") return requested;
+    QD_ASSIGN(const auto response, server.get("/backups"));
+    for (const auto& backup : response["result"]["backups"].items()) {
         if (backup["state"].text() == "complete") return backup["name"].text();
     }
     return Error{ErrorCode::kNotFound, "there is no complete backup"};
@@ -34,8 +34,8 @@ Result<std::string> name_of(RestClient& server, const std::string& asked) {
 /// backup of all may be that of an empty replacement server, or hold other collections.
 Result<std::string> name_to_restore(RestClient& server, const RestoreOptions& options) {
     if (options.name != "latest") return options.name;
-    QD_ASSIGN(const auto answer, server.get("/backups"));
-    for (const auto& backup : answer["result"]["backups"].items()) {
+    QD_ASSIGN(const auto response, server.get("/backups"));
+    for (const auto& backup : response["result"]["backups"].items()) {
         // Older servers do not report the count.
         if (backup["state"].text() != "complete" || backup["collection_count"].integer(1) == 0)
             continue;
@@ -65,46 +65,46 @@ void add_collection_names(JsonObjectBuilder& body, const std::vector<std::string
 
 std::string contents_text(const Json& backup) {
     if (backup["state"].text() != "complete" || !backup["collection_count"].given()) return "";
-    return fmt::format("{}{}{}{}", pluralize(figure(backup["collection_count"]), "collection"),
+    return fmt::format("{}{}{}{}", pluralize(to_count(backup["collection_count"]), "collection"),
                        backup["partial"].boolean() ? ", partial" : "",
                        backup["without_quorum"].boolean() ? ", without quorum" : "",
                        backup["this_cluster"].boolean() ? "" : ", other cluster");
 }
 
-/// Shows how far the work on a backup is until it has ended; gives the backup then. `kind`: of the
-/// work, as the API names it.
-Result<Json> follow(RestClient& server, const std::string& name, std::string_view kind) {
+/// Shows the progress of a job until it ends, then returns the backup. `kind` is the job's kind as
+/// the API names it.
+Result<Json> wait_for_job(RestClient& server, const std::string& name, std::string_view kind) {
     Progress progress("MiB");
     for (;;) {
-        QD_ASSIGN(const auto answer, server.get(backup_path(name)));
-        const auto backup = answer["result"];
-        const auto work = backup["work"];
-        const auto state = work["state"].text();
+        QD_ASSIGN(const auto response, server.get(backup_path(name)));
+        const auto backup = response["result"];
+        const auto job = backup["work"];
+        const auto state = job["state"].text();
         if (state == "failed")
-            return Error{ErrorCode::kInternal, fmt::format("{}: {}", name, work["error"].text())};
-        const bool told = state == "done" && work["kind"].text() == kind;
-        // Any server knows that a backup is whole; other work is known where it was done.
-        if (told || (kind == "make" && backup["state"].text() == "complete")) return backup;
+            return Error{ErrorCode::kInternal, fmt::format("{}: {}", name, job["error"].text())};
+        const bool job_done = state == "done" && job["kind"].text() == kind;
+        // Every peer sees that a backup is complete, but only the peer that ran a verification or a
+        // restore knows its outcome.
+        if (job_done || (kind == "make" && backup["state"].text() == "complete")) return backup;
         if (state != "running") {
-            return Error{
-                ErrorCode::kInternal,
-                fmt::format("{}: it is not known how this ended: the server has restarted, "
-                            "or --url leads to another one each time",
-                            name)};
+            return Error{ErrorCode::kInternal,
+                         fmt::format("{}: the outcome is unknown, because the server restarted or "
+                                     "--url points to a load balancer",
+                                     name)};
         }
-        progress.show(figure(work["done_bytes"]) >> 20, figure(work["all_bytes"]) >> 20);
-        std::this_thread::sleep_for(kBetweenLooks);
+        progress.show(to_count(job["done_bytes"]) >> 20, to_count(job["all_bytes"]) >> 20);
+        std::this_thread::sleep_for(kBackupPollInterval);
     }
 }
 
-std::string age_of(const Json& backup) { return backup["time"].text().substr(0, 16); }
+std::string backup_time(const Json& backup) { return backup["time"].text().substr(0, 16); }
 
 std::string verified_text(const Json& verified) {
     if (!verified.given()) return "not yet";
-    return verified["intact"].boolean() ? "intact" : "damaged";
+    return verified["intact"].boolean() ? "intact" : "corrupt";
 }
 
-Result<int> tell(const Context& context, const Json& backup, const std::string& text) {
+Result<int> print_result(const Context& context, const Json& backup, const std::string& text) {
     print(context.json ? backup.dump() + "\n" : sanitize(text) + "\n");
     return kDone;
 }
@@ -115,27 +115,28 @@ Result<int> create_backup(const Context& context, const std::vector<std::string>
     RestClient server(context.server);
     JsonObjectBuilder body;
     add_collection_names(body, collections);
-    QD_ASSIGN(const auto begun, server.post("/backups", body.done()));
-    QD_ASSIGN(const auto backup, follow(server, begun["result"]["name"].text(), "make"));
-    return tell(context, backup,
-                fmt::format("{}: {} in {}, {} of them new", backup["name"].text(),
-                            format_bytes(figure(backup["size"])),
-                            pluralize(backup["collections"].items().size(), "collection"),
-                            format_bytes(figure(backup["new_bytes"]))));
+    QD_ASSIGN(const auto started, server.post("/backups", body.done()));
+    QD_ASSIGN(const auto backup, wait_for_job(server, started["result"]["name"].text(), "make"));
+    return print_result(context, backup,
+                        fmt::format("{}: {} in {}, of which {} is new", backup["name"].text(),
+                                    format_bytes(to_count(backup["size"])),
+                                    pluralize(backup["collections"].items().size(), "collection"),
+                                    format_bytes(to_count(backup["new_bytes"]))));
 }
 
 Result<int> list_backups(const Context& context) {
     RestClient server(context.server);
-    QD_ASSIGN(const auto answer, server.get("/backups"));
-    const auto backups = answer["result"]["backups"].items();
+    QD_ASSIGN(const auto response, server.get("/backups"));
+    const auto backups = response["result"]["backups"].items();
     if (context.json) {
-        print(answer["result"].dump() + "\n");
+        print(response["result"].dump() + "\n");
         return kDone;
     }
     Table table({"backup", "time (UTC)", ">size", ">new", "state", "verified", "contents"});
     for (const auto& backup : backups) {
-        table.add({backup["name"].text(), age_of(backup), format_bytes(figure(backup["size"])),
-                   format_bytes(figure(backup["new_bytes"])), backup["state"].text(),
+        table.add({backup["name"].text(), backup_time(backup),
+                   format_bytes(to_count(backup["size"])),
+                   format_bytes(to_count(backup["new_bytes"])), backup["state"].text(),
                    verified_text(backup["verified"]), contents_text(backup)});
     }
     print(table.empty() ? "no backups\n" : table.text(terminal_columns()));
@@ -144,41 +145,41 @@ Result<int> list_backups(const Context& context) {
 
 Result<int> verify_backup(const Context& context, const std::string& name) {
     RestClient server(context.server);
-    QD_ASSIGN(const auto found, name_of(server, name));
-    QD_TRY(server.post(backup_path(found) + "/verify"));
-    QD_ASSIGN(const auto backup, follow(server, found, "verify"));
-    const auto corrupt = figure(backup["verified"]["damaged_parts"]);
-    QD_TRY(tell(context, backup,
-                corrupt == 0 ? fmt::format("{} is intact", found)
-                             : fmt::format("{} has {}: the next backup stores them anew", found,
-                                           pluralize(corrupt, "damaged part"))));
+    QD_ASSIGN(const auto resolved, resolve_backup_name(server, name));
+    QD_TRY(server.post(backup_path(resolved) + "/verify"));
+    QD_ASSIGN(const auto backup, wait_for_job(server, resolved, "verify"));
+    const auto corrupt = to_count(backup["verified"]["damaged_parts"]);
+    QD_TRY(print_result(context, backup,
+                        corrupt == 0 ? fmt::format("{} is intact", resolved)
+                                     : fmt::format("{} has {}; the next backup uploads them again",
+                                                   resolved, pluralize(corrupt, "corrupt part"))));
     return corrupt == 0 ? kDone : kFailed;
 }
 
 Result<int> delete_backup(const Context& context, const std::string& name, bool yes) {
     RestClient server(context.server);
     QD_TRY(confirm(fmt::format("This deletes the backup {}", name), name, yes));
-    QD_ASSIGN(const auto answer, server.remove(backup_path(name)));
-    return tell(context, answer, fmt::format("deleted {}", name));
+    QD_ASSIGN(const auto response, server.remove(backup_path(name)));
+    return print_result(context, response, fmt::format("deleted {}", name));
 }
 
 Result<int> restore_backup(const Context& context, const RestoreOptions& options) {
     RestClient server(context.server);
     QD_ASSIGN(const auto name, name_to_restore(server, options));
-    JsonObjectBuilder how;
-    how.add("overwrite", options.overwrite);
-    add_collection_names(how, options.collections);
+    JsonObjectBuilder request;
+    request.add("overwrite", options.overwrite);
+    add_collection_names(request, options.collections);
     JsonObjectBuilder renamed;
     for (const auto& pair : options.rename) {
-        const auto sign = pair.find('=');
-        if (sign == std::string::npos)
-            return Error{ErrorCode::kBadInput, fmt::format("--rename {}: write old=new", pair)};
-        renamed.add(pair.substr(0, sign), pair.substr(sign + 1));
+        const auto equals = pair.find('=');
+        if (equals == std::string::npos)
+            return Error{ErrorCode::kBadInput, fmt::format("--rename {}: expected OLD=NEW", pair)};
+        renamed.add(pair.substr(0, equals), pair.substr(equals + 1));
     }
-    if (!options.rename.empty()) how.add_json("rename", renamed.done());
-    QD_TRY(server.post(backup_path(name) + "/restore", how.done()));
-    QD_ASSIGN(const auto backup, follow(server, name, "restore"));
-    return tell(context, backup, fmt::format("restored from {}", name));
+    if (!options.rename.empty()) request.add_json("rename", renamed.done());
+    QD_TRY(server.post(backup_path(name) + "/restore", request.done()));
+    QD_ASSIGN(const auto backup, wait_for_job(server, name, "restore"));
+    return print_result(context, backup, fmt::format("restored from {}", name));
 }
 
 }  // namespace qdrantd::cli

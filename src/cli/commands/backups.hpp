@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd backup` and `qdrantd restore`: backups of the whole cluster (docs/backups.md), with what
-// takes long followed to its end. Thread safety: free functions.
+// `qdrantd backup` and `qdrantd restore` (docs/operations/backups.md). The commands wait for
+// long-running jobs and show their progress.
+// Thread safety: stateless functions.
 #pragma once
 
 #include <string>
@@ -17,7 +18,7 @@ struct RestoreOptions {
     bool overwrite = false;
 };
 
-/// No `collections` means all of them.
+/// An empty `collections` selects all collections.
 Result<int> create_backup(const Context& context, const std::vector<std::string>& collections);
 Result<int> list_backups(const Context& context);
 Result<int> verify_backup(const Context& context, const std::string& name);

@@ -8,13 +8,13 @@
 
 #include <qdrantd/base/random.hpp>
 
-#include "cli/formats/npy_file.hpp"
 #include "cli/client/collection_spec.hpp"
-#include "cli/formats/filter_syntax.hpp"
-#include "cli/io/input_file.hpp"
 #include "cli/commands/latencies.hpp"
-#include "cli/io/text_format.hpp"
+#include "cli/formats/filter_syntax.hpp"
+#include "cli/formats/npy_file.hpp"
+#include "cli/io/input_file.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
@@ -23,21 +23,21 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kQueries = 500;
-constexpr std::size_t kJudgedQueries = 100;
+constexpr std::size_t kRecallQueries = 100;
 constexpr std::size_t kBatchPoints = 200;
-constexpr std::chrono::milliseconds kBetweenStateLooks{200};
-constexpr std::chrono::minutes kIndexPatience{10};
+constexpr std::chrono::milliseconds kIndexPollInterval{200};
+constexpr std::chrono::minutes kIndexTimeout{10};
 constexpr std::size_t kQueryFileBytes = std::size_t{1} << 20;
-/// As the data that people search is, generated vectors lie in groups: in even noise all are
-/// equally far, and no graph finds its way.
-constexpr std::uint64_t kGroups = 200;
+/// Generated vectors are clustered, like real embeddings. In uniform noise all points are almost
+/// equidistant, so no graph index achieves a good recall.
+constexpr std::uint64_t kClusters = 200;
 constexpr float kSpread = 1.2F;
 
-/// Requests to one path, by several clients at once. `body` gives that of each request by its
-/// number; an empty one ends the work, as does `until`.
+/// Sends requests from several concurrent clients. `body` maps a request number to its body. The
+/// run ends at the first empty body, or at `until`.
 Result<Measurement> run_load(const ServerAddress& address, const std::string& method,
-                          const std::string& path, std::size_t clients, Clock::time_point until,
-                          const std::function<std::string(std::uint64_t)>& body) {
+                             const std::string& path, std::size_t clients, Clock::time_point until,
+                             const std::function<std::string(std::uint64_t)>& body) {
     std::atomic<std::uint64_t> next{0};
     std::mutex mutex;
     std::optional<Error> error;
@@ -48,34 +48,35 @@ Result<Measurement> run_load(const ServerAddress& address, const std::string& me
         while (Clock::now() < until) {
             const auto request = body(next++);
             if (request.empty()) break;
-            const auto begun = Clock::now();
-            const auto answer = server.send(method, path, request);
-            const std::chrono::duration<double> took = Clock::now() - begun;
-            const auto rejection = answer.ok() ? check_response(*answer) : Status(answer.error());
-            if (!rejection.ok()) {
+            const auto started = Clock::now();
+            const auto response = server.send(method, path, request);
+            const std::chrono::duration<double> latency = Clock::now() - started;
+            const auto status =
+                response.ok() ? check_response(*response) : Status(response.error());
+            if (!status.ok()) {
                 const std::lock_guard lock(mutex);
-                error = rejection.error();
+                error = status.error();
                 break;
             }
-            latencies.push_back(took.count());
+            latencies.push_back(latency.count());
         }
         const std::lock_guard lock(mutex);
         measured.latencies.insert(measured.latencies.end(), latencies.begin(), latencies.end());
     };
-    const auto begun = Clock::now();
+    const auto started = Clock::now();
     std::vector<std::thread> threads;
     for (std::size_t i = 0; i < clients; ++i)
         threads.emplace_back(work);
     for (auto& thread : threads)
         thread.join();
     if (error) return *error;
-    measured.seconds = std::chrono::duration<double>(Clock::now() - begun).count();
+    measured.seconds = std::chrono::duration<double>(Clock::now() - started).count();
     return measured;
 }
 
-/// The same for equal seeds.
-std::vector<float> group_centre(std::uint64_t group, std::uint64_t size) {
-    Random random(group + 1);
+/// The centre depends only on the arguments.
+std::vector<float> cluster_centre(std::uint64_t cluster_index, std::uint64_t size) {
+    Random random(cluster_index + 1);
     std::vector<float> centre(size);
     for (auto& number : centre)
         number = static_cast<float>(random.unit() * 2 - 1);
@@ -83,8 +84,8 @@ std::vector<float> group_centre(std::uint64_t group, std::uint64_t size) {
 }
 
 std::string generated_vector(std::uint64_t number, std::uint64_t size) {
-    Random random(number + kGroups + 1);
-    const auto centre = group_centre(random.next() % kGroups, size);
+    Random random(number + kClusters + 1);
+    const auto centre = cluster_centre(random.next() % kClusters, size);
     std::string json = "[";
     for (std::uint64_t i = 0; i < size; ++i) {
         const auto noise = static_cast<float>(random.unit() * 2 - 1);
@@ -117,8 +118,9 @@ Result<std::vector<std::string>> queries_of_file(const std::string& path) {
     return queries;
 }
 
-/// Random points of the collection: each is its own nearest neighbour, and the others are real.
-Result<std::vector<std::string>> queries_of_points(RestClient& server, const std::string& collection,
+/// Samples random points as queries. Each one is its own nearest neighbour.
+Result<std::vector<std::string>> queries_of_points(RestClient& server,
+                                                   const std::string& collection,
                                                    const std::string& name) {
     const auto body =
         JsonObjectBuilder()
@@ -126,9 +128,10 @@ Result<std::vector<std::string>> queries_of_points(RestClient& server, const std
             .add("limit", std::uint64_t{kQueries})
             .add_json("with_vector", name.empty() ? "true" : json_array({json_string(name)}))
             .done();
-    QD_ASSIGN(const auto answer, server.post(collection_path(collection) + "/points/query", body));
+    QD_ASSIGN(const auto response,
+              server.post(collection_path(collection) + "/points/query", body));
     std::vector<std::string> queries;
-    for (const auto& point : answer["result"]["points"].items()) {
+    for (const auto& point : response["result"]["points"].items()) {
         const auto vector = name.empty() ? point["vector"] : point["vector"][name];
         if (vector.is_object() && !vector["indices"].given())
             return Error{ErrorCode::kBadInput,
@@ -138,8 +141,9 @@ Result<std::vector<std::string>> queries_of_points(RestClient& server, const std
     return queries;
 }
 
-/// Whether smaller scores are nearer.
-Result<bool> has_distances(RestClient& server, const std::string& collection, const std::string& name) {
+/// Whether smaller scores are better.
+Result<bool> has_distances(RestClient& server, const std::string& collection,
+                           const std::string& name) {
     QD_ASSIGN(const auto info, server.get(collection_path(collection)));
     const auto vectors = info["result"]["config"]["params"]["vectors"];
     const auto distance = (name.empty() ? vectors : vectors[name])["distance"].text();
@@ -148,7 +152,7 @@ Result<bool> has_distances(RestClient& server, const std::string& collection, co
 
 struct Search {
     std::string path;
-    std::string options;  // members of the request behind the vector
+    std::string options;  // the request's JSON members after the vector
 
     [[nodiscard]] std::string body(const std::string& vector, bool exact) const {
         return fmt::format(R"({{"query":{}{}{}}})", vector, options,
@@ -158,18 +162,21 @@ struct Search {
 
 Result<std::vector<double>> scores_of(RestClient& server, const Search& search,
                                       const std::string& body) {
-    QD_ASSIGN(const auto answer, server.post(search.path, body));
+    QD_ASSIGN(const auto response, server.post(search.path, body));
     std::vector<double> scores;
-    for (const auto& point : answer["result"]["points"].items())
+    for (const auto& point : response["result"]["points"].items())
         scores.push_back(point["score"].number());
     return scores;
 }
 
-std::string measured_text(std::string_view what, const Measurement& measured, std::string_view unit) {
+std::string measured_text(std::string_view phase, const Measurement& measured,
+                          std::string_view unit) {
     const auto requests = static_cast<double>(measured.latencies.size());
-    const auto ms = [&](double fraction) { return percentile(measured.latencies, fraction) * 1000; };
+    const auto ms = [&](double fraction) {
+        return percentile(measured.latencies, fraction) * 1000;
+    };
     return fmt::format(
-        "{:<9} {} {}/s   p50 {:.1f} ms   p95 {:.1f} ms   p99 {:.1f} ms\n", what,
+        "{:<9} {} {}/s   p50 {:.1f} ms   p95 {:.1f} ms   p99 {:.1f} ms\n", phase,
         format_count(static_cast<std::uint64_t>(
             requests * static_cast<double>(measured.units_per_request) / measured.seconds)),
         unit, ms(0.5), ms(0.95), ms(0.99));
@@ -204,9 +211,10 @@ class Bench {
 };
 
 Status Bench::upload(const std::string& collection) {
-    const auto vectors = JsonObjectBuilder().add("size", options_.size).add("distance", "Cosine").done();
-    QD_TRY(
-        server_.put(collection_path(collection), JsonObjectBuilder().add_json("vectors", vectors).done()));
+    const auto vectors =
+        JsonObjectBuilder().add("size", options_.size).add("distance", "Cosine").done();
+    QD_TRY(server_.put(collection_path(collection),
+                       JsonObjectBuilder().add_json("vectors", vectors).done()));
     QD_ASSIGN(auto measured,
               run_load(server_.address(), "PUT", collection_path(collection) + "/points?wait=true",
                        options_.clients, Clock::time_point::max(), [this](std::uint64_t number) {
@@ -215,11 +223,11 @@ Status Bench::upload(const std::string& collection) {
     measured.units_per_request = kBatchPoints;
     report_.add_json("upload", measured_json(measured));
     if (!json_) print(measured_text("upload", measured, "points"));
-    // Searches are judged on the finished index.
-    for (const auto until = Clock::now() + kIndexPatience; Clock::now() < until;) {
+    // Search is measured only once the index is complete.
+    for (const auto until = Clock::now() + kIndexTimeout; Clock::now() < until;) {
         QD_ASSIGN(const auto info, server_.get(collection_path(collection)));
         if (info["result"]["status"].text() == "green") return {};
-        std::this_thread::sleep_for(kBetweenStateLooks);
+        std::this_thread::sleep_for(kIndexPollInterval);
     }
     return Error{ErrorCode::kTimeout, "the index was not built within 10 minutes"};
 }
@@ -250,19 +258,19 @@ Status Bench::search(const std::string& collection) {
                                             }));
     QD_ASSIGN(const bool distances, has_distances(server_, collection, options_.using_vector));
     double sum = 0;
-    const auto judged = std::min(queries->size(), kJudgedQueries);
-    for (std::size_t i = 0; i < judged; ++i) {
+    const auto recall_queries = std::min(queries->size(), kRecallQueries);
+    for (std::size_t i = 0; i < recall_queries; ++i) {
         const auto& query = (*queries)[i];
-        QD_ASSIGN(const auto right, scores_of(server_, exact, exact.body(query, true)));
-        QD_ASSIGN(const auto found, scores_of(server_, search, search.body(query, false)));
-        sum += recall(right, found, distances);
+        QD_ASSIGN(const auto exact_scores, scores_of(server_, exact, exact.body(query, true)));
+        QD_ASSIGN(const auto scores, scores_of(server_, search, search.body(query, false)));
+        sum += recall(exact_scores, scores, distances);
     }
-    const auto found = sum / static_cast<double>(judged);
-    report_.add_json("search", measured_json(measured)).add("recall", found);
+    const auto mean_recall = sum / static_cast<double>(recall_queries);
+    report_.add_json("search", measured_json(measured)).add("recall", mean_recall);
     if (!json_) {
         print(measured_text("search", measured, "requests"));
-        print(fmt::format("{:<9} {:.3f} of the {} nearest, against exact search, {} queries\n",
-                          "recall", found, options_.limit, judged));
+        print(fmt::format("{:<9} {:.3f} (recall@{} against exact search, {} queries)\n", "recall",
+                          mean_recall, options_.limit, recall_queries));
     }
     return {};
 }
@@ -271,11 +279,11 @@ Result<int> Bench::run() {
     if (!options_.collection.empty()) {
         QD_TRY(search(options_.collection));
     } else {
-        const auto made = fmt::format("qdrantd_bench_{:08x}", Random::entropy() & 0xFFFFFFFF);
-        auto done = upload(made);
-        if (done.ok()) done = search(made);
-        const auto removed = server_.remove(collection_path(made));
-        if (!done.ok()) return done.error();
+        const auto temporary = fmt::format("qdrantd_bench_{:08x}", Random::entropy() & 0xFFFFFFFF);
+        auto status = upload(temporary);
+        if (status.ok()) status = search(temporary);
+        const auto removed = server_.remove(collection_path(temporary));
+        if (!status.ok()) return status.error();
         QD_TRY(removed);
     }
     if (json_) print(report_.done() + "\n");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd bench`: how fast a running server searches, and how well; without a collection also how
-// fast it takes points, in one that is made for it. Thread safety: free function.
+// `qdrantd bench` measures search throughput, latency and recall. Without a collection, it first
+// measures upload throughput into a temporary one.
+// Thread safety: stateless function.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +13,16 @@
 namespace qdrantd::cli {
 
 struct BenchOptions {
-    std::string collection;  // empty: one of generated vectors, which is deleted at the end
+    std::string collection;  // empty: a temporary collection of generated vectors
     std::uint64_t seconds = 5;
     std::size_t clients = 4;
     std::uint64_t limit = 10;
-    std::uint64_t ef = 0;  // width of the search in the graph; 0: the server's
+    std::uint64_t ef = 0;  // `hnsw_ef`; 0: the server's default
     std::string queries;   // NumPy file; empty: the collection's own vectors
     std::string using_vector;
     std::vector<std::string> filter;
-    std::uint64_t points = 20'000;  // that are generated
-    std::uint64_t size = 384;       // of their vectors
+    std::uint64_t points = 20'000;  // the number of generated points
+    std::uint64_t size = 384;       // the dimensions of the generated vectors
 };
 
 Result<int> run_bench(const Context& context, const BenchOptions& options);

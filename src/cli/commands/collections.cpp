@@ -9,10 +9,10 @@
 #include <fmt/format.h>
 
 #include "cli/client/collection_spec.hpp"
-#include "cli/io/input_file.hpp"
 #include "cli/client/overview.hpp"
-#include "cli/io/text_format.hpp"
+#include "cli/io/input_file.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
@@ -21,10 +21,10 @@ namespace {
 constexpr std::size_t kConfigBytesMax = std::size_t{1} << 20;
 
 std::string vector_text(const Json& vector) {
-    auto text = fmt::format("{} numbers, {}",
+    auto text = fmt::format("{} dimensions, {}",
                             format_count(static_cast<std::uint64_t>(vector["size"].integer())),
                             vector["distance"].text());
-    if (vector["multivector_config"].given()) text += ", several for each point";
+    if (vector["multivector_config"].given()) text += ", multivector";
     if (vector["datatype"].given()) text += ", " + vector["datatype"].text();
     return text;
 }
@@ -32,7 +32,7 @@ std::string vector_text(const Json& vector) {
 std::string vectors_text(const Json& parameters) {
     const auto vectors = parameters["vectors"];
     Table table({"vector", ""});
-    if (vectors["size"].given()) table.add({"(no name)", vector_text(vectors)});
+    if (vectors["size"].given()) table.add({"(unnamed)", vector_text(vectors)});
     if (!vectors["size"].given()) {
         for (const auto& [name, vector] : vectors.members())
             table.add({name, vector_text(vector)});
@@ -66,20 +66,20 @@ Result<std::string> config_text(const std::string& config) {
 Result<int> list_collections(const Context& context) {
     RestClient server(context.server);
     QD_ASSIGN(const auto names, collection_names(server));
-    Table table({"collection", ">points", ">shards", ">copies", "status"});
+    Table table({"collection", ">points", ">shards", ">replicas", "status"});
     std::vector<std::string> rows;
     for (const auto& name : names) {
-        const auto look = fetch_collection_summary(server, name);
-        if (!look.ok() && look.error().code == ErrorCode::kNotFound) continue;
-        if (!look.ok()) return look.error();
-        table.add({name, format_count(look->points), format_count(look->shards),
-                   format_count(look->replicas), look->state});
+        const auto summary = fetch_collection_summary(server, name);
+        if (!summary.ok() && summary.error().code == ErrorCode::kNotFound) continue;
+        if (!summary.ok()) return summary.error();
+        table.add({name, format_count(summary->points), format_count(summary->shards),
+                   format_count(summary->replicas), summary->state});
         rows.push_back(JsonObjectBuilder()
                            .add("name", name)
-                           .add("points", look->points)
-                           .add("shards", look->shards)
-                           .add("copies", look->replicas)
-                           .add("status", look->state)
+                           .add("points", summary->points)
+                           .add("shards", summary->shards)
+                           .add("copies", summary->replicas)
+                           .add("status", summary->state)
                            .done());
     }
     if (context.json) {
@@ -98,11 +98,11 @@ Result<int> show_collection(const Context& context, const std::string& name) {
         print(result.dump() + "\n");
         return kDone;
     }
-    QD_ASSIGN(const auto look, fetch_collection_summary(server, name));
-    auto text = fmt::format("{}: {}, {}, {} in {}\n", name, look.state,
-                            pluralize(look.points, "point"), pluralize(look.shards, "shard"),
-                            look.replicas == 1 ? "1 copy" : fmt::format("{} copies", look.replicas));
-    if (!look.why.empty()) text += fmt::format("  {}\n", look.why);
+    QD_ASSIGN(const auto summary, fetch_collection_summary(server, name));
+    auto text =
+        fmt::format("{}: {}, {}, {}, {}\n", name, summary.state, pluralize(summary.points, "point"),
+                    pluralize(summary.shards, "shard"), pluralize(summary.replicas, "replica"));
+    if (!summary.reason.empty()) text += fmt::format("  {}\n", summary.reason);
     for (const auto& warning : result["warnings"].items())
         text += fmt::format("  {}\n", warning["message"].text());
     text += vectors_text(result["config"]["params"]);
@@ -118,7 +118,7 @@ Result<int> create_collection(const Context& context, const CreateOptions& optio
         QD_ASSIGN(body, config_text(options.config));
     } else if (options.size == 0) {
         return Error{ErrorCode::kBadInput,
-                     "how long are the vectors? --size 384, or the whole request with --config"};
+                     "pass the vector dimensions with --size, or the whole request with --config"};
     } else {
         JsonObjectBuilder request;
         request.add_json(
@@ -128,17 +128,19 @@ Result<int> create_collection(const Context& context, const CreateOptions& optio
         if (options.replicas > 0) request.add("replication_factor", options.replicas);
         body = request.done();
     }
-    QD_ASSIGN(const auto answer, server.put(collection_path(options.name), body));
-    print(context.json ? answer.dump() + "\n" : fmt::format("made {}\n", sanitize(options.name)));
+    QD_ASSIGN(const auto response, server.put(collection_path(options.name), body));
+    print(context.json ? response.dump() + "\n"
+                       : fmt::format("created {}\n", sanitize(options.name)));
     return kDone;
 }
 
-Status confirm(const std::string& what, const std::string& name, bool yes) {
+Status confirm(const std::string& action, const std::string& name, bool yes) {
     if (yes) return {};
     if (isatty(STDIN_FILENO) == 0)
-        return Error{ErrorCode::kBadInput,
-                     fmt::format("{}: nobody is here to confirm it; add --yes", what)};
-    std::cerr << sanitize(what) << ". Type its name to go on: " << std::flush;
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format("{}: cannot ask for confirmation without a terminal; add --yes", action)};
+    std::cerr << sanitize(action) << ". Type its name to confirm: " << std::flush;
     std::string typed;
     std::getline(std::cin, typed);
     if (typed == name) return {};
@@ -150,8 +152,9 @@ Result<int> delete_collection(const Context& context, const DeleteOptions& optio
     QD_ASSIGN(const auto points, count_points(server, options.name));
     QD_TRY(confirm(fmt::format("This deletes {} with {}", options.name, pluralize(points, "point")),
                    options.name, options.yes));
-    QD_ASSIGN(const auto answer, server.remove(collection_path(options.name)));
-    print(context.json ? answer.dump() + "\n" : fmt::format("deleted {}\n", sanitize(options.name)));
+    QD_ASSIGN(const auto response, server.remove(collection_path(options.name)));
+    print(context.json ? response.dump() + "\n"
+                       : fmt::format("deleted {}\n", sanitize(options.name)));
     return kDone;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd collections`: list, show, create, delete. Thread safety: free functions.
+// `qdrantd collections` lists, shows, creates and deletes collections.
+// Thread safety: stateless functions.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +12,10 @@ namespace qdrantd::cli {
 
 struct CreateOptions {
     std::string name;
-    std::uint64_t size = 0;  // of the vector without a name
+    std::uint64_t size = 0;  // the dimensions of the unnamed vector
     std::string distance = "Cosine";
     std::uint64_t shards = 0, replicas = 0;  // 0: the server's default
-    std::string config;  // JSON of the request, or a file of it; wins over the others
+    std::string config;  // the request body as JSON, or a file; overrides the other fields
 };
 struct DeleteOptions {
     std::string name;
@@ -26,7 +27,7 @@ Result<int> show_collection(const Context& context, const std::string& name);
 Result<int> create_collection(const Context& context, const CreateOptions& options);
 Result<int> delete_collection(const Context& context, const DeleteOptions& options);
 
-/// Asks on the terminal to type `name`. Without a terminal `--yes` is needed.
-Status confirm(const std::string& what, const std::string& name, bool yes);
+/// Asks the user to confirm `action` by typing `name`. Without a terminal, `--yes` is required.
+Status confirm(const std::string& action, const std::string& name, bool yes);
 
 }  // namespace qdrantd::cli

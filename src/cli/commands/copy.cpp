@@ -8,21 +8,21 @@
 #include "cli/client/api_key.hpp"
 #include "cli/client/collection_spec.hpp"
 #include "cli/client/overview.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/client/point_scroller.hpp"
-#include "cli/io/terminal.hpp"
 #include "cli/client/uploader.hpp"
 #include "cli/io/resume_file.hpp"
+#include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-/// Where the mark of a whole copy stands, while other collections are still to be copied.
-constexpr std::string_view kWhole = "whole";
+/// The resume position of a finished collection, kept while others remain to be copied.
+constexpr std::string_view kCopyComplete = "whole";
 
-/// A name may have signs that files may not.
-std::string mark_path(const std::string& collection) {
+/// The name is encoded because it may contain characters that are invalid in file names.
+std::string resume_file_path(const std::string& collection) {
     return url_encode(collection) + ".qdrantd-copy";
 }
 
@@ -33,35 +33,36 @@ class CollectionCopy {
           target_(context.server),
           options_(options),
           name_(std::move(name)),
-          copy_(options.as.empty() ? name_ : options.as),
-          mark_(mark_path(copy_), fmt::format("{} of {} to {} of {}", name_, source_.display_url(),
-                                              copy_, target_.display_url())) {}
+          target_name_(options.as.empty() ? name_ : options.as),
+          resume_file_(resume_file_path(target_name_),
+                       fmt::format("{} of {} to {} of {}", name_, source_.display_url(),
+                                   target_name_, target_.display_url())) {}
 
     Result<std::uint64_t> run();
-    void forget() { mark_.remove(); }
+    void remove_resume_file() { resume_file_.remove(); }
 
   private:
     Status prepare();
     Status transfer(Uploader& uploader, std::uint64_t expected);
-    std::string settled_offset(const Uploader& uploader);
+    std::string resume_offset(const Uploader& uploader);
     Status copy_aliases();
 
     RestClient source_, target_;
     const CopyOptions& options_;
-    std::string name_, copy_;
-    ResumeFile mark_;
+    std::string name_, target_name_;
+    ResumeFile resume_file_;
     struct PageEnd {
         std::uint64_t records;
-        std::string offset;  // of the next one
+        std::string offset;  // the offset of the next page
     };
-    std::deque<PageEnd> ends_;     // of pages that are on their way
-    std::string offset_ = "null";  // JSON; all before it is there
+    std::deque<PageEnd> page_ends_;  // one for each page in flight
+    std::string offset_ = "null";    // JSON; all earlier points are in the target
     Progress progress_{"points"};
 };
 
-/// The create request with what the caller wants otherwise.
-Result<Json> adapted(const std::string& recipe, const CopyOptions& options) {
-    QD_ASSIGN(const auto parsed, Json::parse(recipe));
+/// Applies --shards and --replicas to the source's collection spec.
+Result<Json> apply_overrides(const std::string& spec, const CopyOptions& options) {
+    QD_ASSIGN(const auto parsed, Json::parse(spec));
     JsonObjectBuilder create;
     for (const auto& [key, value] : parsed["create"].members()) {
         const bool replaced = (key == "shard_number" && options.shards > 0) ||
@@ -79,31 +80,33 @@ Result<Json> adapted(const std::string& recipe, const CopyOptions& options) {
 }
 
 Status CollectionCopy::prepare() {
-    QD_ASSIGN(const bool there, collection_exists(target_, copy_));
-    if (there && mark_.position() == kWhole) return {};
-    if (there && !mark_.position().empty()) {
-        offset_ = mark_.position();
-        note(fmt::format("{}: going on where an earlier copy ended", name_));
+    QD_ASSIGN(const bool exists, collection_exists(target_, target_name_));
+    if (exists && resume_file_.position() == kCopyComplete) return {};
+    if (exists && !resume_file_.position().empty()) {
+        offset_ = resume_file_.position();
+        note(fmt::format("{}: resuming an interrupted copy", name_));
         return {};
     }
-    if (there) {
-        return Error{ErrorCode::kAlreadyExists,
-                     fmt::format("the collection {} is there already: delete it, or name the copy "
-                                 "with --as",
-                                 copy_)};
+    if (exists) {
+        return Error{
+            ErrorCode::kAlreadyExists,
+            fmt::format(
+                "the collection {} already exists: delete it, or choose another name with --as",
+                target_name_)};
     }
-    QD_ASSIGN(const auto recipe, fetch_collection_spec(source_, name_));
-    QD_ASSIGN(const auto wanted, adapted(recipe, options_));
-    mark_.remove();  // of a copy that is gone
-    QD_TRY(create_collection_from_spec(target_, copy_, wanted));
-    mark_.keep(offset_);
+    QD_ASSIGN(const auto spec, fetch_collection_spec(source_, name_));
+    QD_ASSIGN(const auto target_spec, apply_overrides(spec, options_));
+    resume_file_.remove();  // a stale file, whose target collection was deleted
+    QD_TRY(create_collection_from_spec(target_, target_name_, target_spec));
+    resume_file_.save(offset_);
     return {};
 }
 
-/// Where a later copy may go on.
-std::string CollectionCopy::settled_offset(const Uploader& uploader) {
-    for (; !ends_.empty() && ends_.front().records <= uploader.completed_records(); ends_.pop_front()) {
-        if (!ends_.front().offset.empty()) offset_ = ends_.front().offset;
+/// Returns the offset from which a later run can safely resume.
+std::string CollectionCopy::resume_offset(const Uploader& uploader) {
+    for (; !page_ends_.empty() && page_ends_.front().records <= uploader.completed_records();
+         page_ends_.pop_front()) {
+        if (!page_ends_.front().offset.empty()) offset_ = page_ends_.front().offset;
     }
     return offset_;
 }
@@ -129,21 +132,21 @@ Status CollectionCopy::transfer(Uploader& uploader, std::uint64_t expected) {
         }
         batch.records = records;
         QD_TRY(uploader.add(std::move(batch)));
-        ends_.push_back({records, pages.offset()});
-        mark_.move(settled_offset(uploader));
+        page_ends_.push_back({records, pages.offset()});
+        resume_file_.save_throttled(resume_offset(uploader));
         progress_.show(uploader.points(), expected);
     }
 }
 
 Status CollectionCopy::copy_aliases() {
-    QD_ASSIGN(const auto answer, source_.get(collection_path(name_) + "/aliases"));
+    QD_ASSIGN(const auto response, source_.get(collection_path(name_) + "/aliases"));
     std::vector<std::string> actions;
-    for (const auto& alias : answer["result"]["aliases"].items()) {
-        const auto made = JsonObjectBuilder()
-                              .add("collection_name", copy_)
-                              .add("alias_name", alias["alias_name"].text())
-                              .done();
-        actions.push_back(JsonObjectBuilder().add_json("create_alias", made).done());
+    for (const auto& alias : response["result"]["aliases"].items()) {
+        const auto action = JsonObjectBuilder()
+                                .add("collection_name", target_name_)
+                                .add("alias_name", alias["alias_name"].text())
+                                .done();
+        actions.push_back(JsonObjectBuilder().add_json("create_alias", action).done());
     }
     if (actions.empty()) return {};
     QD_TRY(target_.post("/collections/aliases",
@@ -153,39 +156,41 @@ Status CollectionCopy::copy_aliases() {
 
 Result<std::uint64_t> CollectionCopy::run() {
     QD_TRY(prepare());
-    if (mark_.position() == kWhole) return count_points(target_, copy_);
+    if (resume_file_.position() == kCopyComplete) return count_points(target_, target_name_);
     QD_ASSIGN(const auto expected, count_points(source_, name_));
-    Uploader uploader(target_.address(), copy_, options_.connections,
-                      [&](std::uint64_t, const Error& why) {
-                          note(fmt::format("{}: a point is refused: {}", name_, why.message));
-                          return false;
-                      });
+    Uploader uploader(
+        target_.address(), target_name_, options_.connections,
+        [&](std::uint64_t, const Error& error) {
+            note(fmt::format("{}: the target rejected a point: {}", name_, error.message));
+            return false;
+        });
     const auto sent = transfer(uploader, expected);
     const auto written = uploader.finish();
     if (!written.ok() || !sent.ok()) {
-        mark_.keep(settled_offset(uploader));
+        resume_file_.save(resume_offset(uploader));
         return written.ok() ? sent.error() : written.error();
     }
     if (options_.aliases) QD_TRY(copy_aliases());
-    QD_ASSIGN(const auto there, count_points(source_, name_));
-    QD_ASSIGN(const auto here, count_points(target_, copy_));
-    if (there == here && options_.all) {
-        mark_.keep(std::string(kWhole));
+    QD_ASSIGN(const auto source_points, count_points(source_, name_));
+    QD_ASSIGN(const auto target_points, count_points(target_, target_name_));
+    if (source_points == target_points && options_.all) {
+        resume_file_.save(std::string(kCopyComplete));
     } else {
-        mark_.remove();
+        resume_file_.remove();
     }
-    if (there == here) return here;
-    return Error{ErrorCode::kInternal,
-                 fmt::format("{} has {}, and its copy {}: was it written to meanwhile? Delete the "
-                             "copy and copy again while nobody writes",
-                             name_, pluralize(there, "point"), format_count(here))};
+    if (source_points == target_points) return target_points;
+    return Error{
+        ErrorCode::kInternal,
+        fmt::format("{} has {}, but its copy has {}. If it was written to during the copy, delete "
+                    "the copy, stop the writers and try again",
+                    name_, pluralize(source_points, "point"), format_count(target_points))};
 }
 
 }  // namespace
 
-Result<int> copy_collections(const Context& context, const CopyOptions& asked) {
-    auto names = asked.collections;
-    auto options = asked;
+Result<int> copy_collections(const Context& context, const CopyOptions& requested) {
+    auto names = requested.collections;
+    auto options = requested;
     options.from.ca_file = context.server.ca_file;
     QD_ASSIGN(options.from.api_key,
               read_api_key(options.from_key_file, {"QDRANTD_SOURCE_API_KEY"}));
@@ -196,21 +201,22 @@ Result<int> copy_collections(const Context& context, const CopyOptions& asked) {
     if (names.empty())
         return Error{ErrorCode::kBadInput, "name the collections to copy, or all with --all"};
     if (names.size() > 1 && !options.as.empty())
-        return Error{ErrorCode::kBadInput, "--as names the copy of one collection"};
+        return Error{ErrorCode::kBadInput, "--as requires exactly one collection"};
     std::vector<std::string> copied;
     for (const auto& name : names) {
-        const auto begun = std::chrono::steady_clock::now();
+        const auto started = std::chrono::steady_clock::now();
         QD_ASSIGN(const auto points, CollectionCopy(context, options, name).run());
-        const std::chrono::duration<double> time = std::chrono::steady_clock::now() - begun;
+        const std::chrono::duration<double> time = std::chrono::steady_clock::now() - started;
         copied.push_back(JsonObjectBuilder().add("name", name).add("points", points).done());
         if (context.json) continue;
-        print(fmt::format("{}: {} in {}, as many as there\n", sanitize(name), pluralize(points, "point"),
-                          format_duration(time)));
+        print(fmt::format("{}: copied {} in {}; the point counts match\n", sanitize(name),
+                          pluralize(points, "point"), format_duration(time)));
     }
-    // Until then the same command would have gone on with the next one.
+    // The resume files were kept until now, so that a rerun would skip finished collections.
     for (const auto& name : names)
-        CollectionCopy(context, options, name).forget();
-    if (context.json) print(JsonObjectBuilder().add_json("copied", json_array(copied)).done() + "\n");
+        CollectionCopy(context, options, name).remove_resume_file();
+    if (context.json)
+        print(JsonObjectBuilder().add_json("copied", json_array(copied)).done() + "\n");
     return kDone;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd collections copy`: collections of another running server of this API, over REST. Thread
-// safety: free function.
+// `qdrantd collections copy` copies collections from another qdrantd or Qdrant server over REST.
+// Thread safety: stateless function.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,13 @@
 namespace qdrantd::cli {
 
 struct CopyOptions {
-    std::vector<std::string> collections;  // empty with `all`
+    std::vector<std::string> collections;  // empty if `all` is set
     ServerAddress from;
     std::string from_key_file;
-    std::string as;  // name of the copy; empty: the same
+    std::string as;  // the target collection; empty: the source's name
     bool all = false;
     bool aliases = false;
-    std::uint64_t shards = 0, replicas = 0;  // 0: as there
+    std::uint64_t shards = 0, replicas = 0;  // 0: as in the source
     std::size_t connections = 4;
 };
 

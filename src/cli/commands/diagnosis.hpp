@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What answers of a server mean for whoever runs it. Thread safety: pure functions.
+// Turns the responses of a server into findings for `qdrantd doctor`.
+// Thread safety: pure functions.
 #pragma once
 
 #include <chrono>
@@ -13,32 +14,32 @@
 namespace qdrantd::cli {
 
 enum class Severity : std::uint8_t {
-    kGood,     // was looked at, and is right
+    kGood,     // the check passed
     kNote,     // worth knowing
-    kProblem,  // needs a person
+    kProblem,  // needs action
 };
 struct Diagnosis {
     Severity severity = Severity::kGood;
-    std::string what;
-    std::string next;  // what to do; empty: nothing
+    std::string message;
+    std::string remedy;  // what to do; may be empty
 };
 using Diagnoses = std::vector<Diagnosis>;
 using WallTime = std::chrono::sys_seconds;
 
-/// Whether a URL names this machine.
+/// Whether a URL points to the loopback interface.
 bool is_local(std::string_view url);
 
-/// `open`: it answers without a key. `members`: peers of its cluster.
+/// `open` is true if the server accepts requests without a key. `members` is its peer count.
 Diagnoses diagnose_access(const std::string& url, bool open, bool has_key, std::size_t members);
-/// The findings of GET /cluster/health, and its clock.
+/// Reports the findings of GET /cluster/health, and clock skew.
 Diagnoses diagnose_health(const Json& health, WallTime now);
-/// The text of GET /metrics: files that may be open.
+/// Checks the file descriptor limit in the output of GET /metrics.
 Diagnoses diagnose_limits(std::string_view metrics);
-/// Filters without an index, of GET /issues.
+/// Reports the unindexed filters of GET /issues.
 Diagnoses diagnose_issues(const Json& issues);
-/// GET /backups.
-Diagnoses diagnose_backups(const Json& backups, std::chrono::hours oldest, WallTime now);
+/// Checks the age and integrity of the newest backup in GET /backups.
+Diagnoses diagnose_backups(const Json& backups, std::chrono::hours age_max, WallTime now);
 Diagnoses diagnose_collection(const std::string& name, const std::string& state,
-                           const std::string& why);
+                              const std::string& detail);
 
 }  // namespace qdrantd::cli

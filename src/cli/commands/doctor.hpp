@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd doctor`: what commonly goes wrong, and what to do about it. Thread safety: free
-// function.
+// `qdrantd doctor` checks for common problems and suggests fixes.
+// Thread safety: stateless function.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,10 @@
 namespace qdrantd::cli {
 
 struct DoctorOptions {
-    std::uint64_t backup_age_hours_max = 48;  // an older backup is told of
+    std::uint64_t backup_age_hours_max = 48;  // an older newest backup is a problem
 };
 
-/// kFailed where something needs a person.
+/// Returns kFailed if a finding needs action.
 Result<int> run_doctor(const Context& context, const DoctorOptions& options);
 
 }  // namespace qdrantd::cli

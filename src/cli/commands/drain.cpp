@@ -6,59 +6,59 @@
 #include <fmt/format.h>
 
 #include "cli/client/overview.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::chrono::milliseconds kBetweenDrainLooks{500};
-/// An obstacle may go by itself, such as a peer that restarts.
-constexpr std::chrono::seconds kObstaclePatience{30};
+constexpr std::chrono::milliseconds kDrainPollInterval{500};
+/// An obstacle may be transient, for example a restarting peer.
+constexpr std::chrono::seconds kObstacleTimeout{30};
 
-Result<std::string> find_peer(RestClient& server, const std::string& asked) {
+Result<std::string> find_peer(RestClient& server, const std::string& requested) {
     QD_ASSIGN(const auto peers, fetch_peer_summaries(server, {}));
-    std::vector<std::string> found;
+    std::vector<std::string> matches;
     for (const auto& peer : peers) {
-        if (peer.id == asked) return asked;
-        if (peer.uri.find(asked) != std::string::npos) found.push_back(peer.id);
+        if (peer.id == requested) return requested;
+        if (peer.uri.find(requested) != std::string::npos) matches.push_back(peer.id);
     }
-    if (found.size() == 1) return found.front();
+    if (matches.size() == 1) return matches.front();
     return Error{ErrorCode::kNotFound,
-                 fmt::format("{} names {}; `qdrantd status` lists the peers", asked,
-                             found.empty() ? "no peer" : "several peers")};
+                 fmt::format("{} matches {}; `qdrantd status` lists the peers", requested,
+                             matches.empty() ? "no peer" : "several peers")};
 }
 
-Status stuck(const Json& progress) {
-    std::string text = "some copies cannot go anywhere:";
+Status drain_blocked(const Json& progress) {
+    std::string text = "some replicas have no eligible target peer:";
     for (const auto& obstacle : progress["obstacles"].items()) {
         text += fmt::format("\n  shard {} of {}: {}", obstacle["shard_id"].integer(),
                             obstacle["collection"].text(), obstacle["why"].text());
     }
     return Error{ErrorCode::kBadRequest,
-                 text + "\nAdd a peer, or lower their replication_factor; the drain goes on then."};
+                 text + "\nAdd a peer, or lower the replication_factor; the drain then continues."};
 }
 
-Status follow_drain(RestClient& server, const std::string& path) {
-    Progress bar("copies moved");
-    auto moved = std::chrono::steady_clock::now();
+Status wait_for_drain(RestClient& server, const std::string& path) {
+    Progress bar("replicas moved");
+    auto last_progress = std::chrono::steady_clock::now();
     for (std::int64_t before = -1;;) {
-        QD_ASSIGN(const auto answer, server.get(path));
-        const auto progress = answer["result"];
+        QD_ASSIGN(const auto response, server.get(path));
+        const auto progress = response["result"];
         if (progress["status"].text() == "empty") return {};
         if (progress["status"].text() != "draining")
-            return Error{ErrorCode::kCancelled, "somebody ended the drain"};
-        const auto all = progress["replicas_at_start"].integer();
+            return Error{ErrorCode::kCancelled, "the drain was cancelled"};
+        const auto total = progress["replicas_at_start"].integer();
         const auto left = progress["replicas_left"].integer();
         const auto now = std::chrono::steady_clock::now();
-        if (std::exchange(before, left) != left) moved = now;
+        if (std::exchange(before, left) != left) last_progress = now;
         if (progress["plan"].items().empty() && !progress["obstacles"].items().empty() &&
-            now - moved > kObstaclePatience)
-            return stuck(progress);
-        bar.show(static_cast<std::uint64_t>(std::max<std::int64_t>(all - left, 0)),
-                 static_cast<std::uint64_t>(all));
-        std::this_thread::sleep_for(kBetweenDrainLooks);
+            now - last_progress > kObstacleTimeout)
+            return drain_blocked(progress);
+        bar.show(static_cast<std::uint64_t>(std::max<std::int64_t>(total - left, 0)),
+                 static_cast<std::uint64_t>(total));
+        std::this_thread::sleep_for(kDrainPollInterval);
     }
 }
 
@@ -77,7 +77,7 @@ Result<int> drain_peer(const Context& context, const DrainOptions& options) {
         QD_TRY(server.post(path + "/drain"));
         text = fmt::format("peer {} is being emptied", peer);
         if (!options.no_wait || options.remove) {
-            QD_TRY(follow_drain(server, path + "/drain"));
+            QD_TRY(wait_for_drain(server, path + "/drain"));
             text = fmt::format("peer {} is empty", peer);
         }
         if (options.remove) {
@@ -85,8 +85,9 @@ Result<int> drain_peer(const Context& context, const DrainOptions& options) {
             text += " and no member any more; stop its process";
         }
     }
-    print(context.json ? JsonObjectBuilder().add_json("peer_id", peer).add("done", text).done() + "\n"
-                       : text + "\n");
+    print(context.json
+              ? JsonObjectBuilder().add_json("peer_id", peer).add("done", text).done() + "\n"
+              : text + "\n");
     return kDone;
 }
 

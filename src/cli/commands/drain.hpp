@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd drain`: moves all copies of shards off a peer, and shows how far that is
-// (docs/cluster.md). Thread safety: free function.
+// `qdrantd drain` moves all replicas off a peer and shows the progress
+// (docs/operations/placement.md).
+// Thread safety: stateless function.
 #pragma once
 
 #include <string>
@@ -10,9 +11,9 @@
 namespace qdrantd::cli {
 
 struct DrainOptions {
-    std::string peer;  // id, or a part of its address that no other has
+    std::string peer;  // the peer ID, or a unique part of its address
     bool stop = false;
-    bool remove = false;  // from the cluster, once it is empty
+    bool remove = false;  // remove the peer from the cluster once it is empty
     bool no_wait = false;
 };
 

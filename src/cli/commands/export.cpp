@@ -8,25 +8,25 @@
 
 #include <fmt/format.h>
 
-#include "cli/formats/npy_file.hpp"
 #include "cli/client/collection_spec.hpp"
+#include "cli/client/point_scroller.hpp"
 #include "cli/formats/csv_reader.hpp"
 #include "cli/formats/filter_syntax.hpp"
 #include "cli/formats/formula_escape.hpp"
 #include "cli/formats/json.hpp"
+#include "cli/formats/npy_file.hpp"
 #include "cli/io/output_file.hpp"
-#include "cli/io/text_format.hpp"
-#include "cli/client/point_scroller.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::size_t kColumnsMax = 10'000;
+constexpr std::size_t kCsvColumnsMax = 10'000;
 
-/// Takes the points in their order. A cut-off export is known by a mark that is missing, or is not
-/// there at all.
+/// Writes points in order. An interrupted export leaves either no file, or a stream that lacks its
+/// end marker.
 class PointWriter {
   public:
     virtual ~PointWriter() = default;
@@ -34,23 +34,24 @@ class PointWriter {
     virtual Status finish(std::uint64_t points) = 0;
 };
 
-class LineWriter : public PointWriter {
+class JsonLinesWriter : public PointWriter {
   public:
-    LineWriter(OutputFile file, const ExportOptions& options)
+    JsonLinesWriter(OutputFile file, const ExportOptions& options)
         : file_(std::move(file)), plain_(options.plain), vectors_(!options.without_vectors) {}
 
-    Status begin(const std::string& collection, const std::string& recipe) {
+    Status begin(const std::string& collection, const std::string& spec) {
         if (plain_) return {};
-        const auto about =
-            JsonObjectBuilder().add("collection", collection).add_json("recipe", recipe).done();
-        return file_.write(JsonObjectBuilder().add_json("export_begin", about).done() + "\n");
+        const auto header =
+            JsonObjectBuilder().add("collection", collection).add_json("recipe", spec).done();
+        return file_.write(JsonObjectBuilder().add_json("export_begin", header).done() + "\n");
     }
     Status write(const ScrolledPoint& point) override {
         return file_.write(point.text(vectors_) + "\n");
     }
     Status finish(std::uint64_t points) override {
         const auto end = JsonObjectBuilder().add("points", points).done();
-        if (!plain_) QD_TRY(file_.write(JsonObjectBuilder().add_json("export_end", end).done() + "\n"));
+        if (!plain_)
+            QD_TRY(file_.write(JsonObjectBuilder().add_json("export_end", end).done() + "\n"));
         return file_.finish();
     }
 
@@ -59,7 +60,7 @@ class LineWriter : public PointWriter {
     bool plain_, vectors_;
 };
 
-std::string in_quotes(std::string_view text) {
+std::string csv_quote(std::string_view text) {
     std::string cell = "\"";
     for (const char c : text) {
         if (c == '"') cell.push_back(c);
@@ -68,15 +69,16 @@ std::string in_quotes(std::string_view text) {
     return cell + "\"";
 }
 
-/// In quotes only where it needs them.
+/// Quotes the text only if necessary.
 std::string csv_cell(const std::string& text) {
-    return needs_quotes(text) ? in_quotes(text) : text;
+    return needs_quotes(text) ? csv_quote(text) : text;
 }
 
-/// Text is always in quotes: `import` tells `"12345"` from a number by them, and `""` from nothing.
+/// Strings are always quoted, so that `import` can distinguish `"12345"` from a number and `""`
+/// from a missing value.
 std::string csv_value(const Json& value) {
     if (!value.given()) return {};
-    return value.is_string() ? in_quotes(escape_formula(value.text())) : csv_cell(value.dump());
+    return value.is_string() ? csv_quote(escape_formula(value.text())) : csv_cell(value.dump());
 }
 
 class CsvWriter : public PointWriter {
@@ -107,31 +109,32 @@ class CsvWriter : public PointWriter {
     bool vectors_;
 };
 
-/// Vectors in one file, ids and payloads in another one beside it.
-class ArrayWriter : public PointWriter {
+/// Writes vectors to a .npy file, and IDs and payloads to a JSON Lines file next to it.
+class NpyWriter : public PointWriter {
   public:
-    ArrayWriter(OutputFile vectors, OutputFile payloads, std::string name)
+    NpyWriter(OutputFile vectors, OutputFile payloads, std::string name)
         : vectors_(std::move(vectors)), payloads_(std::move(payloads)), name_(std::move(name)) {}
 
     Status write(const ScrolledPoint& point) override {
         QD_ASSIGN(const auto parsed, Json::parse(point.vector.empty() ? "null" : point.vector));
         const auto vector = name_.empty() ? parsed : parsed[name_];
-        std::vector<float> numbers;
+        std::vector<float> components;
         for (const auto& number : vector.items())
-            numbers.push_back(static_cast<float>(number.number()));
+            components.push_back(static_cast<float>(number.number()));
         if (rows_ == 0) {
-            columns_ = numbers.size();
+            columns_ = components.size();
             QD_TRY(vectors_.write(npy_header(0, columns_)));
         }
-        if (numbers.empty() || numbers.size() != columns_ || vector.items().front().is_array()) {
+        if (components.empty() || components.size() != columns_ ||
+            vector.items().front().is_array()) {
             return Error{ErrorCode::kBadInput,
-                         fmt::format("point {} has no vector that fits into the array; name one of "
-                                     "several with --using, or export to .jsonl",
+                         fmt::format("point {} has no dense vector that fits the array; select a "
+                                     "named vector with --using, or export to .jsonl",
                                      point.id)};
         }
         ++rows_;
-        std::string bytes(numbers.size() * sizeof(float), '\0');
-        std::memcpy(bytes.data(), numbers.data(), bytes.size());
+        std::string bytes(components.size() * sizeof(float), '\0');
+        std::memcpy(bytes.data(), components.data(), bytes.size());
         QD_TRY(vectors_.write(bytes));
         return payloads_.write(fmt::format("{{\"id\":{},\"payload\":{}}}\n", point.id,
                                            point.payload.empty() ? "null" : point.payload));
@@ -149,7 +152,7 @@ class ArrayWriter : public PointWriter {
     std::size_t columns_ = 0;
 };
 
-/// The fields of all payloads, which a table names before its first row.
+/// Collects the keys of all payloads in a first pass, because the CSV header must list them.
 Result<std::vector<std::string>> payload_fields(RestClient& server, const std::string& collection,
                                                 const std::string& filter) {
     std::vector<std::string> fields;
@@ -165,29 +168,28 @@ Result<std::vector<std::string>> payload_fields(RestClient& server, const std::s
                 if (known.insert(key).second) fields.push_back(key);
             }
         }
-        if (fields.size() > kColumnsMax)
+        if (fields.size() > kCsvColumnsMax)
             return Error{ErrorCode::kBadInput,
-                         "the payloads have too many fields for a table; export to .jsonl"};
+                         "the payloads have too many fields for CSV; export to .jsonl"};
     }
 }
 
 std::string format_of(const ExportOptions& options) {
     if (!options.format.empty()) return options.format;
-    const auto ending = std::filesystem::path(options.file).extension().string();
-    return ending == ".csv" || ending == ".npy" ? ending.substr(1) : "jsonl";
+    const auto extension = std::filesystem::path(options.file).extension().string();
+    return extension == ".csv" || extension == ".npy" ? extension.substr(1) : "jsonl";
 }
 
 Result<std::unique_ptr<PointWriter>> make_writer(RestClient& server, const ExportOptions& options,
                                                  const std::string& filter,
-                                                 const std::string& recipe) {
+                                                 const std::string& spec) {
     const auto format = format_of(options);
     if (format != "jsonl" && options.file == "-" && (format == "npy" || !options.plain)) {
         return Error{
             ErrorCode::kBadInput,
-            fmt::format("{} has no mark of its end, so that a part may be taken for the "
-                        "whole: name a file{}",
-                        format,
-                        format == "csv" ? ", or add --plain and look at the exit status" : "")};
+            fmt::format(
+                "{} has no end marker, so truncated output would go unnoticed: write to a file{}",
+                format, format == "csv" ? ", or add --plain and check the exit status" : "")};
     }
     if (format == "csv") {
         QD_ASSIGN(auto fields, payload_fields(server, options.collection, filter));
@@ -199,14 +201,14 @@ Result<std::unique_ptr<PointWriter>> make_writer(RestClient& server, const Expor
     }
     QD_ASSIGN(auto file, OutputFile::open(options.file));
     if (format == "npy") {
-        auto beside =
+        auto payload_path =
             std::filesystem::path(options.file).replace_extension(".payload.jsonl").string();
-        QD_ASSIGN(auto payloads, OutputFile::open(beside));
-        return std::unique_ptr<PointWriter>(std::make_unique<ArrayWriter>(
+        QD_ASSIGN(auto payloads, OutputFile::open(payload_path));
+        return std::unique_ptr<PointWriter>(std::make_unique<NpyWriter>(
             std::move(file), std::move(payloads), options.using_vector));
     }
-    auto writer = std::make_unique<LineWriter>(std::move(file), options);
-    QD_TRY(writer->begin(options.collection, recipe));
+    auto writer = std::make_unique<JsonLinesWriter>(std::move(file), options);
+    QD_TRY(writer->begin(options.collection, spec));
     return std::unique_ptr<PointWriter>(std::move(writer));
 }
 
@@ -218,12 +220,13 @@ Result<int> export_points(const Context& context, const ExportOptions& options) 
     if (!options.filter.empty()) {
         QD_ASSIGN(filter, filter_json(fmt::format("{}", fmt::join(options.filter, " "))));
     }
-    QD_ASSIGN(const auto recipe, fetch_collection_spec(server, options.collection));
+    QD_ASSIGN(const auto spec, fetch_collection_spec(server, options.collection));
     QD_ASSIGN(const auto expected, count_points(server, options.collection, filter));
-    QD_ASSIGN(auto writer, make_writer(server, options, filter, recipe));
+    QD_ASSIGN(auto writer, make_writer(server, options, filter, spec));
     Progress progress("points");
     std::uint64_t points = 0;
-    PointScroller pages(server, {options.collection, filter, !options.without_vectors, true, 500, {}});
+    PointScroller pages(server,
+                        {options.collection, filter, !options.without_vectors, true, 500, {}});
     for (;;) {
         QD_ASSIGN(const bool more, pages.next());
         if (!more) break;

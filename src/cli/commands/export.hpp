@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd export`: the points of a collection as a file that `import` reads. Thread safety: free
-// function.
+// `qdrantd export` writes the points of a collection to a file that `import` can read.
+// Thread safety: stateless function.
 #pragma once
 
 #include <string>
@@ -13,11 +13,11 @@ namespace qdrantd::cli {
 struct ExportOptions {
     std::string collection;
     std::string file = "-";  // standard output
-    std::string format;      // jsonl, csv or npy; empty: by the name of the file
+    std::string format;      // jsonl, csv or npy; empty: by file extension
     std::vector<std::string> filter;
-    std::string using_vector;  // of npy: the vector's name
+    std::string using_vector;  // the named vector to export, for npy
     bool without_vectors = false;
-    bool plain = false;  // no lines but the points
+    bool plain = false;  // omit the begin and end markers
 };
 
 Result<int> export_points(const Context& context, const ExportOptions& options);

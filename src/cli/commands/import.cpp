@@ -7,26 +7,26 @@
 #include <fmt/format.h>
 
 #include "cli/client/collection_spec.hpp"
-#include "cli/io/text_format.hpp"
-#include "cli/io/terminal.hpp"
 #include "cli/client/uploader.hpp"
 #include "cli/io/resume_file.hpp"
+#include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
 constexpr std::size_t kBatchBytesMax = std::size_t{4} << 20;
-/// So many errors are shown one by one.
+/// Errors beyond this number are only counted.
 constexpr std::uint64_t kErrorsShown = 20;
 
 struct Totals {
     std::uint64_t points = 0, skipped = 0;
 };
 
-Error stopped() {
+Error stopped_at_first_error() {
     return {ErrorCode::kBadInput,
-            "stopped at the first error; --on-error skip goes on without such records"};
+            "stopped at the first error; use --on-error skip to skip invalid records"};
 }
 
 class FileImport {
@@ -35,41 +35,41 @@ class FileImport {
         : server_(context.server),
           options_(options),
           path_(path),
-          mark_(path == "-" ? "" : path + ".qdrantd-import",
-                fmt::format("{} into {} of {}", file_signature(path), options.collection,
-                            server_.display_url())) {}
+          resume_file_(path == "-" ? "" : path + ".qdrantd-import",
+                       fmt::format("{} into {} of {}", file_signature(path), options.collection,
+                                   server_.display_url())) {}
 
     Result<Totals> run();
 
   private:
     Result<bool> next(Record& record);
-    bool refuse(std::uint64_t line, const Error& why);
+    bool reject_record(std::uint64_t line, const Error& error);
     Status prepare(const Record& first);
-    Status skip_done(Record& record, bool& more);
+    Status skip_completed(Record& record, bool& more);
     Status upload(Uploader& uploader, Record& record, bool more);
 
     RestClient server_;
     const ImportOptions& options_;
     std::string path_;
-    ResumeFile mark_;
-    bool goes_on_ = false;  // where an earlier run ended
+    ResumeFile resume_file_;
+    bool resuming_ = false;  // an earlier run is being resumed
     std::unique_ptr<RecordSource> source_;
     std::uint64_t records_ = 0;  // read so far
-    std::atomic<std::uint64_t> refused_{0};
+    std::atomic<std::uint64_t> rejected_{0};
     Progress progress_{"points"};
 };
 
-/// Tells of a record that is left out; false where that ends the import.
-bool FileImport::refuse(std::uint64_t line, const Error& why) {
-    const auto number = ++refused_;
+/// Reports an invalid record. Returns false if the import must stop.
+bool FileImport::reject_record(std::uint64_t line, const Error& error) {
+    const auto number = ++rejected_;
     if (!options_.skip_errors || number <= kErrorsShown)
-        note(fmt::format("{}: {} {}: {}", path_, source_->place(), line, why.message));
+        note(fmt::format("{}: {} {}: {}", path_, source_->place(), line, error.message));
     if (options_.skip_errors && number == kErrorsShown)
-        note("further errors are counted, and not shown");
+        note("further errors are counted but not shown");
     return options_.skip_errors;
 }
 
-/// The next record that can be read.
+/// Reads the next valid record.
 Result<bool> FileImport::next(Record& record) {
     for (;;) {
         auto more = source_->next(record);
@@ -79,48 +79,47 @@ Result<bool> FileImport::next(Record& record) {
         }
         if (more.error().code != ErrorCode::kFormat) return with_context(path_, more.error());
         ++records_;
-        if (!refuse(record.line, more.error())) return stopped();
+        if (!reject_record(record.line, more.error())) return stopped_at_first_error();
     }
 }
 
 Status FileImport::prepare(const Record& first) {
-    QD_ASSIGN(const bool there, collection_exists(server_, options_.collection));
-    goes_on_ = there && !mark_.position().empty() && !options_.from_start;
-    // One of a collection that is gone would leave out records of the new one.
-    if (!goes_on_) mark_.remove();
-    if (!there) {
-        auto recipe = source_->collection();
-        if (recipe.empty()) {
+    QD_ASSIGN(const bool exists, collection_exists(server_, options_.collection));
+    resuming_ = exists && !resume_file_.position().empty() && !options_.from_start;
+    // A resume file for a deleted collection would skip records that the new one lacks.
+    if (!resuming_) resume_file_.remove();
+    if (!exists) {
+        auto spec = source_->collection();
+        if (spec.empty()) {
             const auto point = Json::parse(first.json);
             if (!point.ok())
                 return Error{ErrorCode::kBadInput,
                              fmt::format("{}: {} {}: {}", path_, source_->place(), first.line,
                                          point.error().message)};
-            QD_ASSIGN(recipe, infer_collection_spec(*point, options_.distance));
+            QD_ASSIGN(spec, infer_collection_spec(*point, options_.distance));
         }
-        QD_ASSIGN(const auto parsed, Json::parse(recipe));
+        QD_ASSIGN(const auto parsed, Json::parse(spec));
         QD_TRY(create_collection_from_spec(server_, options_.collection, parsed));
-        note(fmt::format("made the collection {}: {}", options_.collection,
+        note(fmt::format("created the collection {}: {}", options_.collection,
                          parsed["create"]["vectors"].dump()));
         return {};
     }
-    if (!source_->uses_row_numbers_as_ids() || goes_on_) return {};
+    if (!source_->uses_row_numbers_as_ids() || resuming_) return {};
     QD_ASSIGN(const auto points, count_points(server_, options_.collection));
     if (points == 0) return {};
-    return Error{
-        ErrorCode::kBadInput,
-        fmt::format("{} has no ids, and its rows, counted from 0, would replace some of the "
-                    "{} of the collection. --first-id N counts them from N on",
-                    path_, pluralize(points, "point"))};
+    return Error{ErrorCode::kBadInput,
+                 fmt::format("{} has no IDs, and numbering its rows from 0 could overwrite some of "
+                             "the {} in the collection; use --first-id N to start at N",
+                             path_, pluralize(points, "point"))};
 }
 
-/// What an earlier run has settled is read again, and not sent.
-Status FileImport::skip_done(Record& record, bool& more) {
-    if (!goes_on_) return {};
+/// Reads past the records that an earlier run has completed.
+Status FileImport::skip_completed(Record& record, bool& more) {
+    if (!resuming_) return {};
     std::uint64_t done = 0;
-    const auto& text = mark_.position();
+    const auto& text = resume_file_.position();
     std::from_chars(text.data(), text.data() + text.size(), done);
-    note(fmt::format("{}: going on after {}; --from-start begins anew", path_,
+    note(fmt::format("{}: resuming after {}; use --from-start to start over", path_,
                      pluralize(done, "record")));
     while (more && records_ <= done) {
         QD_ASSIGN(more, next(record));
@@ -131,7 +130,7 @@ Status FileImport::skip_done(Record& record, bool& more) {
 Status FileImport::upload(Uploader& uploader, Record& record, bool more) {
     Batch batch;
     const auto send = [&]() -> Status {
-        // The record in hand is not in the batch.
+        // The current record is not part of the batch yet.
         batch.records = records_ - (more ? 1U : 0U);
         return uploader.add(std::exchange(batch, {}));
     };
@@ -141,18 +140,19 @@ Status FileImport::upload(Uploader& uploader, Record& record, bool more) {
                           batch.shard_key != record.shard_key;
         if (full && batch.points() > 0) {
             QD_TRY(send());
-            // Before, the mark of an earlier run is the better one.
-            if (uploader.completed_records() > 0) mark_.move(fmt::format("{}", uploader.completed_records()));
+            // Until a batch completes, the position saved by an earlier run stays valid.
+            if (uploader.completed_records() > 0)
+                resume_file_.save_throttled(fmt::format("{}", uploader.completed_records()));
             progress_.show(uploader.points(), 0, source_->fraction());
         }
         batch.shard_key = record.shard_key;
         batch.add(record.json, record.line);
-        const auto next_one = next(record);
-        if (!next_one.ok()) {
-            QD_TRY(send());  // what was read before the error
-            return next_one.error();
+        const auto has_next = next(record);
+        if (!has_next.ok()) {
+            QD_TRY(send());  // upload the records that precede the error
+            return has_next.error();
         }
-        more = *next_one;
+        more = *has_next;
     }
     return send();
 }
@@ -163,50 +163,52 @@ Result<Totals> FileImport::run() {
     source_ = std::move(opened).value();
     Record record;
     QD_ASSIGN(bool more, next(record));
-    if (!more) return Totals{0, refused_};
+    if (!more) return Totals{0, rejected_};
     QD_TRY(prepare(record));
-    QD_TRY(skip_done(record, more));
-    Uploader uploader(server_.address(), options_.collection, options_.connections,
-                      [this](std::uint64_t line, const Error& why) { return refuse(line, why); });
+    QD_TRY(skip_completed(record, more));
+    Uploader uploader(
+        server_.address(), options_.collection, options_.connections,
+        [this](std::uint64_t line, const Error& error) { return reject_record(line, error); });
     const auto sent = upload(uploader, record, more);
     const auto written = uploader.finish();
     if (!sent.ok() || !written.ok()) {
-        if (uploader.completed_records() > 0) mark_.keep(fmt::format("{}", uploader.completed_records()));
-        if (refused_ > 0 && !options_.skip_errors) return stopped();
+        if (uploader.completed_records() > 0)
+            resume_file_.save(fmt::format("{}", uploader.completed_records()));
+        if (rejected_ > 0 && !options_.skip_errors) return stopped_at_first_error();
         return written.ok() ? sent.error() : written.error();
     }
-    mark_.remove();
-    return Totals{uploader.points(), refused_};
+    resume_file_.remove();
+    return Totals{uploader.points(), rejected_};
 }
 
 }  // namespace
 
 Result<int> import_files(const Context& context, const ImportOptions& options) {
-    const auto begun = std::chrono::steady_clock::now();
-    Totals all;
+    const auto started = std::chrono::steady_clock::now();
+    Totals totals;
     for (const auto& path : options.files) {
-        QD_ASSIGN(const auto one, FileImport(context, options, path).run());
-        all.points += one.points;
-        all.skipped += one.skipped;
+        QD_ASSIGN(const auto file_totals, FileImport(context, options, path).run());
+        totals.points += file_totals.points;
+        totals.skipped += file_totals.skipped;
     }
-    const std::chrono::duration<double> time = std::chrono::steady_clock::now() - begun;
-    const auto rate = static_cast<std::uint64_t>(static_cast<double>(all.points) / time.count());
+    const std::chrono::duration<double> time = std::chrono::steady_clock::now() - started;
+    const auto rate = static_cast<std::uint64_t>(static_cast<double>(totals.points) / time.count());
     if (context.json) {
         print(JsonObjectBuilder()
-                  .add("points", all.points)
-                  .add("left_out", all.skipped)
+                  .add("points", totals.points)
+                  .add("left_out", totals.skipped)
                   .add("seconds", time.count())
                   .add("points_per_second", rate)
                   .done() +
               "\n");
     } else {
-        print(fmt::format("{} in {} ({}/s) into {}{}\n", pluralize(all.points, "point"),
+        print(fmt::format("{} in {} ({}/s) into {}{}\n", pluralize(totals.points, "point"),
                           format_duration(time), format_count(rate), sanitize(options.collection),
-                          all.skipped == 0
+                          totals.skipped == 0
                               ? ""
-                              : fmt::format("; {} left out", pluralize(all.skipped, "record"))));
+                              : fmt::format("; {} skipped", pluralize(totals.skipped, "record"))));
     }
-    return all.skipped == 0 ? kDone : kPartialSuccess;
+    return totals.skipped == 0 ? kDone : kPartialSuccess;
 }
 
 }  // namespace qdrantd::cli

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd import`: points from files into a collection. Thread safety: free function.
+// `qdrantd import` loads points from files into a collection.
+// Thread safety: stateless function.
 #pragma once
 
 #include <cstddef>
@@ -15,10 +16,10 @@ struct ImportOptions {
     std::string collection;
     std::vector<std::string> files;
     InputHints hints;
-    std::string distance = "Cosine";  // of a collection that is made
+    std::string distance = "Cosine";  // used if the collection is created
     bool skip_errors = false;
-    bool from_start = false;  // whatever an earlier run has left
-    std::size_t batch = 500;  // points of a request, at most
+    bool from_start = false;  // ignore the resume file of an earlier run
+    std::size_t batch = 500;  // the maximum number of points per request
     std::size_t connections = 4;
 };
 

@@ -9,7 +9,7 @@ namespace qdrantd::cli {
 namespace {
 
 /// Equal vectors may differ in the last bits of their scores.
-constexpr double kScoreNoise = 1e-5;
+constexpr double kScoreTolerance = 1e-5;
 
 }  // namespace
 
@@ -23,11 +23,11 @@ double percentile(std::vector<double> latencies, double fraction) {
 
 double recall(const std::vector<double>& exact, const std::vector<double>& found, bool distances) {
     if (exact.empty()) return 1;
-    const auto right = std::count_if(found.begin(), found.end(), [&](double score) {
-        return distances ? score <= exact.back() + kScoreNoise
-                         : score >= exact.back() - kScoreNoise;
+    const auto true_neighbours = std::count_if(found.begin(), found.end(), [&](double score) {
+        return distances ? score <= exact.back() + kScoreTolerance
+                         : score >= exact.back() - kScoreTolerance;
     });
-    return static_cast<double>(right) / static_cast<double>(exact.size());
+    return static_cast<double>(true_neighbours) / static_cast<double>(exact.size());
 }
 
 }  // namespace qdrantd::cli

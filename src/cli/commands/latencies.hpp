@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Figures of a measurement. Thread safety: pure functions.
+// Latency percentiles and recall for `qdrantd bench`.
+// Thread safety: pure functions.
 #pragma once
 
 #include <cstddef>
@@ -9,15 +10,16 @@
 namespace qdrantd::cli {
 
 struct Measurement {
-    double seconds = 0;               // of all of it
-    std::vector<double> latencies;    // seconds, of each request
-    std::size_t units_per_request = 1;  // such as points
+    double seconds = 0;                 // the duration of the whole run
+    std::vector<double> latencies;      // per request, in seconds
+    std::size_t units_per_request = 1;  // for example, points per batch
 };
 
-/// The smallest latency that `fraction` (0 to 1) of the requests did not exceed; 0 without any.
+/// Returns the percentile for `fraction` (0 to 1), or 0 if there are no latencies.
 double percentile(std::vector<double> latencies, double fraction);
-/// The share of right neighbours among `found`: those that are as near as the last of `exact` is,
-/// the nearest first. `distances`: smaller scores are nearer.
+/// Returns the recall of the scores in `found`. A result is a true neighbour if it scores at least
+/// as well as the last score in `exact`, which is sorted best first. `distances` is true if smaller
+/// scores are better.
 double recall(const std::vector<double>& exact, const std::vector<double>& found, bool distances);
 
 }  // namespace qdrantd::cli

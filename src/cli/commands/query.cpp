@@ -6,14 +6,14 @@
 
 #include <fmt/format.h>
 
-#include "cli/formats/npy_file.hpp"
-#include "cli/formats/cell_types.hpp"
 #include "cli/client/collection_spec.hpp"
+#include "cli/formats/cell_types.hpp"
 #include "cli/formats/filter_syntax.hpp"
-#include "cli/io/input_file.hpp"
-#include "cli/io/text_format.hpp"
+#include "cli/formats/npy_file.hpp"
 #include "cli/formats/point_json.hpp"
+#include "cli/io/input_file.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
@@ -23,9 +23,9 @@ constexpr std::size_t kCellColumns = 48;
 constexpr std::size_t kPayloadColumns = 6;
 constexpr std::size_t kVectorFileBytes = std::size_t{16} << 20;
 
-/// The vector that a point or numbers are compared with, where the request does not name it: the
-/// one without a name, else the only one of its kind.
-Result<std::string> vector_for_numbers(RestClient& server, const QueryOptions& options) {
+/// Selects the vector to search for `--id` and `--vector`. Without `--using`, that is the unnamed
+/// vector, or else the only one of the matching kind (dense or sparse).
+Result<std::string> select_vector(RestClient& server, const QueryOptions& options) {
     if (!options.using_vector.empty()) return options.using_vector;
     QD_ASSIGN(const auto info, server.get(collection_path(options.collection)));
     const auto params = info["result"]["config"]["params"];
@@ -33,19 +33,19 @@ Result<std::string> vector_for_numbers(RestClient& server, const QueryOptions& o
     const auto dense = params["vectors"].members();
     const bool for_sparse = options.vector.starts_with('{');
     if (params["vectors"]["size"].integer() > 0 && !for_sparse) return std::string();
-    const auto& fitting = for_sparse || dense.empty() ? sparse : dense;
-    if (fitting.empty()) return std::string();  // the server says what is wrong
-    if (fitting.size() == 1) return fitting.front().first;
+    const auto& candidates = for_sparse || dense.empty() ? sparse : dense;
+    if (candidates.empty()) return std::string();  // the server reports the error
+    if (candidates.size() == 1) return candidates.front().first;
     std::vector<std::string> names;
-    for (const auto& [name, about] : fitting)
+    for (const auto& [name, config] : candidates)
         names.push_back(name);
     return Error{ErrorCode::kBadInput,
                  fmt::format("the collection has several vectors; name one with --using: {}",
                              fmt::join(names, ", "))};
 }
 
-/// The same for `--text`.
-Result<std::string> vector_for_text(RestClient& server, const QueryOptions& options) {
+/// Selects the vector to search for `--text`.
+Result<std::string> select_text_vector(RestClient& server, const QueryOptions& options) {
     if (!options.using_vector.empty() || options.model != "qdrant/bm25")
         return options.using_vector;
     QD_ASSIGN(const auto info, server.get(collection_path(options.collection)));
@@ -53,26 +53,27 @@ Result<std::string> vector_for_text(RestClient& server, const QueryOptions& opti
     if (sparse.size() == 1) return sparse.front().first;
     return Error{ErrorCode::kBadInput,
                  sparse.empty()
-                     ? "the collection has no sparse vectors, which qdrant/bm25 makes; name the "
-                       "model of its vectors with --model"
+                     ? "qdrant/bm25 produces sparse vectors, but the collection has none; select "
+                       "the collection's model with --model"
                      : "the collection has several sparse vectors; name one with --using"};
 }
 
 Result<std::string> request_of(RestClient& server, const QueryOptions& options) {
-    const int asked = !options.id.empty() + !options.vector.empty() + !options.text.empty();
-    if (asked > 1) return Error{ErrorCode::kBadInput, "give one of --id, --vector and --text"};
+    const int query_inputs = !options.id.empty() + !options.vector.empty() + !options.text.empty();
+    if (query_inputs > 1)
+        return Error{ErrorCode::kBadInput, "pass only one of --id, --vector and --text"};
     JsonObjectBuilder body;
     auto name = options.using_vector;
     if (!options.id.empty()) {
-        QD_ASSIGN(name, vector_for_numbers(server, options));
+        QD_ASSIGN(name, select_vector(server, options));
         const auto id = imported_id(options.id);
         body.add_json("query", id.json);
     } else if (!options.vector.empty()) {
-        QD_ASSIGN(name, vector_for_numbers(server, options));
+        QD_ASSIGN(name, select_vector(server, options));
         QD_ASSIGN(const auto vector, vector_json(options.vector));
         body.add_json("query", vector);
     } else if (!options.text.empty()) {
-        QD_ASSIGN(name, vector_for_text(server, options));
+        QD_ASSIGN(name, select_text_vector(server, options));
         body.add_json("query", document_json(options.text, options.model));
     }
     if (!name.empty()) body.add("using", name);
@@ -88,20 +89,21 @@ Result<std::string> request_of(RestClient& server, const QueryOptions& options) 
 }
 
 std::string cell_of(const Json& value) {
-    return truncate_to_width(sanitize(value.is_string() ? value.text() : value.dump()), kCellColumns);
+    return truncate_to_width(sanitize(value.is_string() ? value.text() : value.dump()),
+                             kCellColumns);
 }
 
 std::string hits_text(const std::vector<Json>& hits, bool scored, std::size_t columns) {
     if (hits.empty()) return "no points\n";
     std::vector<std::string> keys;
-    std::size_t more = 0;
+    std::size_t hidden_fields = 0;
     for (const auto& hit : hits) {
         for (const auto& [key, value] : hit["payload"].members()) {
             if (std::find(keys.begin(), keys.end(), key) != keys.end()) continue;
             if (keys.size() < kPayloadColumns) {
                 keys.push_back(key);
             } else {
-                ++more;
+                ++hidden_fields;
             }
         }
     }
@@ -118,11 +120,12 @@ std::string hits_text(const std::vector<Json>& hits, bool scored, std::size_t co
             const auto value = hit["payload"][key];
             row.push_back(value.given() ? cell_of(value) : "");
         }
-        if (hit["vector"].given()) row.back() += "  " + truncate_to_width(hit["vector"].dump(), kCellColumns);
+        if (hit["vector"].given())
+            row.back() += "  " + truncate_to_width(hit["vector"].dump(), kCellColumns);
         table.add(std::move(row));
     }
     auto text = table.text(columns);
-    if (more > 0) text += "  … further fields: --json has all\n";
+    if (hidden_fields > 0) text += "  … more fields: use --json to see all\n";
     return text;
 }
 
@@ -131,17 +134,18 @@ std::string explain_text(const Json& explain) {
     for (const auto& advice : explain["advice"].items())
         text += fmt::format("advice: {}\n", advice.text());
     Table table(
-        {"stage", ">shard", "how", ">matching", ">vectors scored", ">payloads read", ">time"});
+        {"stage", ">shard", "strategy", ">matching", ">vectors scored", ">payloads read", ">time"});
     for (const auto& stage : explain["stages"].items()) {
         for (const auto& shard : stage["shards"].items()) {
-            const auto figure = [&](const char* name) {
+            const auto count_cell = [&](const char* name) {
                 return format_count(static_cast<std::uint64_t>(shard[name].integer()));
             };
             const auto found = shard["matches"]["found"];
-            table.add({stage["name"].text(), figure("shard_id"), shard["strategy"].text("not told"),
-                       found.given() ? format_count(static_cast<std::uint64_t>(found.integer())) : "",
-                       figure("points_scored"), figure("payloads_read"),
-                       fmt::format("{:.1f} ms", shard["time"].number() * 1000)});
+            table.add(
+                {stage["name"].text(), count_cell("shard_id"), shard["strategy"].text("unknown"),
+                 found.given() ? format_count(static_cast<std::uint64_t>(found.integer())) : "",
+                 count_cell("points_scored"), count_cell("payloads_read"),
+                 fmt::format("{:.1f} ms", shard["time"].number() * 1000)});
         }
     }
     return text + table.text(terminal_columns());
@@ -154,7 +158,7 @@ Result<std::string> vector_json(const std::string& text) {
     std::error_code code;
     const bool file = text == "-" || std::filesystem::is_regular_file(text, code);
     if (!file) {
-        // Sparse vectors and lists of vectors are JSON.
+        // Sparse vectors and multivectors are passed through as JSON.
         if (text.starts_with('{') || text.starts_with("[[")) return text;
         const auto count = append_vector(json, text);
         if (count.ok()) return json;
@@ -168,9 +172,9 @@ Result<std::string> vector_json(const std::string& text) {
         QD_ASSIGN(more, input.read(content, kVectorFileBytes));
     }
     if (content.starts_with(kNpyMagic)) {
-        bool given = false;
+        bool consumed = false;
         QD_ASSIGN(auto reader, NpyReader::open([&](std::string& out) -> Result<bool> {
-                      if (std::exchange(given, true)) return false;
+                      if (std::exchange(consumed, true)) return false;
                       out = std::move(content);
                       return true;
                   }));
@@ -185,19 +189,19 @@ Result<std::string> vector_json(const std::string& text) {
 Result<int> run_query(const Context& context, const QueryOptions& options) {
     RestClient server(context.server);
     QD_ASSIGN(const auto body, request_of(server, options));
-    QD_ASSIGN(const auto answer,
+    QD_ASSIGN(const auto response,
               server.post(collection_path(options.collection) + "/points/query", body));
     if (context.json) {
         print(JsonObjectBuilder()
-                  .add_json("points", answer["result"]["points"].dump())
-                  .add_json("explain", answer["explain"].dump())
+                  .add_json("points", response["result"]["points"].dump())
+                  .add_json("explain", response["explain"].dump())
                   .done() +
               "\n");
         return kDone;
     }
     const bool scored = !options.id.empty() || !options.vector.empty() || !options.text.empty();
-    print(hits_text(answer["result"]["points"].items(), scored, terminal_columns()));
-    if (options.explain) print(sanitize(explain_text(answer["explain"]), true));
+    print(hits_text(response["result"]["points"].items(), scored, terminal_columns()));
+    if (options.explain) print(sanitize(explain_text(response["explain"]), true));
     return kDone;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd query`: the points nearest to something, or those that a filter leaves. Thread safety:
-// free function.
+// `qdrantd query` searches for nearest neighbours, or lists the points that match a filter.
+// Thread safety: stateless functions.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@ namespace qdrantd::cli {
 
 struct QueryOptions {
     std::string collection;
-    std::string id;      // of a point
-    std::string vector;  // numbers, or a file of them
-    std::string text;    // that `model` makes a vector of
+    std::string id;      // search with the vector of this point
+    std::string vector;  // a vector literal, or the path of a file
+    std::string text;    // embedded by `model`
     std::string model = "qdrant/bm25";
-    std::string using_vector;  // name; empty: found
+    std::string using_vector;  // the named vector; empty: inferred
     std::vector<std::string> filter;
     std::uint64_t limit = 10;
     bool explain = false;
@@ -26,7 +26,7 @@ struct QueryOptions {
 
 Result<int> run_query(const Context& context, const QueryOptions& options);
 
-/// `text`: numbers, or the path of a file whose first vector is meant. Gives JSON.
+/// Converts a vector literal, or the first vector in the file at the path `text`, to JSON.
 Result<std::string> vector_json(const std::string& text);
 
 }  // namespace qdrantd::cli

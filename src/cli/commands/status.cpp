@@ -7,57 +7,61 @@
 
 #include "cli/client/collection_spec.hpp"
 #include "cli/client/overview.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-/// More of them do not fit on a screen.
+/// These limits keep the output on one screen.
 constexpr std::size_t kFindingsShown = 5;
 constexpr std::size_t kCollectionsShown = 20;
 
 struct SizedCollection {
-    CollectionSummary look;
-    std::optional<std::uint64_t> disk;  // of the copies on the peer that was asked
+    CollectionSummary summary;
+    std::optional<std::uint64_t> disk;  // bytes of the replicas on the queried peer
 };
 
 struct Overview {
     Json health;
     std::vector<PeerSummary> peers;
-    std::vector<SizedCollection> collections;  // those with most points first
+    std::vector<SizedCollection> collections;  // sorted by point count, descending
 };
 
-Result<Overview> look(RestClient& server, const StatusOptions& options, bool json) {
-    Overview all;
-    QD_ASSIGN(all.health, fetch_health(server));
-    QD_ASSIGN(all.peers, fetch_peer_summaries(server, all.health["silent_peers"]));
+Result<Overview> fetch_overview(RestClient& server, const StatusOptions& options, bool json) {
+    Overview overview;
+    QD_ASSIGN(overview.health, fetch_health(server));
+    QD_ASSIGN(overview.peers, fetch_peer_summaries(server, overview.health["silent_peers"]));
     QD_ASSIGN(const auto names, collection_names(server));
     for (const auto& name : names) {
-        auto one = fetch_collection_summary(server, name);
-        if (one.ok()) {
-            all.collections.push_back({*std::move(one), {}});
-        } else if (one.error().code != ErrorCode::kNotFound) {  // deleted meanwhile
-            all.collections.push_back({{name, "unknown", one.error().message}, {}});
+        auto fetched = fetch_collection_summary(server, name);
+        if (fetched.ok()) {
+            overview.collections.push_back({*std::move(fetched), {}});
+        } else if (fetched.error().code != ErrorCode::kNotFound) {
+            // A collection that was deleted since the listing is omitted instead.
+            overview.collections.push_back({{name, "unknown", fetched.error().message}, {}});
         }
     }
-    std::stable_sort(all.collections.begin(), all.collections.end(),
-                     [](const auto& a, const auto& b) { return a.look.points > b.look.points; });
-    const auto sized = options.all || json ? all.collections.size()
-                                           : std::min(all.collections.size(), kCollectionsShown);
+    std::stable_sort(
+        overview.collections.begin(), overview.collections.end(),
+        [](const auto& a, const auto& b) { return a.summary.points > b.summary.points; });
+    const auto sized = options.all || json
+                           ? overview.collections.size()
+                           : std::min(overview.collections.size(), kCollectionsShown);
     for (std::size_t i = 0; i < sized; ++i) {
-        const auto memory = server.get(collection_path(all.collections[i].look.name) + "/memory");
-        if (!memory.ok()) continue;  // older servers have none
+        const auto memory =
+            server.get(collection_path(overview.collections[i].summary.name) + "/memory");
+        if (!memory.ok()) continue;  // older servers lack this route
         const auto disk = (*memory)["result"]["total"]["disk_bytes"];
-        all.collections[i].disk = static_cast<std::uint64_t>(disk.integer());
+        overview.collections[i].disk = static_cast<std::uint64_t>(disk.integer());
     }
-    return all;
+    return overview;
 }
 
-std::string json_of(const Overview& all) {
+std::string json_of(const Overview& overview) {
     std::vector<std::string> peers;
-    for (const auto& peer : all.peers) {
+    for (const auto& peer : overview.peers) {
         peers.push_back(JsonObjectBuilder()
                             .add_json("id", peer.id)
                             .add("uri", peer.uri)
@@ -66,16 +70,16 @@ std::string json_of(const Overview& all) {
                             .done());
     }
     std::vector<std::string> collections;
-    for (const auto& [look, disk] : all.collections) {
-        JsonObjectBuilder one;
-        one.add("name", look.name).add("status", look.state).add("points", look.points);
-        one.add("shards", look.shards).add("copies", look.replicas);
-        one.add("active_copies", look.active_replicas);
-        if (disk) one.add("disk_bytes_here", *disk);
-        collections.push_back(one.done());
+    for (const auto& [summary, disk] : overview.collections) {
+        JsonObjectBuilder entry;
+        entry.add("name", summary.name).add("status", summary.state).add("points", summary.points);
+        entry.add("shards", summary.shards).add("copies", summary.replicas);
+        entry.add("active_copies", summary.active_replicas);
+        if (disk) entry.add("disk_bytes_here", *disk);
+        collections.push_back(entry.done());
     }
     return JsonObjectBuilder()
-        .add_json("health", all.health.dump())
+        .add_json("health", overview.health.dump())
         .add_json("peers", json_array(peers))
         .add_json("collections", json_array(collections))
         .done();
@@ -88,10 +92,10 @@ std::string findings_text(const Health& health) {
         text += fmt::format("\n{}: {}\n", finding["severity"].text(), finding["message"].text());
         if (finding["next"].given()) text += fmt::format("  next:   {}\n", finding["next"].text());
         if (finding["action"].given())
-            text += fmt::format("  to do:  {}\n", finding["action"].text());
+            text += fmt::format("  action: {}\n", finding["action"].text());
     }
     if (health.findings.size() > kFindingsShown)
-        text += fmt::format("\n… and {} more: GET /cluster/health has all\n",
+        text += fmt::format("\n… and {} more: see GET /cluster/health\n",
                             health.findings.size() - kFindingsShown);
     return text;
 }
@@ -99,45 +103,48 @@ std::string findings_text(const Health& health) {
 std::string peers_text(const std::vector<PeerSummary>& peers) {
     Table table({"peer", "address", ""});
     for (const auto& peer : peers) {
-        std::string note = peer.unresponsive ? "does not answer" : peer.is_leader ? "leads" : "";
-        if (peer.is_queried_peer) note += note.empty() ? "asked" : ", asked";
-        table.add({peer.id, peer.uri, note});
+        std::string role = peer.unresponsive ? "unresponsive" : peer.is_leader ? "leader" : "";
+        if (peer.is_queried_peer) role += role.empty() ? "queried" : ", queried";
+        table.add({peer.id, peer.uri, role});
     }
     return table.text(terminal_columns());
 }
 
-std::string collections_text(const Overview& all, bool whole) {
-    Table table({"collection", ">points", ">shards", ">copies", ">disk here", "status"});
-    const auto shown_rows =
-        whole ? all.collections.size() : std::min(all.collections.size(), kCollectionsShown);
+std::string collections_text(const Overview& overview, bool show_all) {
+    Table table({"collection", ">points", ">shards", ">replicas", ">local disk", "status"});
+    const auto shown_rows = show_all ? overview.collections.size()
+                                     : std::min(overview.collections.size(), kCollectionsShown);
     for (std::size_t i = 0; i < shown_rows; ++i) {
-        const auto& [look, disk] = all.collections[i];
-        const auto replicas = look.replicas == look.active_replicas
-                                ? fmt::format("{}", look.replicas)
-                                : fmt::format("{} of {}", look.active_replicas, look.replicas);
-        table.add({look.name, format_count(look.points), format_count(look.shards), replicas,
-                   disk ? format_bytes(*disk) : "", look.state});
+        const auto& [summary, disk] = overview.collections[i];
+        const auto replicas =
+            summary.replicas == summary.active_replicas
+                ? fmt::format("{}", summary.replicas)
+                : fmt::format("{} of {}", summary.active_replicas, summary.replicas);
+        table.add({summary.name, format_count(summary.points), format_count(summary.shards),
+                   replicas, disk ? format_bytes(*disk) : "", summary.state});
     }
     auto text = table.text(terminal_columns());
-    if (shown_rows < all.collections.size())
-        text += fmt::format("  … and {} more: --all\n", all.collections.size() - shown_rows);
+    if (shown_rows < overview.collections.size())
+        text +=
+            fmt::format("  … and {} more: use --all\n", overview.collections.size() - shown_rows);
     return text;
 }
 
-std::string text_of(const Overview& all, const std::string& url, bool whole) {
-    const auto health = parse_health(all.health);
+std::string text_of(const Overview& overview, const std::string& url, bool show_all) {
+    const auto health = parse_health(overview.health);
     std::string text = health.verdict.empty()
-                           ? fmt::format("{} answers; it tells nothing of its health\n", url)
+                           ? fmt::format("{} is reachable, but does not report its health\n", url)
                            : fmt::format("{}: {}\n", health.verdict, health.summary);
     text += findings_text(health);
     std::uint64_t points = 0;
-    for (const auto& one : all.collections)
-        points += one.look.points;
-    text += fmt::format("\n{}, {}, {}\n",
-                        all.peers.empty() ? "1 server" : pluralize(all.peers.size(), "peer"),
-                        pluralize(all.collections.size(), "collection"), pluralize(points, "point"));
-    if (!all.peers.empty()) text += "\n" + peers_text(all.peers);
-    if (!all.collections.empty()) text += "\n" + collections_text(all, whole);
+    for (const auto& entry : overview.collections)
+        points += entry.summary.points;
+    text += fmt::format(
+        "\n{}, {}, {}\n",
+        overview.peers.empty() ? "1 server" : pluralize(overview.peers.size(), "peer"),
+        pluralize(overview.collections.size(), "collection"), pluralize(points, "point"));
+    if (!overview.peers.empty()) text += "\n" + peers_text(overview.peers);
+    if (!overview.collections.empty()) text += "\n" + collections_text(overview, show_all);
     return sanitize(text, true);
 }
 
@@ -145,9 +152,10 @@ std::string text_of(const Overview& all, const std::string& url, bool whole) {
 
 Result<int> show_status(const Context& context, const StatusOptions& options) {
     RestClient server(context.server);
-    QD_ASSIGN(const auto all, look(server, options, context.json));
-    print(context.json ? json_of(all) + "\n" : text_of(all, server.display_url(), options.all));
-    return all.health["verdict"].text() == "unavailable" ? kFailed : kDone;
+    QD_ASSIGN(const auto overview, fetch_overview(server, options, context.json));
+    print(context.json ? json_of(overview) + "\n"
+                       : text_of(overview, server.display_url(), options.all));
+    return overview.health["verdict"].text() == "unavailable" ? kFailed : kDone;
 }
 
 }  // namespace qdrantd::cli

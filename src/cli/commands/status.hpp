@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `qdrantd status`: how the cluster is, on one screen. Thread safety: free function.
+// `qdrantd status` shows cluster health, peers and collections on one screen.
+// Thread safety: stateless function.
 #pragma once
 
 #include "cli/context.hpp"
@@ -7,7 +8,7 @@
 namespace qdrantd::cli {
 
 struct StatusOptions {
-    bool all = false;  // collections, also beyond one screen
+    bool all = false;  // list all collections, not only the largest
 };
 
 Result<int> show_status(const Context& context, const StatusOptions& options);

@@ -31,39 +31,40 @@ std::size_t digits_at(std::string_view text, std::size_t at) {
 }
 
 struct NumberShape {
-    std::size_t whole = 0, decimals = 0;
-    char mark = 0;  // `.`, `,`, or none
+    std::size_t integer_digits = 0, decimals = 0;
+    char separator = 0;  // `.`, `,`, or 0 for none
     bool exponent = false;
-    bool zero_at_end = false;  // of two decimals or more
-    bool thousands = false;    // could be a whole number with parted thousands
-    bool groups = false;       // is one
+    bool zero_at_end = false;  // at least two decimals, and the last is 0
+    bool thousands = false;    // could be an integer with a thousands separator
+    bool groups = false;       // certainly has thousands separators
 };
 
-/// Of a number that is written as a number would be: no zeros in front, no blanks, no plus.
+/// Accepts only canonical numbers, without leading zeros, spaces or a plus sign.
 std::optional<NumberShape> shape_of(std::string_view text) {
     NumberShape shape;
     std::size_t at = text.starts_with('-') ? 1 : 0;
     const auto begin = at;
-    shape.whole = digits_at(text, at);
-    if (shape.whole == 0 || (shape.whole > 1 && text[at] == '0')) return std::nullopt;
-    at += shape.whole;
+    shape.integer_digits = digits_at(text, at);
+    if (shape.integer_digits == 0 || (shape.integer_digits > 1 && text[at] == '0'))
+        return std::nullopt;
+    at += shape.integer_digits;
     if (at < text.size() && (text[at] == '.' || text[at] == ',')) {
-        shape.mark = text[at];
+        shape.separator = text[at];
         shape.decimals = digits_at(text, at + 1);
         if (shape.decimals == 0) return std::nullopt;
         at += 1 + shape.decimals;
         shape.zero_at_end = shape.decimals > 1 && text[at - 1] == '0';
-        shape.thousands = shape.decimals == 3 && shape.whole <= 3 && text[begin] != '0';
-        while (shape.thousands && at < text.size() && text[at] == shape.mark &&
+        shape.thousands = shape.decimals == 3 && shape.integer_digits <= 3 && text[begin] != '0';
+        while (shape.thousands && at < text.size() && text[at] == shape.separator &&
                digits_at(text, at + 1) == 3) {
             shape.groups = true;
             at += 4;
         }
     }
     if (at < text.size() && (text[at] == 'e' || text[at] == 'E')) {
-        // `12E4` is as often the number of a part; programs write a sign or decimals.
+        // `12E4` may be a part number. Programs write exponents with a sign or after decimals.
         const bool sign = at + 1 < text.size() && (text[at + 1] == '-' || text[at + 1] == '+');
-        if (!sign && shape.mark == 0) return std::nullopt;
+        if (!sign && shape.separator == 0) return std::nullopt;
         at += sign ? 2 : 1;
         const auto digits = digits_at(text, at);
         if (digits == 0 || digits > 3) return std::nullopt;
@@ -74,8 +75,8 @@ std::optional<NumberShape> shape_of(std::string_view text) {
     return at == text.size() ? std::optional(shape) : std::nullopt;
 }
 
-/// 1.234,50 or 1,234.50.
-bool has_both_marks(std::string_view text) {
+/// Matches numbers such as 1.234,50 and 1,234.50.
+bool has_both_separators(std::string_view text) {
     if (text.starts_with('-')) text.remove_prefix(1);
     auto at = digits_at(text, 0);
     if (at == 0 || at > 3 || at == text.size() || (text[at] != '.' && text[at] != ','))
@@ -88,7 +89,7 @@ bool has_both_marks(std::string_view text) {
     return decimals > 0 && at + 1 + decimals == text.size();
 }
 
-bool is_kept_integer(std::string_view text) {
+bool fits_integer(std::string_view text) {
     std::int64_t number = 0;
     std::uint64_t large = 0;
     const auto* end = text.data() + text.size();
@@ -122,8 +123,9 @@ bool fits_double(std::string_view text) {
 
 /// Whether storing the text as a number loses no digit.
 bool fits_number(std::string_view text, const NumberShape& shape) {
-    if (shape.mark == 0 && !shape.exponent) return is_kept_integer(text);
-    return (!shape.exponent && shape.whole + shape.decimals <= kDigitsMax) || fits_double(text);
+    if (shape.separator == 0 && !shape.exponent) return fits_integer(text);
+    return (!shape.exponent && shape.integer_digits + shape.decimals <= kDigitsMax) ||
+           fits_double(text);
 }
 
 bool equals_word(std::string_view text, std::string_view word) {
@@ -142,13 +144,13 @@ bool is_json(std::string_view text) {
     return parser.parse(text.data(), text.size()).get(root) == simdjson::SUCCESS;
 }
 
-std::string_view trimmed(std::string_view text, std::string_view signs = " \t\r\n") {
-    const auto begin = text.find_first_not_of(signs);
+std::string_view trimmed(std::string_view text, std::string_view characters = " \t\r\n") {
+    const auto begin = text.find_first_not_of(characters);
     if (begin == std::string_view::npos) return {};
-    return text.substr(begin, text.find_last_not_of(signs) - begin + 1);
+    return text.substr(begin, text.find_last_not_of(characters) - begin + 1);
 }
 
-/// What parts the numbers of a list: a comma, unless others do and it marks decimals.
+/// Commas separate the elements, unless the list uses semicolons and decimal commas.
 std::string_view separators_of(std::string_view list) {
     const bool points = list.find('.') != std::string_view::npos;
     const bool semicolons = list.find(';') != std::string_view::npos;
@@ -159,12 +161,13 @@ std::string_view separators_of(std::string_view list) {
 }  // namespace
 
 std::string_view cell_type_name(CellType type) {
-    constexpr std::array<std::string_view, 6> kNames{
-        "text", "integer", "number", "integer, thousands parted", "boolean", "list or object"};
+    constexpr std::array<std::string_view, 6> kNames{"text",    "integer",
+                                                     "number",  "integer with thousands separators",
+                                                     "boolean", "list or object"};
     return kNames[static_cast<std::size_t>(type)];
 }
 
-void ColumnProfile::look(std::string_view cell, std::uint64_t line) {
+void ColumnProfile::observe(std::string_view cell, std::uint64_t line) {
     const auto text = trimmed(cell);
     if (text.empty()) return;
     ++cells_;
@@ -172,7 +175,7 @@ void ColumnProfile::look(std::string_view cell, std::uint64_t line) {
     if (!shape) {
         if (is_boolean(text)) {
             ++booleans_;
-        } else if (has_both_marks(text)) {
+        } else if (has_both_separators(text)) {
             ++mixed_separators_;
         } else if (jsons_ + 1 == cells_ && is_json(text)) {
             ++jsons_;
@@ -190,11 +193,11 @@ void ColumnProfile::look(std::string_view cell, std::uint64_t line) {
         }
         return;
     }
-    if (shape->mark == 0 && !shape->exponent) {
+    if (shape->separator == 0 && !shape->exponent) {
         ++integers_;
         return;
     }
-    ++(shape->mark == ',' ? commas_ : points_);
+    ++(shape->separator == ',' ? commas_ : points_);
     ambiguous_thousands_ += shape->thousands ? 1U : 0U;
     decimals_min_ = std::min(decimals_min_, shape->decimals);
     decimals_max_ = std::max(decimals_max_, shape->decimals);
@@ -220,7 +223,8 @@ void ColumnProfile::add(const ColumnProfile& other) {
         inexact_text_ = other.inexact_text_;
     }
     inexact_ += other.inexact_;
-    if (other.non_numeric_line_ != 0 && (non_numeric_line_ == 0 || other.non_numeric_line_ < non_numeric_line_)) {
+    if (other.non_numeric_line_ != 0 &&
+        (non_numeric_line_ == 0 || other.non_numeric_line_ < non_numeric_line_)) {
         non_numeric_line_ = other.non_numeric_line_;
         non_numeric_text_ = other.non_numeric_text_;
     }
@@ -230,10 +234,12 @@ bool ColumnProfile::has_decimal_comma() const {
     return commas_ > ambiguous_thousands_ && all(integers_ + commas_);
 }
 
-/// 1.9 and 1.10 are different versions, and hardly numbers; 1.50 and 2.10 are prices.
-bool ColumnProfile::versions() const { return trailing_zero_ && decimals_min_ != decimals_max_; }
+/// Version numbers such as 1.9 and 1.10 must stay text, unlike prices such as 1.50 and 2.10.
+bool ColumnProfile::looks_like_versions() const {
+    return trailing_zero_ && decimals_min_ != decimals_max_;
+}
 
-CellType ColumnProfile::type(DecimalSeparator mark) const {
+CellType ColumnProfile::type(DecimalSeparator decimal) const {
     if (cells_ == 0) return CellType::kText;
     if (all(integers_)) return CellType::kInteger;
     if (all(booleans_)) return CellType::kBoolean;
@@ -241,33 +247,35 @@ CellType ColumnProfile::type(DecimalSeparator mark) const {
     if (!all(integers_ + points_) && !all(integers_ + commas_)) return CellType::kText;
     const bool comma = commas_ > 0;
     const bool like_thousands = ambiguous_thousands_ == points_ + commas_;
-    if (like_thousands && (thousands_groups_ || mark == (comma ? DecimalSeparator::kPoint : DecimalSeparator::kComma)))
+    if (like_thousands && (thousands_groups_ || decimal == (comma ? DecimalSeparator::kPoint
+                                                                  : DecimalSeparator::kComma)))
         return CellType::kGroupedInteger;
-    if (thousands_groups_ || versions()) return CellType::kText;
-    const bool told = comma ? mark == DecimalSeparator::kComma || mark == DecimalSeparator::kCommaDetected
-                            : mark == DecimalSeparator::kPoint || mark == DecimalSeparator::kUnknown;
-    return told || !like_thousands ? CellType::kNumber : CellType::kText;
+    if (thousands_groups_ || looks_like_versions()) return CellType::kText;
+    const bool matches_decimal =
+        comma ? decimal == DecimalSeparator::kComma || decimal == DecimalSeparator::kCommaDetected
+              : decimal == DecimalSeparator::kPoint || decimal == DecimalSeparator::kUnknown;
+    return matches_decimal || !like_thousands ? CellType::kNumber : CellType::kText;
 }
 
-std::string ColumnProfile::ambiguity(DecimalSeparator mark) const {
-    if (type(mark) != CellType::kText || cells_ == 0) return {};
+std::string ColumnProfile::ambiguity(DecimalSeparator decimal) const {
+    if (type(decimal) != CellType::kText || cells_ == 0) return {};
     const auto numbers = integers_ + points_ + commas_;
     if (all(numbers)) {
-        if (points_ > 0 && commas_ > 0) return "some numbers have a comma, and some a point";
-        if (versions()) return "1.1 and 1.10 may differ, as in versions";
-        return "its numbers may have decimals or parted thousands; --decimal tells";
+        if (points_ > 0 && commas_ > 0)
+            return "some numbers use a decimal comma and others a decimal point";
+        if (looks_like_versions())
+            return "its values look like version numbers, where 1.1 and 1.10 differ";
+        return "the separator could mark decimals or thousands; use --decimal to specify it";
     }
     if (inexact_ > 0 && all(numbers + inexact_)) {
         return fmt::format("'{}' in line {} cannot be stored exactly as a 64-bit number",
                            inexact_text_, inexact_line_);
     }
     if (mixed_separators_ > 0 && all(numbers + mixed_separators_))
-        return fmt::format(
-            "'{}' in line {} has parted thousands and decimals; numbers have one of "
-            "them",
-            non_numeric_text_, non_numeric_line_);
+        return fmt::format("'{}' in line {} has both a thousands separator and a decimal separator",
+                           non_numeric_text_, non_numeric_line_);
     if (numbers * 10 < cells_ * 9 || non_numeric_line_ == 0) return {};
-    return fmt::format("'{}' in line {} is no number", non_numeric_text_, non_numeric_line_);
+    return fmt::format("'{}' in line {} is not a number", non_numeric_text_, non_numeric_line_);
 }
 
 void append_cell(std::string& out, std::string_view cell, CellType type) {
@@ -299,9 +307,9 @@ void append_cell(std::string& out, std::string_view cell, CellType type) {
 
 bool is_json_number(std::string_view text) {
     std::size_t at = text.starts_with('-') ? 1 : 0;
-    const auto whole = digits_at(text, at);
-    if (whole == 0 || (whole > 1 && text[at] == '0')) return false;
-    at += whole;
+    const auto integer_digits = digits_at(text, at);
+    if (integer_digits == 0 || (integer_digits > 1 && text[at] == '0')) return false;
+    at += integer_digits;
     if (at < text.size() && text[at] == '.') {
         const auto decimals = digits_at(text, at + 1);
         if (decimals == 0) return false;
@@ -327,11 +335,11 @@ Result<std::size_t> append_vector(std::string& out, std::string_view text) {
         const auto end = std::min(list.find_first_of(separators, at), list.size());
         auto word = list.substr(at, end - at);
         if (count++ > 0) out.push_back(',');
-        std::string changed;
+        std::string normalized;
         if (comma_decimals && word.find(',') != std::string_view::npos) {
-            changed = word;
-            std::replace(changed.begin(), changed.end(), ',', '.');
-            word = changed;
+            normalized = word;
+            std::replace(normalized.begin(), normalized.end(), ',', '.');
+            word = normalized;
         }
         if (is_json_number(word)) {
             out += word;
@@ -342,9 +350,10 @@ Result<std::size_t> append_vector(std::string& out, std::string_view text) {
             if (read.ec != std::errc() || read.ptr != last || !std::isfinite(number)) {
                 if (word == "...")
                     return Error{ErrorCode::kFormat,
-                                 "the vector was cut short ('...') by the program that saved it"};
-                return Error{ErrorCode::kFormat, fmt::format("number {} of the vector is '{}'",
-                                                             count, truncate_to_width(word, 40))};
+                                 "the vector was truncated ('...') by the program that saved it"};
+                return Error{ErrorCode::kFormat,
+                             fmt::format("element {} of the vector is not a number: '{}'", count,
+                                         truncate_to_width(word, 40))};
             }
             fmt::format_to(std::back_inserter(out), "{}", number);
         }

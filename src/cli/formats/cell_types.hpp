@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the text of cells may be read as without a loss: what has leading zeros, more digits than a
-// number keeps, or an unclear decimal mark stays text. How to use: look() at every cell of a
-// column, then type(). Thread safety: values, pure functions.
+// Infers lossless types for CSV columns. A column stays text if it has leading zeros, more digits
+// than a number can hold, or an ambiguous decimal separator.
+// How to use: observe() every cell of a column, then call type().
+// Thread safety: value types and pure functions.
 #pragma once
 
 #include <cstddef>
@@ -18,56 +19,57 @@ enum class CellType : std::uint8_t {
     kText,
     kInteger,
     kNumber,
-    kGroupedInteger,  // whole numbers with parted thousands, 1,234,567
+    kGroupedInteger,  // integers with thousands separators: 1,234,567
     kBoolean,
     kJson,
 };
 std::string_view cell_type_name(CellType type);
 
-/// What parts decimals in a file: kCommaDetected was found in some column, the others were told.
+/// The decimal separator of a file. kCommaDetected was inferred from a column, whereas kPoint and
+/// kComma come from --decimal.
 enum class DecimalSeparator : std::uint8_t { kUnknown, kPoint, kComma, kCommaDetected };
 
 class ColumnProfile {
   public:
-    void look(std::string_view cell, std::uint64_t line);
-    /// As if all that the other one saw had been seen here, too.
+    void observe(std::string_view cell, std::uint64_t line);
+    /// Merges the observations of `other` into this profile.
     void add(const ColumnProfile& other);
 
-    /// Has numbers with a comma that cannot part thousands.
+    /// Whether the column has numbers with a comma that cannot be a thousands separator.
     [[nodiscard]] bool has_decimal_comma() const;
-    [[nodiscard]] CellType type(DecimalSeparator mark) const;
-    /// Why a column that looks like one of numbers stays text; empty: it does not.
-    [[nodiscard]] std::string ambiguity(DecimalSeparator mark) const;
+    [[nodiscard]] CellType type(DecimalSeparator decimal) const;
+    /// Explains why a column that looks numeric stays text. Returns "" for any other column.
+    [[nodiscard]] std::string ambiguity(DecimalSeparator decimal) const;
     [[nodiscard]] bool empty() const { return cells_ == 0; }
 
   private:
-    [[nodiscard]] bool all(std::uint64_t some) const { return some == cells_; }
-    [[nodiscard]] bool versions() const;
+    [[nodiscard]] bool all(std::uint64_t count) const { return count == cells_; }
+    [[nodiscard]] bool looks_like_versions() const;
 
-    std::uint64_t cells_ = 0;  // that are not empty
+    std::uint64_t cells_ = 0;  // non-empty cells only
     std::uint64_t integers_ = 0, points_ = 0, commas_ = 0, booleans_ = 0, jsons_ = 0;
-    std::uint64_t ambiguous_thousands_ = 0;  // of points_ and commas_: `1.234`
-    std::uint64_t mixed_separators_ = 0;      // 1.234,50, which no column type has
+    std::uint64_t ambiguous_thousands_ = 0;  // those of points_ and commas_ that look like `1.234`
+    std::uint64_t mixed_separators_ = 0;     // like 1.234,50, which no column type supports
     std::size_t decimals_min_ = SIZE_MAX, decimals_max_ = 0;
     bool trailing_zero_ = false;
-    bool thousands_groups_ = false;           // 1,234,567: nothing but thousands
-    std::uint64_t non_numeric_line_ = 0;  // the first that is no number
+    bool thousands_groups_ = false;       // saw 1,234,567, where the separator is unambiguous
+    std::uint64_t non_numeric_line_ = 0;  // the line of the first non-numeric cell
     std::string non_numeric_text_;
-    // Numbers that would lose digits, and the first of them.
+    // The count of numbers that would lose digits, and the first such number.
     std::uint64_t inexact_ = 0, inexact_line_ = 0;
     std::string inexact_text_;
 };
 
-/// A cell as JSON. REQUIRES: a look at its column said `type`.
+/// Appends a cell as JSON. REQUIRES: `type` is the inferred type of the cell's column.
 void append_cell(std::string& out, std::string_view cell, CellType type);
 
-/// Whether it is a number as JSON has them.
+/// Whether the text is a valid JSON number.
 bool is_json_number(std::string_view text);
 
-/// A list of numbers as people save them, `[0.1, 0.2]`, `0.1 0.2` or `0,1;0,2`, as a JSON array;
-/// returns how many there are. kFormat: names what is no number.
+/// Appends a vector in a common notation (`[0.1, 0.2]`, `0.1 0.2` or `0,1;0,2`) as a JSON array,
+/// and returns its dimensions. A kFormat error names the invalid element.
 Result<std::size_t> append_vector(std::string& out, std::string_view text);
-/// Whether a cell is such a list of two or more.
+/// Whether a cell holds such a vector with at least two dimensions.
 bool is_vector(std::string_view text);
 
 }  // namespace qdrantd::cli

@@ -6,20 +6,20 @@
 namespace qdrantd::cli {
 namespace {
 
-ColumnProfile look_at(std::initializer_list<const char*> cells) {
-    ColumnProfile look;
+ColumnProfile profile_of(std::initializer_list<const char*> cells) {
+    ColumnProfile profile;
     std::uint64_t line = 2;
     for (const auto* cell : cells)
-        look.look(cell, line++);
-    return look;
+        profile.observe(cell, line++);
+    return profile;
 }
 
 CellType type_of(std::initializer_list<const char*> cells,
-                 DecimalSeparator mark = DecimalSeparator::kUnknown) {
-    return look_at(cells).type(mark);
+                 DecimalSeparator decimal = DecimalSeparator::kUnknown) {
+    return profile_of(cells).type(decimal);
 }
 
-TEST(ColumnProfile, NumbersAreNumbersWhereNothingIsLost) {
+TEST(ColumnProfile, InfersNumericTypesWhenLossless) {
     EXPECT_EQ(type_of({"1", "", "-20"}), CellType::kInteger);
     EXPECT_EQ(type_of({"1", "2.5", "1e-05"}), CellType::kNumber);
     EXPECT_EQ(type_of({"1.50", "20.10"}), CellType::kNumber);
@@ -28,7 +28,7 @@ TEST(ColumnProfile, NumbersAreNumbersWhereNothingIsLost) {
     EXPECT_EQ(type_of({"[\"a\",\"b\"]", "{\"x\":1}"}), CellType::kJson);
 }
 
-TEST(ColumnProfile, WhatANumberWouldDamageStaysText) {
+TEST(ColumnProfile, KeepsTextThatConversionWouldAlter) {
     for (const auto* cell : {"007", "+4912345", "12E4", "2024-05-01", "01/02/2024", "1 234",
                              "18446744073709551616", "0.12345678901234567890", "1.2.3", "-0", "5%"})
         EXPECT_EQ(type_of({"1", cell}), CellType::kText) << cell;
@@ -47,24 +47,24 @@ TEST(ColumnProfile, CountsOnlySignificantDigits) {
 TEST(ColumnProfile, NamesTheNumberThatWouldLoseDigits) {
     for (const auto* cell :
          {"0.12345678901234567890", "18446744073709551616", "1e+999", "1e-999"}) {
-        auto look = look_at({"1"});
-        look.add(look_at({"2", cell}));
-        EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kText) << cell;
+        auto profile = profile_of({"1"});
+        profile.add(profile_of({"2", cell}));
+        EXPECT_EQ(profile.type(DecimalSeparator::kUnknown), CellType::kText) << cell;
         EXPECT_EQ(
-            look.ambiguity(DecimalSeparator::kUnknown),
+            profile.ambiguity(DecimalSeparator::kUnknown),
             std::string("'") + cell + "' in line 3 cannot be stored exactly as a 64-bit number");
     }
 }
 
-TEST(ColumnProfile, CommasAreDecimalsOnlyWhereThatIsClear) {
+TEST(ColumnProfile, TreatsCommasAsDecimalsOnlyWhenUnambiguous) {
     EXPECT_EQ(type_of({"3,14", "2,5"}), CellType::kNumber);
-    EXPECT_TRUE(look_at({"3,14", "2"}).has_decimal_comma());
-    const auto unclear = look_at({"1,234", "2,500"});
-    EXPECT_FALSE(unclear.has_decimal_comma());
-    EXPECT_EQ(unclear.type(DecimalSeparator::kUnknown), CellType::kText);
-    EXPECT_NE(unclear.ambiguity(DecimalSeparator::kUnknown).find("--decimal"), std::string::npos);
-    EXPECT_EQ(unclear.type(DecimalSeparator::kComma), CellType::kNumber);
-    // Beside decimal commas a point may part thousands.
+    EXPECT_TRUE(profile_of({"3,14", "2"}).has_decimal_comma());
+    const auto ambiguous = profile_of({"1,234", "2,500"});
+    EXPECT_FALSE(ambiguous.has_decimal_comma());
+    EXPECT_EQ(ambiguous.type(DecimalSeparator::kUnknown), CellType::kText);
+    EXPECT_NE(ambiguous.ambiguity(DecimalSeparator::kUnknown).find("--decimal"), std::string::npos);
+    EXPECT_EQ(ambiguous.type(DecimalSeparator::kComma), CellType::kNumber);
+    // In a file with decimal commas, a point may be a thousands separator.
     EXPECT_EQ(type_of({"1.234"}), CellType::kNumber);
     EXPECT_EQ(type_of({"1.234"}, DecimalSeparator::kCommaDetected), CellType::kText);
     EXPECT_EQ(type_of({"1.234"}, DecimalSeparator::kComma), CellType::kGroupedInteger);
@@ -73,31 +73,32 @@ TEST(ColumnProfile, CommasAreDecimalsOnlyWhereThatIsClear) {
     EXPECT_EQ(type_of({"1,234,567", "1,5"}), CellType::kText);
 }
 
-TEST(ColumnProfile, NumbersWithBothMarksAreToldOf) {
+TEST(ColumnProfile, ReportsNumbersWithBothSeparators) {
     for (const auto* cell : {"1.234,50", "1,234,567.5", "-12.345,0"}) {
-        const auto look = look_at({"5", cell, "7"});
-        EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kText);
-        EXPECT_NE(look.ambiguity(DecimalSeparator::kUnknown).find(std::string("'") + cell + "' in line 3"),
+        const auto profile = profile_of({"5", cell, "7"});
+        EXPECT_EQ(profile.type(DecimalSeparator::kUnknown), CellType::kText);
+        EXPECT_NE(profile.ambiguity(DecimalSeparator::kUnknown)
+                      .find(std::string("'") + cell + "' in line 3"),
                   std::string::npos)
-            << look.ambiguity(DecimalSeparator::kUnknown);
+            << profile.ambiguity(DecimalSeparator::kUnknown);
     }
-    EXPECT_EQ(look_at({"12.34,5"}).ambiguity(DecimalSeparator::kUnknown), "");
+    EXPECT_EQ(profile_of({"12.34,5"}).ambiguity(DecimalSeparator::kUnknown), "");
 }
 
-TEST(ColumnProfile, PartsOfAColumnMakeTheWhole) {
-    auto look = look_at({"1", "2.5"});
-    look.add(look_at({"3"}));
-    EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kNumber);
-    look.add(look_at({"x"}));
-    EXPECT_EQ(look.type(DecimalSeparator::kUnknown), CellType::kText);
+TEST(ColumnProfile, MergesProfiles) {
+    auto profile = profile_of({"1", "2.5"});
+    profile.add(profile_of({"3"}));
+    EXPECT_EQ(profile.type(DecimalSeparator::kUnknown), CellType::kNumber);
+    profile.add(profile_of({"x"}));
+    EXPECT_EQ(profile.type(DecimalSeparator::kUnknown), CellType::kText);
 }
 
-TEST(ColumnProfile, TellsWhichCellKeepsNumbersFromBeingOnes) {
-    ColumnProfile look;
+TEST(ColumnProfile, NamesTheCellThatIsNotANumber) {
+    ColumnProfile profile;
     for (std::uint64_t line = 2; line < 40; ++line)
-        look.look(line == 17 ? "n/a" : "5", line);
-    EXPECT_EQ(look.ambiguity(DecimalSeparator::kUnknown), "'n/a' in line 17 is no number");
-    EXPECT_EQ(look_at({"red", "blue"}).ambiguity(DecimalSeparator::kUnknown), "");
+        profile.observe(line == 17 ? "n/a" : "5", line);
+    EXPECT_EQ(profile.ambiguity(DecimalSeparator::kUnknown), "'n/a' in line 17 is not a number");
+    EXPECT_EQ(profile_of({"red", "blue"}).ambiguity(DecimalSeparator::kUnknown), "");
 }
 
 TEST(CellText, IsWrittenAsJson) {
@@ -113,7 +114,7 @@ TEST(CellText, IsWrittenAsJson) {
     EXPECT_EQ(json("1.50", CellType::kNumber), "1.50");
 }
 
-TEST(VectorText, TakesListsAsProgramsSaveThem) {
+TEST(VectorText, AcceptsCommonNotations) {
     for (const auto* text : {"[0.5, -1, 2e-3]", "0.5 -1 2e-3", "[ 0.5 -1.\n 2e-3]", "0.5;-1;2e-3",
                              "0,5;-1;2e-3", "(0.5,-1,2e-3)"}) {
         std::string json;
@@ -124,14 +125,14 @@ TEST(VectorText, TakesListsAsProgramsSaveThem) {
     }
 }
 
-TEST(VectorText, NamesWhatIsNoNumber) {
+TEST(VectorText, NamesTheInvalidElement) {
     const auto error = [](const char* text) {
         std::string json;
         const auto count = append_vector(json, text);
         return count.ok() ? std::string() : count.error().message;
     };
-    EXPECT_EQ(error("[0.1, nan]"), "number 2 of the vector is 'nan'");
-    EXPECT_NE(error("[0.1 0.2 ... 0.9]").find("cut short"), std::string::npos);
+    EXPECT_EQ(error("[0.1, nan]"), "element 2 of the vector is not a number: 'nan'");
+    EXPECT_NE(error("[0.1 0.2 ... 0.9]").find("truncated"), std::string::npos);
     EXPECT_EQ(error("[]"), "the vector is empty");
     EXPECT_FALSE(is_vector("5"));
     EXPECT_TRUE(is_vector("[5, 6]"));

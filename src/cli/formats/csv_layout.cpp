@@ -10,14 +10,14 @@
 #include "cli/formats/cell_types.hpp"
 #include "cli/formats/csv_reader.hpp"
 #include "cli/formats/formula_escape.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/formats/point_json.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::size_t kRowsToLookAt = 200;
+constexpr std::size_t kSampleRows = 200;
 constexpr std::string_view kSeparators = ",;\t|";
 
 struct SampleRow {
@@ -30,20 +30,21 @@ struct SampleRow {
     }
 };
 
-/// The rows of a text's beginning that are not blank. Its last one may be cut: it is left out where
-/// others are there.
-std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool space_after_separator = false) {
-    bool given = false;
+/// Returns the first non-blank rows. The last row of a full sample may be truncated, so it is
+/// dropped if enough others remain.
+std::vector<SampleRow> sample_rows(std::string_view text, char separator,
+                                   bool space_after_separator = false) {
+    bool consumed = false;
     CsvReader reader(
         [&](std::string& out) -> Result<bool> {
-            if (std::exchange(given, true)) return false;
+            if (std::exchange(consumed, true)) return false;
             out = text;
             return true;
         },
         separator, space_after_separator);
     std::vector<SampleRow> rows;
     CsvRow row;
-    for (std::size_t errors = 0; rows.size() < kRowsToLookAt && errors < kRowsToLookAt;) {
+    for (std::size_t errors = 0; rows.size() < kSampleRows && errors < kSampleRows;) {
         const auto more = reader.next(row);
         if (!more.ok() && more.error().code != ErrorCode::kFormat) break;
         if (!more.ok()) {
@@ -53,15 +54,15 @@ std::vector<SampleRow> sample_rows(std::string_view text, char separator, bool s
         if (!*more) break;
         if (!row.blank()) rows.push_back({{row.cells().begin(), row.cells().end()}, row.line()});
     }
-    if (text.size() >= kLayoutSampleBytes && rows.size() > 2 && rows.size() < kRowsToLookAt)
+    if (text.size() >= kLayoutSampleBytes && rows.size() > 2 && rows.size() < kSampleRows)
         rows.pop_back();
     return rows;
 }
 
-/// How many cells most rows have.
+/// The most common number of cells per row.
 struct Width {
     std::size_t cells = 0;
-    double fraction = 0;  // of the rows
+    double fraction = 0;  // the fraction of rows that have this width
 };
 
 Width width_of_rows(const std::vector<SampleRow>& rows) {
@@ -76,8 +77,8 @@ Width width_of_rows(const std::vector<SampleRow>& rows) {
     return best;
 }
 
-/// The separator by which the rows agree most on how many cells they have. One column alone has
-/// none, and any will do.
+/// Picks the separator that gives the most consistent row width. For a file with a single column,
+/// any separator works.
 char find_separator(std::string_view text) {
     char best = ',';
     double best_score = 0;
@@ -86,7 +87,7 @@ char find_separator(std::string_view text) {
         if (rows.empty()) continue;
         const auto width = width_of_rows(rows);
         if (width.cells < 2) continue;
-        // A few more cells say little: commas in texts make them, too.
+        // The cell count only breaks ties, because commas inside text also add cells.
         const auto score =
             width.fraction + 0.01 * static_cast<double>(std::min<std::size_t>(width.cells, 10));
         if (score > best_score) {
@@ -97,13 +98,13 @@ char find_separator(std::string_view text) {
     return best;
 }
 
-/// Whether a blank stands behind every separator, but for cells in quotes.
-bool blanks_follow(std::string_view text, char separator) {
+/// Whether a space follows every separator, except before a quoted cell.
+bool has_space_after_separator(std::string_view text, char separator) {
     if (text.empty()) return false;
-    std::size_t looked = 0;
+    std::size_t checked = 0;
     bool found = false;
-    for (auto at = text.find(separator); at < text.size() - 1 && looked < kRowsToLookAt;
-         at = text.find(separator, at + 1), ++looked) {
+    for (auto at = text.find(separator); at < text.size() - 1 && checked < kSampleRows;
+         at = text.find(separator, at + 1), ++checked) {
         const char next = text[at + 1];
         if (next != ' ' && next != '"') return false;
         found = found || next == ' ';
@@ -111,8 +112,8 @@ bool blanks_follow(std::string_view text, char separator) {
     return found;
 }
 
-/// pandas names columns by their numbers where nobody else does.
-bool counts_up(const std::vector<std::string>& cells) {
+/// Whether the cells are 0, 1, 2, …, which are the default column names of pandas.
+bool is_pandas_default_header(const std::vector<std::string>& cells) {
     std::size_t next = 0;
     for (std::size_t i = 0; i < cells.size(); ++i) {
         if (i == 0 && cells[i].empty()) continue;
@@ -125,7 +126,7 @@ bool looks_like_data(const std::vector<std::string>& cells) {
     const bool named = std::any_of(cells.begin(), cells.end(), [](const std::string& cell) {
         return is_id_column(cell) || is_vector_column(cell);
     });
-    if (named || counts_up(cells)) return false;
+    if (named || is_pandas_default_header(cells)) return false;
     return std::any_of(cells.begin(), cells.end(), [](const std::string& cell) {
         return is_json_number(cell) || (cell.starts_with('[') && is_vector(cell));
     });
@@ -140,16 +141,16 @@ std::vector<std::string> names_of(const std::vector<std::string>& cells) {
                         ? fmt::format("column_{}", i + 1)
                         : cells[i].substr(begin, cells[i].find_last_not_of(" \t\r\n") - begin + 1);
         name = std::string(unescape_formula(name));
-        const auto plain = name;
-        for (int copy = 2; !taken.insert(name).second; ++copy)
-            name = fmt::format("{}_{}", plain, copy);
+        const auto base = name;
+        for (int suffix = 2; !taken.insert(name).second; ++suffix)
+            name = fmt::format("{}_{}", base, suffix);
         names.push_back(std::move(name));
     }
     return names;
 }
 
-/// Excel says in a first line of its own what parts the cells.
-std::optional<char> take_separator_line(std::string_view& text) {
+/// Excel declares the separator in a first line of the form `sep=;`.
+std::optional<char> declared_separator(std::string_view& text) {
     if (!text.starts_with("sep=") || text.size() < 6 || (text[5] != '\n' && text[5] != '\r'))
         return std::nullopt;
     return text[4];
@@ -159,11 +160,11 @@ std::optional<char> take_separator_line(std::string_view& text) {
 
 Result<CsvLayout> detect_layout(std::string_view beginning, const CsvHints& hints) {
     CsvLayout layout;
-    const auto told = take_separator_line(beginning);
-    layout.separator = hints.separator    ? *hints.separator
-                       : told.has_value() ? *told
-                                          : find_separator(beginning);
-    layout.space_after_separator = blanks_follow(beginning, layout.separator);
+    const auto declared = declared_separator(beginning);
+    layout.separator = hints.separator        ? *hints.separator
+                       : declared.has_value() ? *declared
+                                              : find_separator(beginning);
+    layout.space_after_separator = has_space_after_separator(beginning, layout.separator);
     const auto rows = sample_rows(beginning, layout.separator, layout.space_after_separator);
     if (!hints.columns.empty()) {
         layout.columns = names_of(hints.columns);
@@ -172,24 +173,26 @@ Result<CsvLayout> detect_layout(std::string_view beginning, const CsvHints& hint
     if (rows.empty()) return Error{ErrorCode::kBadInput, "the file has no rows"};
     const auto width = width_of_rows(rows);
     for (const auto& row : rows) {
-        const bool excel = told.has_value() && row.line == 1;
-        // A title fills one or two cells, also where the program wrote all separators.
+        const bool excel = declared.has_value() && row.line == 1;
+        // A title fills only one or two cells, even if its line has all the separators.
         if (excel || row.cells.size() != width.cells || row.filled() * 2 < width.cells) {
             if (!excel)
-                layout.skipped.push_back(truncate_to_width(fmt::format("{}", fmt::join(row.cells, " ")), 60));
+                layout.skipped.push_back(
+                    truncate_to_width(fmt::format("{}", fmt::join(row.cells, " ")), 60));
             continue;
         }
         if (looks_like_data(row.cells)) {
             return Error{ErrorCode::kBadInput,
-                         fmt::format("line {} should name the columns and looks like data; name "
-                                     "them with --columns a,b,c",
+                         fmt::format("line {} should be the header but looks like data; name the "
+                                     "columns with --columns a,b,c",
                                      row.line)};
         }
         layout.columns = names_of(row.cells);
         layout.header_line = row.line;
         return layout;
     }
-    return Error{ErrorCode::kBadInput, "no row names the columns; name them with --columns a,b,c"};
+    return Error{ErrorCode::kBadInput,
+                 "no header row found; name the columns with --columns a,b,c"};
 }
 
 }  // namespace qdrantd::cli

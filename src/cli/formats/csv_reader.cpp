@@ -9,7 +9,7 @@ namespace qdrantd::cli {
 
 namespace {
 
-/// Of one cell: a vector of 65,536 numbers takes a twentieth. A quote that nobody closes ends here.
+/// This bounds the effect of an unclosed quote. A vector of 65,536 dimensions needs 5 % of it.
 constexpr std::size_t kCellBytesMax = std::size_t{32} << 20;
 constexpr std::size_t kCellsMax = 100'000;
 constexpr char kQuote = '"';
@@ -56,7 +56,7 @@ void CsvReader::skip_line() {
     if (has_more()) static_cast<void>(take_end());
 }
 
-/// What ended a cell: a separator, a line end of any system, or the text.
+/// Consumes the end of a cell: a separator, a line ending or the end of the text.
 CsvReader::End CsvReader::take_end() {
     if (!has_more()) return End::kText;
     const char c = buffer_[at_++];
@@ -105,13 +105,14 @@ Result<CsvReader::End> CsvReader::read_cell(std::string& cell, Quotes& quotes) {
         if (has_more() && buffer_[at_] != separator_ && !ends_line(buffer_[at_])) {
             return Error{
                 ErrorCode::kFormat,
-                "text follows the closing quote of a cell; a quote inside is written twice"};
+                "text follows the closing quote of a cell; double any quote inside a cell"};
         }
     } else {
         read_plain(cell);
     }
     if (cell.size() > kCellBytesMax)
-        return Error{ErrorCode::kBadInput, fmt::format("line {} has a cell above 32 MiB", line_)};
+        return Error{ErrorCode::kBadInput,
+                     fmt::format("line {} has a cell larger than 32 MiB", line_)};
     return take_end();
 }
 

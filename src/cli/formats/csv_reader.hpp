@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Rows of a CSV file, whatever its size. How to use: next() until it gives false. Line ends are
-// those of any system; cells in quotes may hold them. Thread safety: none. Errors: kFormat for a
-// row that breaks the rules of quotes: next() goes on behind it; kBadInput where nothing can
-// follow.
+// A streaming CSV reader. It accepts LF, CRLF and CR line endings, also inside quoted cells.
+// How to use: call next() until it returns false.
+// Thread safety: not thread-safe.
+// Errors: kFormat for a row with invalid quoting, after which next() continues with the following
+// row; kBadInput if reading cannot continue.
 #pragma once
 
 #include <cstddef>
@@ -19,35 +20,38 @@
 
 namespace qdrantd::cli {
 
-/// Whether a cell stood in quotes: kNeeded where it could not do without, as with a comma in it.
+/// How a cell was quoted. kNeeded means that its content, such as a comma, required the quotes.
 enum class Quotes : std::uint8_t { kNone, kNeeded, kExplicit };
 
 class CsvRow {
   public:
     [[nodiscard]] std::span<const std::string> cells() const { return {cells_.data(), size_}; }
     [[nodiscard]] Quotes quotes(std::size_t cell) const { return quotes_[cell]; }
-    [[nodiscard]] std::uint64_t line() const { return line_; }  // where it begins, from 1
-    /// No cell has anything in it.
+    /// The row's first line, counted from 1.
+    [[nodiscard]] std::uint64_t line() const { return line_; }
+    /// Whether every cell is empty or whitespace.
     [[nodiscard]] bool blank() const;
 
   private:
     friend class CsvReader;
     std::string& next_cell();
 
-    std::vector<std::string> cells_;  // more than `size_`, for their memory
-    std::vector<Quotes> quotes_;      // as many
+    std::vector<std::string> cells_;  // may exceed `size_`, so that the strings are reused
+    std::vector<Quotes> quotes_;      // parallel to `cells_`
     std::size_t size_ = 0;
     std::uint64_t line_ = 0;
 };
 
-/// In a file of any separator.
+/// Whether the text needs quotes with any of the supported separators.
 bool needs_quotes(std::string_view text);
 
 class CsvReader {
   public:
-    /// `space_after_separator`: one stands behind each separator, and belongs to no cell.
+    /// If `space_after_separator` is set, spaces after a separator are not part of the cell.
     CsvReader(TextSource text, char separator, bool space_after_separator = false)
-        : text_(std::move(text)), separator_(separator), space_after_separator_(space_after_separator) {}
+        : text_(std::move(text)),
+          separator_(separator),
+          space_after_separator_(space_after_separator) {}
 
     Result<bool> next(CsvRow& row);
 
@@ -68,7 +72,7 @@ class CsvReader {
     std::size_t at_ = 0;
     std::uint64_t line_ = 1;
     bool ended_ = false;
-    std::optional<Error> failure_;  // of `text_`
+    std::optional<Error> failure_;  // an error returned by `text_`
 };
 
 }  // namespace qdrantd::cli

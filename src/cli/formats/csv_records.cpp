@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points from a table. It is read twice: once to see what each column holds, all the way down, and
-// once for the points.
+// Reads points from a CSV file in two passes. The first pass infers the column types from all rows,
+// and the second produces the points.
 #include "cli/formats/file_records.hpp"
 
 #include <algorithm>
@@ -13,74 +13,78 @@
 #include "cli/formats/csv_reader.hpp"
 #include "cli/formats/formula_escape.hpp"
 #include "cli/formats/json.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::size_t kNotThere = SIZE_MAX;
-/// Fewer numbered columns are as often four quarters of a year.
-constexpr std::size_t kNumbersOfAVectorMin = 16;
-constexpr std::uint64_t kRowsBetweenLooks = 1000;
+constexpr std::size_t kNoColumn = SIZE_MAX;
+/// Fewer numbered columns are more likely something else, such as the quarters of a year.
+constexpr std::size_t kVectorColumnsMin = 16;
+constexpr std::uint64_t kProgressIntervalRows = 1000;
 
-/// Which column is what.
+/// The role and the type of each column.
 struct Columns {
-    std::size_t id = kNotThere;
-    std::size_t vector = kNotThere;
-    std::vector<std::size_t> numbers;  // of a vector, one in each
-    std::size_t text = kNotThere;
+    std::size_t id = kNoColumn;
+    std::size_t vector = kNoColumn;
+    std::vector<std::size_t> dimensions;  // the vector's columns, one per dimension
+    std::size_t text = kNoColumn;
     std::vector<CellType> types;
-    std::vector<bool> skipped;      // of the payload
-    std::vector<bool> quoted;        // whose cells in quotes are text
-    std::vector<bool> like_numbers;  // of `quoted`: all cells are, and would be numbers without
+    std::vector<bool> skipped;       // not stored in the payload
+    std::vector<bool> quoted;        // quoted cells in these columns are text
+    std::vector<bool> like_numbers;  // every cell is quoted, but would be a number otherwise
 };
 
-/// What a column holds, by the quotes around it.
-struct QuotedLook {
-    ColumnProfile none, needed, meant;
-    bool any_meant = false;  // also an empty one
+/// The profiles of one column, by how its cells are quoted.
+struct QuotingProfile {
+    ColumnProfile none, needed, explicitly_quoted;
+    bool any_explicit = false;  // empty cells count too
 
-    void look(const std::string& cell, Quotes quotes, std::uint64_t line) {
-        any_meant = any_meant || quotes == Quotes::kExplicit;
-        auto& part = quotes == Quotes::kNone ? none : quotes == Quotes::kExplicit ? meant : needed;
-        part.look(cell, line);
+    void observe(const std::string& cell, Quotes quotes, std::uint64_t line) {
+        any_explicit = any_explicit || quotes == Quotes::kExplicit;
+        auto& part = quotes == Quotes::kNone       ? none
+                     : quotes == Quotes::kExplicit ? explicitly_quoted
+                                                   : needed;
+        part.observe(cell, line);
     }
 };
 
-/// How databases write that there is nothing, also between cells that are all in quotes.
+/// Databases write these words for NULL, and leave them unquoted even if they quote all else.
 bool is_null_word(std::string_view cell) {
     constexpr std::array<std::string_view, 7> kWords{"NULL", "null", "\\N", "NA",
                                                      "N/A",  "None", "nan"};
     return std::find(kWords.begin(), kWords.end(), cell) != kWords.end();
 }
 
-std::size_t place_of(const std::vector<std::string>& names, std::string_view name) {
+std::size_t column_index(const std::vector<std::string>& names, std::string_view name) {
     const auto found = std::find(names.begin(), names.end(), name);
-    return found == names.end() ? kNotThere : static_cast<std::size_t>(found - names.begin());
+    return found == names.end() ? kNoColumn : static_cast<std::size_t>(found - names.begin());
 }
 
-Result<std::size_t> asked_column(const CsvLayout& layout, const std::string& name) {
-    const auto place = place_of(layout.columns, name);
-    if (place != kNotThere) return place;
-    return Error{ErrorCode::kBadInput, fmt::format("no column '{}'; there are: {}", name,
+Result<std::size_t> require_column(const CsvLayout& layout, const std::string& name) {
+    const auto index = column_index(layout.columns, name);
+    if (index != kNoColumn) return index;
+    return Error{ErrorCode::kBadInput, fmt::format("no column '{}'; the columns are: {}", name,
                                                    fmt::join(layout.columns, ", "))};
 }
 
-/// `dim_0`, `dim_1` …: columns of one name, and numbers that count up.
-std::vector<std::size_t> numbered(const std::vector<std::string>& names, std::string_view prefix) {
-    std::vector<std::size_t> places;
+/// Finds the columns `dim_0`, `dim_1`, … that consist of `prefix` and consecutive numbers.
+std::vector<std::size_t> numbered_columns(const std::vector<std::string>& names,
+                                          std::string_view prefix) {
+    std::vector<std::size_t> indexes;
     for (const std::size_t first : {0U, 1U}) {
-        places.clear();
+        indexes.clear();
         for (;;) {
-            const auto place = place_of(names, fmt::format("{}{}", prefix, first + places.size()));
-            if (place == kNotThere) break;
-            places.push_back(place);
+            const auto index =
+                column_index(names, fmt::format("{}{}", prefix, first + indexes.size()));
+            if (index == kNoColumn) break;
+            indexes.push_back(index);
         }
-        if (!places.empty()) break;
+        if (!indexes.empty()) break;
     }
-    return places;
+    return indexes;
 }
 
 std::vector<std::size_t> find_numbered(const std::vector<std::string>& names) {
@@ -89,10 +93,10 @@ std::vector<std::size_t> find_numbered(const std::vector<std::string>& names) {
         prefixes.insert(name.substr(0, name.find_last_not_of("0123456789") + 1));
     std::vector<std::size_t> best;
     for (const auto& prefix : prefixes) {
-        auto places = numbered(names, prefix);
-        if (places.size() > best.size()) best = std::move(places);
+        auto indexes = numbered_columns(names, prefix);
+        if (indexes.size() > best.size()) best = std::move(indexes);
     }
-    if (best.size() < kNumbersOfAVectorMin) best.clear();
+    if (best.size() < kVectorColumnsMin) best.clear();
     return best;
 }
 
@@ -107,13 +111,14 @@ class CsvRecords : public RecordSource {
     Status start();
     Result<bool> next(Record& record) override;
     [[nodiscard]] double fraction() const override { return input_->fraction(); }
-    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return counts_ids_; }
+    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return uses_row_numbers_; }
 
   private:
     Status open();
-    Status look_at_columns();
-    Status choose(const std::vector<ColumnProfile>& looks, const std::string& first_vector);
-    void describe(const std::vector<ColumnProfile>& looks, DecimalSeparator mark) const;
+    Status profile_columns();
+    Status assign_roles(const std::vector<ColumnProfile>& profiles,
+                        const std::string& first_vector);
+    void describe(const std::vector<ColumnProfile>& profiles, DecimalSeparator decimal) const;
     Result<bool> next_row();
     Status make_point(Record& record);
     Result<std::string> vector_of_row() const;
@@ -121,9 +126,9 @@ class CsvRecords : public RecordSource {
     std::string path_;
     std::string name_;  // for messages
     InputHints hints_;
-    NpyFile vectors_;  // without a reader: they are in the table
+    NpyFile vectors_;  // has no reader if the vectors are in the CSV file
     std::string vector_of_row_;
-    bool counts_ids_ = false;
+    bool uses_row_numbers_ = false;
     std::shared_ptr<InputFile> input_;
     std::shared_ptr<TextInput> text_;
     CsvLayout layout_;
@@ -133,7 +138,7 @@ class CsvRecords : public RecordSource {
     std::uint64_t record_ = 0;
 };
 
-/// From the top, with the layout known or found.
+/// Opens the file at its start, and detects the layout on the first call.
 Status CsvRecords::open() {
     QD_ASSIGN(auto text, open_text(path_, hints_.encoding));
     input_ = text.input;
@@ -155,7 +160,7 @@ Status CsvRecords::open() {
     return {};
 }
 
-/// The next one below the header that has anything in it.
+/// Reads the next non-blank row below the header.
 Result<bool> CsvRecords::next_row() {
     for (;;) {
         QD_ASSIGN(const bool more, reader_->next(row_));
@@ -164,13 +169,13 @@ Result<bool> CsvRecords::next_row() {
     }
 }
 
-Status CsvRecords::look_at_columns() {
-    std::vector<QuotedLook> columns(layout_.columns.size());
+Status CsvRecords::profile_columns() {
+    std::vector<QuotingProfile> columns(layout_.columns.size());
     std::string first_vector;
-    bool some_without = false;
-    Progress progress("rows looked at");
+    bool any_unquoted = false;
+    Progress progress("rows analyzed");
     for (std::uint64_t rows = 0;; ++rows) {
-        if (rows % kRowsBetweenLooks == 0) progress.show(rows, 0, input_->fraction());
+        if (rows % kProgressIntervalRows == 0) progress.show(rows, 0, input_->fraction());
         const auto more = next_row();
         if (!more.ok() && more.error().code == ErrorCode::kFormat) continue;
         QD_TRY(more);
@@ -181,105 +186,110 @@ Status CsvRecords::look_at_columns() {
                 is_vector(cells[i]))
                 first_vector = layout_.columns[i];
             const auto quotes = row_.quotes(i);
-            columns[i].look(cells[i], quotes, row_.line());
-            some_without = some_without || (quotes == Quotes::kNone && !cells[i].empty() &&
+            columns[i].observe(cells[i], quotes, row_.line());
+            any_unquoted = any_unquoted || (quotes == Quotes::kNone && !cells[i].empty() &&
                                             !is_null_word(cells[i]));
         }
     }
-    std::vector<ColumnProfile> looks;
+    std::vector<ColumnProfile> profiles;
     for (auto& column : columns) {
-        // Where all cells are in quotes these say nothing; where some are that need none, they are
-        // those of text.
-        const bool text = some_without && column.any_meant;
+        // Quotes carry no information if every cell has them. Otherwise, quotes that the content
+        // does not require mark a cell as text.
+        const bool text = any_unquoted && column.any_explicit;
         columns_.quoted.push_back(text);
-        columns_.like_numbers.push_back(text && column.none.empty() && !column.meant.empty() &&
-                                        column.meant.type(hints_.decimal) != CellType::kText);
+        columns_.like_numbers.push_back(
+            text && column.none.empty() && !column.explicitly_quoted.empty() &&
+            column.explicitly_quoted.type(hints_.decimal) != CellType::kText);
         if (!text) {
             column.none.add(column.needed);
-            column.none.add(column.meant);
+            column.none.add(column.explicitly_quoted);
         }
-        looks.push_back(std::move(column.none));
+        profiles.push_back(std::move(column.none));
     }
-    return choose(looks, first_vector);
+    return assign_roles(profiles, first_vector);
 }
 
-Status CsvRecords::choose(const std::vector<ColumnProfile>& looks, const std::string& first_vector) {
+Status CsvRecords::assign_roles(const std::vector<ColumnProfile>& profiles,
+                                const std::string& first_vector) {
     const auto& names = layout_.columns;
-    auto mark = hints_.decimal;
-    if (mark == DecimalSeparator::kUnknown &&
-        std::any_of(looks.begin(), looks.end(),
-                    [](const auto& look) { return look.has_decimal_comma(); }))
-        mark = DecimalSeparator::kCommaDetected;
-    for (const auto& look : looks)
-        columns_.types.push_back(look.type(mark));
+    auto decimal = hints_.decimal;
+    if (decimal == DecimalSeparator::kUnknown &&
+        std::any_of(profiles.begin(), profiles.end(),
+                    [](const auto& profile) { return profile.has_decimal_comma(); }))
+        decimal = DecimalSeparator::kCommaDetected;
+    for (const auto& profile : profiles)
+        columns_.types.push_back(profile.type(decimal));
     columns_.skipped.assign(names.size(), false);
 
     if (!hints_.id.empty()) {
-        QD_ASSIGN(columns_.id, asked_column(layout_, hints_.id));
+        QD_ASSIGN(columns_.id, require_column(layout_, hints_.id));
     } else {
         const auto found = std::find_if(names.begin(), names.end(), is_id_column);
         if (found != names.end()) columns_.id = static_cast<std::size_t>(found - names.begin());
     }
     if (vectors_.reader) {
-        counts_ids_ = columns_.id == kNotThere && !hints_.first_id;
-        if (counts_ids_) hints_.first_id = 0;
+        uses_row_numbers_ = columns_.id == kNoColumn && !hints_.first_id;
+        if (uses_row_numbers_) hints_.first_id = 0;
     } else if (!hints_.text.empty()) {
-        QD_ASSIGN(columns_.text, asked_column(layout_, hints_.text));
+        QD_ASSIGN(columns_.text, require_column(layout_, hints_.text));
     } else if (hints_.vector.ends_with('*')) {
-        columns_.numbers =
-            numbered(names, std::string_view(hints_.vector).substr(0, hints_.vector.size() - 1));
+        columns_.dimensions = numbered_columns(
+            names, std::string_view(hints_.vector).substr(0, hints_.vector.size() - 1));
     } else if (!hints_.vector.empty()) {
-        QD_ASSIGN(columns_.vector, asked_column(layout_, hints_.vector));
+        QD_ASSIGN(columns_.vector, require_column(layout_, hints_.vector));
     } else {
         const auto found = std::find_if(names.begin(), names.end(), is_vector_column);
         if (found != names.end()) {
             columns_.vector = static_cast<std::size_t>(found - names.begin());
         } else if (!first_vector.empty()) {
-            columns_.vector = place_of(names, first_vector);
+            columns_.vector = column_index(names, first_vector);
         } else {
-            columns_.numbers = find_numbered(names);
+            columns_.dimensions = find_numbered(names);
         }
     }
-    if (columns_.vector == kNotThere && columns_.text == kNotThere && columns_.numbers.empty() &&
+    if (columns_.vector == kNoColumn && columns_.text == kNoColumn && columns_.dimensions.empty() &&
         !vectors_.reader) {
-        return Error{ErrorCode::kBadInput,
-                     fmt::format("no column of vectors; name one with --vector (several: "
-                                 "'dim_*'), or with --text for a model to read. There are: {}",
-                                 fmt::join(names, ", "))};
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format("no vector column found; select one with --vector ('dim_*' for several), "
+                        "or use --text to embed a text column. The columns are: {}",
+                        fmt::join(names, ", "))};
     }
-    if (columns_.vector != kNotThere) columns_.skipped[columns_.vector] = true;
-    for (const auto place : columns_.numbers)
-        columns_.skipped[place] = true;
-    describe(looks, mark);
+    if (columns_.vector != kNoColumn) columns_.skipped[columns_.vector] = true;
+    for (const auto index : columns_.dimensions)
+        columns_.skipped[index] = true;
+    describe(profiles, decimal);
     return {};
 }
 
-void CsvRecords::describe(const std::vector<ColumnProfile>& looks, DecimalSeparator mark) const {
+void CsvRecords::describe(const std::vector<ColumnProfile>& profiles,
+                          DecimalSeparator decimal) const {
     for (const auto& line : layout_.skipped)
-        note(fmt::format("{}: left out above the header: {}", name_, line));
+        note(fmt::format("{}: skipped a line above the header: {}", name_, line));
     std::vector<std::string> columns;
-    for (std::size_t i = 0; i < looks.size(); ++i) {
+    for (std::size_t i = 0; i < profiles.size(); ++i) {
         const auto& name = layout_.columns[i];
         if (i == columns_.id) {
             columns.push_back(fmt::format("{} (id)", name));
         } else if (i == columns_.vector) {
             columns.push_back(fmt::format("{} (vector)", name));
-        } else if (!columns_.skipped[i] && (columns_.quoted[i] || !looks[i].empty())) {
+        } else if (!columns_.skipped[i] && (columns_.quoted[i] || !profiles[i].empty())) {
             const bool mixed = columns_.quoted[i] && columns_.types[i] != CellType::kText;
             columns.push_back(fmt::format("{} ({}{})", name, cell_type_name(columns_.types[i]),
-                                          mixed ? ", text where in quotes" : ""));
+                                          mixed ? ", text where quoted" : ""));
         }
     }
-    if (!columns_.numbers.empty()) {
+    if (!columns_.dimensions.empty()) {
         columns.push_back(fmt::format("{} to {} (vector)",
-                                      layout_.columns[columns_.numbers.front()],
-                                      layout_.columns[columns_.numbers.back()]));
+                                      layout_.columns[columns_.dimensions.front()],
+                                      layout_.columns[columns_.dimensions.back()]));
     }
     note(fmt::format("{}: {}", name_, fmt::join(columns, ", ")));
-    for (std::size_t i = 0; i < looks.size(); ++i) {
+    for (std::size_t i = 0; i < profiles.size(); ++i) {
         if (columns_.skipped[i] || i == columns_.id) continue;
-        const auto ambiguity = columns_.like_numbers[i] ? "it stands in quotes, which others do not"
-                                                    : looks[i].ambiguity(mark);
+        const auto ambiguity = columns_.like_numbers[i]
+                                   ? "its values are quoted, unlike those of other columns"
+                                   : profiles[i].ambiguity(decimal);
         if (!ambiguity.empty())
             note(fmt::format("{}: {} stays text: {}", name_, layout_.columns[i], ambiguity));
     }
@@ -287,10 +297,10 @@ void CsvRecords::describe(const std::vector<ColumnProfile>& looks, DecimalSepara
 
 Status CsvRecords::start() {
     QD_TRY(open());
-    QD_TRY(look_at_columns());
+    QD_TRY(profile_columns());
     const auto encoding = text_->encoding();
     if (!encoding.empty() && encoding != "UTF-8" && hints_.encoding.empty())
-        note(fmt::format("{}: read as {}; --encoding names another", name_, encoding));
+        note(fmt::format("{}: read as {}; use --encoding to override", name_, encoding));
     return open();
 }
 
@@ -298,12 +308,12 @@ Result<std::string> CsvRecords::vector_of_row() const {
     const auto cells = row_.cells();
     std::string json;
     if (vectors_.reader) return vector_of_row_;
-    if (columns_.text != kNotThere)
+    if (columns_.text != kNoColumn)
         return document_json(unescape_formula(cells[columns_.text]), hints_.model);
-    if (columns_.vector != kNotThere) {
+    if (columns_.vector != kNoColumn) {
         const auto& cell = cells[columns_.vector];
         const auto begin = cell.find_first_not_of(" \t\r\n");
-        // Named, sparse and several vectors, as `export` writes them.
+        // `export` writes named vectors, sparse vectors and multivectors as JSON.
         if (begin != std::string::npos && (cell[begin] == '{' || cell.compare(begin, 2, "[[") == 0))
             return cell;
         const auto count = append_vector(json, cell);
@@ -312,18 +322,18 @@ Result<std::string> CsvRecords::vector_of_row() const {
                                                          count.error().message)};
         return json;
     }
-    for (const auto place : columns_.numbers) {
-        std::string cell(cells[place]);
+    for (const auto index : columns_.dimensions) {
+        std::string cell(cells[index]);
         std::replace(cell.begin(), cell.end(), ',', '.');
-        std::string one;
-        const auto count = append_vector(one, cell);
+        std::string element;
+        const auto count = append_vector(element, cell);
         if (!count.ok() || *count != 1) {
             return Error{ErrorCode::kFormat,
-                         fmt::format("{}: '{}' is no number", layout_.columns[place],
-                                     truncate_to_width(cells[place], 40))};
+                         fmt::format("{}: '{}' is not a number", layout_.columns[index],
+                                     truncate_to_width(cells[index], 40))};
         }
         json += json.empty() ? "[" : ",";
-        json += std::string_view(one).substr(1, one.size() - 2);
+        json += std::string_view(element).substr(1, element.size() - 2);
     }
     return json + "]";
 }
@@ -337,36 +347,37 @@ Status CsvRecords::make_point(Record& record) {
     if (cells.size() > names.size() &&
         !std::all_of(cells.begin() + static_cast<std::ptrdiff_t>(names.size()), cells.end(),
                      blank)) {
-        return Error{ErrorCode::kFormat, fmt::format("the row has {} cells, and the header {}",
+        return Error{ErrorCode::kFormat, fmt::format("the row has {} cells, but the header has {}",
                                                      cells.size(), names.size())};
     }
     if (cells.size() < names.size()) {
-        return Error{ErrorCode::kFormat, fmt::format("the row has only {}, and the header {}",
-                                                     pluralize(cells.size(), "cell"), names.size())};
+        return Error{ErrorCode::kFormat,
+                     fmt::format("the row has only {}, but the header has {}",
+                                 pluralize(cells.size(), "cell"), names.size())};
     }
     QD_ASSIGN(const auto vector, vector_of_row());
-    ImportedId name;
-    if (columns_.id == kNotThere) {
+    ImportedId id;
+    if (columns_.id == kNoColumn) {
         std::string content;
         for (const auto& cell : cells)
             content += json_string(cell);
-        name = record_id(content, record_, hints_);
+        id = record_id(content, record_, hints_);
     } else {
         const auto& cell = cells[columns_.id];
         if (blank(cell))
             return Error{ErrorCode::kFormat,
-                         fmt::format("{}: the id is missing", names[columns_.id])};
+                         fmt::format("{}: the ID is missing", names[columns_.id])};
         const auto begin = cell.find_first_not_of(" \t\r\n");
-        name = imported_id(
+        id = imported_id(
             std::string_view(cell).substr(begin, cell.find_last_not_of(" \t\r\n") - begin + 1));
     }
-    PointJsonBuilder point(record.json, name.json);
+    PointJsonBuilder point(record.json, id.json);
     point.vector(vector,
-                 vector.starts_with('{') && columns_.text == kNotThere ? "" : hints_.vector_name);
+                 vector.starts_with('{') && columns_.text == kNoColumn ? "" : hints_.vector_name);
     std::string json;
     for (std::size_t i = 0; i < names.size(); ++i) {
         const bool text = columns_.quoted[i] && row_.quotes(i) != Quotes::kNone;
-        if (columns_.skipped[i] || (blank(cells[i]) && !text) || (i == columns_.id && !name.made))
+        if (columns_.skipped[i] || (blank(cells[i]) && !text) || (i == columns_.id && !id.derived))
             continue;
         json.clear();
         append_cell(json, unescape_formula(cells[i]),
@@ -385,18 +396,18 @@ Result<bool> CsvRecords::next(Record& record) {
     if (vectors_.reader) {
         auto row = vectors_.reader->next(vector_of_row_);
         if (!row.ok()) {
-            ++record_;  // ids go by the rows of the array
+            ++record_;  // IDs follow the row numbers of the array
             return row;
         }
         if (*row != (!more.ok() || *more))
             return Error{ErrorCode::kBadInput,
-                         "the table and the array of vectors differ in length"};
+                         "the CSV file and the vector array have different numbers of rows"};
     }
     if (!more.ok()) ++record_;
     if (!more.ok() || !*more) return more;
-    const auto made = make_point(record);
+    const auto status = make_point(record);
     ++record_;
-    if (!made.ok()) return made.error();
+    if (!status.ok()) return status.error();
     return true;
 }
 

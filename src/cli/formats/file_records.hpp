@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The kinds of files that points are read from. Thread safety and errors: as of RecordSource.
+// The RecordSource implementations for each file format.
+// Thread safety and errors: see RecordSource.
 #pragma once
 
 #include <cstdint>
@@ -7,14 +8,14 @@
 #include <string>
 
 #include "cli/formats/npy_file.hpp"
-#include "cli/io/input_file.hpp"
 #include "cli/formats/point_json.hpp"
 #include "cli/formats/record_source.hpp"
+#include "cli/io/input_file.hpp"
 
 namespace qdrantd::cli {
 
 struct TextFile {
-    std::shared_ptr<InputFile> input;  // which `text` reads
+    std::shared_ptr<InputFile> input;  // the file that `text` reads
     TextInput text;
 };
 Result<TextFile> open_text(const std::string& path, const std::string& encoding);
@@ -24,17 +25,16 @@ struct NpyFile {
     std::shared_ptr<NpyReader> reader;
 };
 
-/// The id of a record whose file gives none: its number where the hints say so, else made from what
-/// it holds, so that a record that comes again is the same point.
+/// Returns the ID for a record that has none. With `first_id` it is sequential. Otherwise it is
+/// derived from the content, so that importing the same record again updates the same point.
 ImportedId record_id(std::string_view content, std::uint64_t record, const InputHints& hints);
 
-/// `vectors`: where they are in a file of their own, in the same order.
+/// `vectors` is set if the vectors are in a separate file, in the same order.
 Result<std::unique_ptr<RecordSource>> json_records(TextFile file, const InputHints& hints,
                                                    NpyFile vectors = {});
-/// Reads the file twice: what its columns hold is known only at its end. `name`: for messages.
+/// Reads the file twice, because column types depend on all rows. `name` is used in messages.
 Result<std::unique_ptr<RecordSource>> csv_records(const std::string& path, const std::string& name,
-                                                  const InputHints& hints,
-                                                  NpyFile vectors = {});
+                                                  const InputHints& hints, NpyFile vectors = {});
 std::unique_ptr<RecordSource> npy_records(NpyFile file, const InputHints& hints);
 
 }  // namespace qdrantd::cli

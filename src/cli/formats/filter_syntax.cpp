@@ -22,25 +22,25 @@ struct Value {
 };
 
 struct Condition {
-    std::string key, sign;
+    std::string key, op;
     std::vector<Value> values;
 };
 
-struct Sign {
+struct Operator {
     std::string_view text, range;
 };
-// Longer ones first.
-constexpr std::array<Sign, 6> kSigns{
+// Longer operators come first, so that `>=` is not parsed as `>`.
+constexpr std::array<Operator, 6> kOperators{
     {{"!=", ""}, {">=", "gte"}, {"<=", "lte"}, {"=", ""}, {">", "gt"}, {"<", "lt"}}};
 
-std::string_view range_word(std::string_view sign) {
-    for (const auto& known : kSigns) {
-        if (known.text == sign) return known.range;
+std::string_view range_key(std::string_view op) {
+    for (const auto& known : kOperators) {
+        if (known.text == op) return known.range;
     }
     return {};
 }
 
-/// Takes one value off the front: up to a blank or a comma, or all in quotes.
+/// Consumes one value, which is either quoted or ends at whitespace or a comma.
 Result<Value> take_value(std::string_view& rest) {
     if (rest.empty() || (rest.front() != '"' && rest.front() != '\'')) {
         const auto end = std::min(rest.find_first_of(" \t\r\n,"), rest.size());
@@ -50,7 +50,7 @@ Result<Value> take_value(std::string_view& rest) {
     }
     const auto end = rest.find(rest.front(), 1);
     if (end == std::string_view::npos)
-        return Error{ErrorCode::kBadInput, fmt::format("the quote of {} is never closed", rest)};
+        return Error{ErrorCode::kBadInput, fmt::format("the quote in {} is never closed", rest)};
     Value value{std::string(rest.substr(1, end - 1)), true};
     rest.remove_prefix(end + 1);
     return value;
@@ -58,28 +58,29 @@ Result<Value> take_value(std::string_view& rest) {
 
 Result<Condition> take_condition(std::string_view& rest) {
     const auto at = rest.find_first_of("=<>!");
-    const auto blank = rest.find_first_of(kBlanks);
+    const auto space = rest.find_first_of(kBlanks);
     Condition condition;
-    if (at != std::string_view::npos && at < blank) {
-        for (const auto& known : kSigns) {
+    if (at != std::string_view::npos && at < space) {
+        for (const auto& known : kOperators) {
             if (rest.substr(at).starts_with(known.text)) {
-                condition.sign = known.text;
+                condition.op = known.text;
                 break;
             }
         }
     }
-    if (condition.sign.empty() || at == 0) {
-        return Error{ErrorCode::kBadInput,
-                     fmt::format("'{}' is no condition: write city=Berlin, year>=2020 or tag!=old",
-                                 rest.substr(0, blank))};
+    if (condition.op.empty() || at == 0) {
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format("'{}' is not a condition; examples: city=Berlin, year>=2020, tag!=old",
+                        rest.substr(0, space))};
     }
     condition.key = rest.substr(0, at);
-    rest.remove_prefix(at + condition.sign.size());
+    rest.remove_prefix(at + condition.op.size());
     for (;;) {
         QD_ASSIGN(auto value, take_value(rest));
         if (value.text.empty() && !value.quoted) {
             return Error{ErrorCode::kBadInput,
-                         fmt::format("{}{} has no value", condition.key, condition.sign)};
+                         fmt::format("{}{} has no value", condition.key, condition.op)};
         }
         condition.values.push_back(std::move(value));
         if (!rest.starts_with(',')) return condition;
@@ -103,35 +104,37 @@ std::string with_key(const Condition& condition, std::string_view kind, const st
     return JsonObjectBuilder().add("key", condition.key).add_json(kind, body).done();
 }
 
-/// `=` and `!=` of one value or several.
+/// Converts `=` or `!=` with one or more values.
 std::string equal_json(const Condition& condition) {
     const auto& first = condition.values.front();
     if (condition.values.size() > 1) {
-        std::vector<std::string> all;
+        std::vector<std::string> alternatives;
         for (const auto& value : condition.values)
-            all.push_back(match_of(value));
-        return with_key(condition, "match", JsonObjectBuilder().add_json("any", json_array(all)).done());
+            alternatives.push_back(match_of(value));
+        return with_key(condition, "match",
+                        JsonObjectBuilder().add_json("any", json_array(alternatives)).done());
     }
-    // The API matches no decimals: they are a range of one number.
+    // The API cannot match floats, so use a range that contains only this value.
     if (!first.quoted && is_json_number(first.text) && !is_integer(first.text)) {
         return with_key(
             condition, "range",
             JsonObjectBuilder().add_json("gte", first.text).add_json("lte", first.text).done());
     }
-    return with_key(condition, "match", JsonObjectBuilder().add_json("value", match_of(first)).done());
+    return with_key(condition, "match",
+                    JsonObjectBuilder().add_json("value", match_of(first)).done());
 }
 
 Result<std::string> range_json(const Condition& condition) {
     const auto& value = condition.values.front();
     if (condition.values.size() > 1) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("{}{} takes one value", condition.key, condition.sign)};
+                     fmt::format("{}{} takes one value", condition.key, condition.op)};
     }
-    // What is no number is a time, and the server says if it is none.
+    // Anything but a number is sent as a datetime, which the server validates.
     const auto text =
         !value.quoted && is_json_number(value.text) ? value.text : json_string(value.text);
     return with_key(condition, "range",
-                    JsonObjectBuilder().add_json(range_word(condition.sign), text).done());
+                    JsonObjectBuilder().add_json(range_key(condition.op), text).done());
 }
 
 }  // namespace
@@ -142,21 +145,21 @@ Result<std::string> filter_json(std::string_view text) {
         const auto parsed = Json::parse(rest);
         if (parsed.ok()) return std::string(rest);
         return Error{ErrorCode::kBadInput,
-                     fmt::format("the filter is no JSON: {}", parsed.error().message)};
+                     fmt::format("the filter is not valid JSON: {}", parsed.error().message)};
     }
     std::vector<std::string> must;
     std::vector<std::string> must_not;
     while (!rest.empty()) {
         QD_ASSIGN(const auto condition, take_condition(rest));
-        if (condition.sign == "=" || condition.sign == "!=") {
-            (condition.sign == "=" ? must : must_not).push_back(equal_json(condition));
+        if (condition.op == "=" || condition.op == "!=") {
+            (condition.op == "=" ? must : must_not).push_back(equal_json(condition));
         } else {
             QD_ASSIGN(auto range, range_json(condition));
             must.push_back(std::move(range));
         }
         const auto next = rest.find_first_not_of(kBlanks);
         if (next == 0)
-            return Error{ErrorCode::kBadInput, fmt::format("a blank is missing before '{}'", rest)};
+            return Error{ErrorCode::kBadInput, fmt::format("a space is missing before '{}'", rest)};
         rest.remove_prefix(std::min(next, rest.size()));
     }
     JsonObjectBuilder filter;

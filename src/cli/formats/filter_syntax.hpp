@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Filters as people type them: `city=Berlin year>=2020 tag!=old`. Thread safety: pure functions.
-// Errors: kBadInput, naming the condition.
+// The shorthand syntax for filters: `city=Berlin year>=2020 tag!=old`.
+// Thread safety: pure functions.
+// Errors: kBadInput, which names the invalid condition.
 #pragma once
 
 #include <string>
@@ -10,9 +11,9 @@
 
 namespace qdrantd::cli {
 
-/// The filter of the API as JSON. Text that begins with `{` is one already. Conditions are parted
-/// by blanks, and all must hold; values with blanks stand in quotes, several ones for `=` are
-/// parted by commas. A value that looks like a number or `true` is one; in quotes it is text.
+/// Converts the shorthand to a JSON filter. Text that begins with `{` is passed through. Conditions
+/// are separated by whitespace, and all must match. Values with spaces must be quoted, and commas
+/// separate alternatives for `=`. An unquoted number or boolean keeps its type.
 Result<std::string> filter_json(std::string_view text);
 
 }  // namespace qdrantd::cli

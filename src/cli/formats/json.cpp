@@ -22,21 +22,21 @@ Json Json::operator[](std::string_view key) const {
 }
 
 std::vector<Json> Json::items() const {
-    std::vector<Json> all;
+    std::vector<Json> result;
     simdjson::dom::array list;
-    if (owner_ == nullptr || element_.get(list) != simdjson::SUCCESS) return all;
+    if (owner_ == nullptr || element_.get(list) != simdjson::SUCCESS) return result;
     for (const auto element : list)
-        all.push_back(Json(owner_, element));
-    return all;
+        result.push_back(Json(owner_, element));
+    return result;
 }
 
 std::vector<std::pair<std::string, Json>> Json::members() const {
-    std::vector<std::pair<std::string, Json>> all;
+    std::vector<std::pair<std::string, Json>> result;
     simdjson::dom::object object;
-    if (owner_ == nullptr || element_.get(object) != simdjson::SUCCESS) return all;
+    if (owner_ == nullptr || element_.get(object) != simdjson::SUCCESS) return result;
     for (const auto member : object)
-        all.emplace_back(std::string(member.key), Json(owner_, member.value));
-    return all;
+        result.emplace_back(std::string(member.key), Json(owner_, member.value));
+    return result;
 }
 
 bool Json::given() const { return owner_ != nullptr && !element_.is_null(); }
@@ -44,27 +44,27 @@ bool Json::is_object() const { return owner_ != nullptr && element_.is_object();
 bool Json::is_array() const { return owner_ != nullptr && element_.is_array(); }
 bool Json::is_string() const { return owner_ != nullptr && element_.is_string(); }
 
-std::string Json::text(std::string_view otherwise) const {
+std::string Json::text(std::string_view fallback) const {
     std::string_view value;
-    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) value = otherwise;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) value = fallback;
     return std::string(value);
 }
 
-std::int64_t Json::integer(std::int64_t otherwise) const {
+std::int64_t Json::integer(std::int64_t fallback) const {
     std::int64_t value = 0;
-    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return otherwise;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return fallback;
     return value;
 }
 
-double Json::number(double otherwise) const {
+double Json::number(double fallback) const {
     double value = 0;
-    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return otherwise;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return fallback;
     return value;
 }
 
-bool Json::boolean(bool otherwise) const {
+bool Json::boolean(bool fallback) const {
     bool value = false;
-    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return otherwise;
+    if (owner_ == nullptr || element_.get(value) != simdjson::SUCCESS) return fallback;
     return value;
 }
 

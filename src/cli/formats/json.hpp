@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON as commands read and write it. How to use: `answer["result"]["count"].integer()`; what is
-// absent, or of another type, reads as the given default. Thread safety: values; a document is only
-// read once parsed. Errors: parse() gives kFormat.
+// JSON reading and writing for the commands.
+// How to use: `response["result"]["count"].integer()`. A value that is absent or has another type
+// reads as the given default.
+// Thread safety: value types; a parsed document is immutable.
+// Errors: parse() returns kFormat.
 #pragma once
 
 #include <cstdint>
@@ -24,21 +26,21 @@ class Json {
     static Result<Json> parse(std::string_view text);
 
     [[nodiscard]] Json operator[](std::string_view key) const;
-    /// Of an array; of anything else none.
+    /// Returns the elements of an array, or an empty list for any other value.
     [[nodiscard]] std::vector<Json> items() const;
-    /// Of an object; of anything else none.
+    /// Returns the members of an object, or an empty list for any other value.
     [[nodiscard]] std::vector<std::pair<std::string, Json>> members() const;
 
-    /// Neither absent nor null.
+    /// Whether the value is present and not null.
     [[nodiscard]] bool given() const;
     [[nodiscard]] bool is_object() const;
     [[nodiscard]] bool is_array() const;
     [[nodiscard]] bool is_string() const;
-    [[nodiscard]] std::string text(std::string_view otherwise = {}) const;
-    [[nodiscard]] std::int64_t integer(std::int64_t otherwise = 0) const;
-    [[nodiscard]] double number(double otherwise = 0) const;
-    [[nodiscard]] bool boolean(bool otherwise = false) const;
-    /// Minified; `null` for what is absent.
+    [[nodiscard]] std::string text(std::string_view fallback = {}) const;
+    [[nodiscard]] std::int64_t integer(std::int64_t fallback = 0) const;
+    [[nodiscard]] double number(double fallback = 0) const;
+    [[nodiscard]] bool boolean(bool fallback = false) const;
+    /// Returns minified JSON, or `null` if the value is absent.
     [[nodiscard]] std::string dump() const;
 
   private:
@@ -46,7 +48,7 @@ class Json {
     Json(std::shared_ptr<const simdjson::dom::parser> owner, Element element)
         : owner_(std::move(owner)), element_(element) {}
 
-    std::shared_ptr<const simdjson::dom::parser> owner_;  // null: absent
+    std::shared_ptr<const simdjson::dom::parser> owner_;  // null if the value is absent
     Element element_;
 };
 
@@ -60,12 +62,14 @@ class JsonObjectBuilder {
     }
     JsonObjectBuilder& add(std::string_view key, std::uint64_t value);
     JsonObjectBuilder& add(std::string_view key, std::int64_t value);
-    JsonObjectBuilder& add(std::string_view key, int value) { return add(key, std::int64_t{value}); }
+    JsonObjectBuilder& add(std::string_view key, int value) {
+        return add(key, std::int64_t{value});
+    }
     JsonObjectBuilder& add(std::string_view key, double value);
     JsonObjectBuilder& add(std::string_view key, bool value) {
         return add_json(key, value ? "true" : "false");
     }
-    /// `json` as it is.
+    /// Adds `json` verbatim.
     JsonObjectBuilder& add_json(std::string_view key, std::string_view json);
     std::string done();
 
@@ -76,9 +80,9 @@ class JsonObjectBuilder {
     bool first_ = true;
 };
 
-/// A JSON string, with its quotes.
+/// Returns `text` as a quoted and escaped JSON string.
 std::string json_string(std::string_view text);
-/// `[a,b]` of JSON texts.
+/// Joins serialized JSON values into an array.
 std::string json_array(const std::vector<std::string>& values);
 
 }  // namespace qdrantd::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points from JSON: an object a line, or one list of all, on as many lines as it has.
+// Reads points from JSON Lines, from concatenated multi-line objects, or from one JSON array.
 #include "cli/formats/file_records.hpp"
 
 #include <algorithm>
@@ -9,19 +9,19 @@
 #include <simdjson.h>
 
 #include "cli/formats/json.hpp"
-#include "cli/io/text_format.hpp"
 #include "cli/formats/point_json.hpp"
 #include "cli/formats/raw_json.hpp"
 #include "cli/io/terminal.hpp"
+#include "cli/io/text_format.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
 constexpr std::size_t kObjectBytesMax = std::size_t{64} << 20;
-constexpr std::string_view kWhite = " \t\r\n";
+constexpr std::string_view kWhitespace = " \t\r\n";
 
-/// Where the object that begins at `at` ends; nothing: behind the text.
+/// Returns the end of the object that starts at `at`, or nullopt if the text ends first.
 std::optional<std::size_t> end_of_object(std::string_view text, std::size_t at) {
     std::size_t depth = 0;
     bool in_string = false;
@@ -41,13 +41,13 @@ std::optional<std::size_t> end_of_object(std::string_view text, std::size_t at) 
     return std::nullopt;
 }
 
-std::string_view without_white(std::string_view text) {
-    const auto end = text.find_last_not_of(kWhite);
+std::string_view trim_trailing_whitespace(std::string_view text) {
+    const auto end = text.find_last_not_of(kWhitespace);
     return end == std::string_view::npos ? std::string_view() : text.substr(0, end + 1);
 }
 
-/// Of a JSON string; the text itself where it is none.
-std::string plain(std::string_view json) {
+/// Decodes a JSON string. Any other value is returned unchanged.
+std::string unquote(std::string_view json) {
     if (!json.starts_with('"')) return std::string(json);
     const auto parsed = Json::parse(json);
     return parsed.ok() ? parsed->text() : std::string(json);
@@ -62,58 +62,60 @@ class JsonRecords : public RecordSource {
     Result<bool> next(Record& record) override;
     [[nodiscard]] double fraction() const override { return file_.input->fraction(); }
     [[nodiscard]] std::string collection() const override { return collection_; }
-    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return counts_ids_; }
+    [[nodiscard]] bool uses_row_numbers_as_ids() const override { return uses_row_numbers_; }
 
   private:
     Result<bool> fill();
-    Result<bool> skip_white();
+    Result<bool> skip_whitespace();
     Result<std::string_view> take_object();
     Result<std::string_view> take_line();
     Status read_fields(std::string_view object);
     Status take_vector();
     Status make_point(Record& record);
-    Status make_point_of_point(Record& record, const RawMember* id, const RawMember* vector);
-    Status check_fields_of_point(const RawMember* vector);
+    Status convert_api_point(Record& record, const RawMember* id, const RawMember* vector);
+    Status check_api_point_fields(const RawMember* vector);
     Status put_vector(PointJsonBuilder& point, const RawMember& vector) const;
     [[nodiscard]] const RawMember* find(std::string_view name) const;
-    Result<bool> take_mark();
-    Result<bool> ended() const;
+    Result<bool> take_export_marker();
+    Result<bool> check_complete() const;
 
     TextFile file_;
     InputHints hints_;
-    NpyFile vectors_;  // without a reader: they are in the records
+    NpyFile vectors_;  // has no reader if the vectors are in the records
     std::string vector_of_row_;
-    bool counts_ids_ = false;
+    bool uses_row_numbers_ = false;
     std::string text_;
     std::size_t at_ = 0;
     std::uint64_t line_ = 1;
     std::uint64_t record_ = 0;
-    bool whole_objects_ = false;  // not each on a line of its own
+    bool multiline_ = false;  // objects are not delimited by line breaks
     simdjson::ondemand::parser parser_;
-    std::string_view object_;  // of which fields_ are
+    std::string_view object_;  // the object that `fields_` belongs to
     std::vector<RawMember> fields_;
     std::string collection_;
-    bool told_of_answers_ = false;
-    bool exported_ = false;  // by this program, which marks the end
+    bool warned_about_result_fields_ = false;
+    bool exported_ = false;  // the file came from `export`, so it must have an end marker
     std::optional<std::uint64_t> end_;
 };
 
-/// Reads more; false at the end.
+/// Reads more text. Returns false at the end of the file.
 Result<bool> JsonRecords::fill() {
     text_.erase(0, at_);
     at_ = 0;
     if (text_.size() > kObjectBytesMax)
-        return Error{ErrorCode::kBadInput, fmt::format("the object in line {} has no end", line_)};
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format("the object in line {} is unterminated or larger than 64 MiB", line_)};
     return file_.text.read(text_);
 }
 
-Result<bool> JsonRecords::skip_white() {
+Result<bool> JsonRecords::skip_whitespace() {
     for (;;) {
         for (; at_ < text_.size(); ++at_) {
             const char c = text_[at_];
             if (c == '\n') ++line_;
-            const bool between = whole_objects_ && (c == ',' || c == '[' || c == ']');
-            if (kWhite.find(c) == std::string_view::npos && !between) return true;
+            const bool between = multiline_ && (c == ',' || c == '[' || c == ']');
+            if (kWhitespace.find(c) == std::string_view::npos && !between) return true;
         }
         QD_ASSIGN(const bool more, fill());
         if (!more) return false;
@@ -121,17 +123,17 @@ Result<bool> JsonRecords::skip_white() {
 }
 
 Status JsonRecords::start() {
-    counts_ids_ = vectors_.reader && !hints_.first_id;
-    if (counts_ids_) hints_.first_id = 0;
-    QD_ASSIGN(const bool some, skip_white());
-    if (!some) return {};
-    whole_objects_ = text_[at_] == '[';
-    // An object that its line does not end is a pretty one, on several.
-    while (!whole_objects_) {
+    uses_row_numbers_ = vectors_.reader && !hints_.first_id;
+    if (uses_row_numbers_) hints_.first_id = 0;
+    QD_ASSIGN(const bool has_content, skip_whitespace());
+    if (!has_content) return {};
+    multiline_ = text_[at_] == '[';
+    // An object that does not end on its first line is pretty-printed.
+    while (!multiline_) {
         const auto end = text_.find('\n', at_);
         if (end != std::string::npos) {
-            whole_objects_ = !end_of_object(std::string_view(text_).substr(0, end), at_) &&
-                             end_of_object(text_, at_).has_value();
+            multiline_ = !end_of_object(std::string_view(text_).substr(0, end), at_) &&
+                         end_of_object(text_, at_).has_value();
             break;
         }
         QD_ASSIGN(const bool more, fill());
@@ -143,21 +145,19 @@ Status JsonRecords::start() {
 Result<std::string_view> JsonRecords::take_line() {
     auto end = text_.find('\n', at_);
     for (bool more = true; end == std::string::npos && more;) {
-        const auto looked = text_.size() - at_;
+        const auto searched = text_.size() - at_;
         QD_ASSIGN(more, fill());
-        end = more ? text_.find('\n', looked) : text_.size();
+        end = more ? text_.find('\n', searched) : text_.size();
     }
     const auto line = std::string_view(text_).substr(at_, end - at_);
-    at_ = std::min(end, text_.size());  // its end is counted by skip_white()
-    return without_white(line);
+    at_ = std::min(end, text_.size());  // skip_whitespace() counts the newline
+    return trim_trailing_whitespace(line);
 }
 
 Result<std::string_view> JsonRecords::take_object() {
-    if (!whole_objects_) return take_line();
+    if (!multiline_) return take_line();
     if (text_[at_] != '{')
-        return Error{ErrorCode::kBadInput, fmt::format("line {} has no object where one should "
-                                                       "begin",
-                                                       line_)};
+        return Error{ErrorCode::kBadInput, fmt::format("expected a JSON object in line {}", line_)};
     for (;;) {
         if (const auto end = end_of_object(text_, at_)) {
             const auto object = std::string_view(text_).substr(at_, *end - at_);
@@ -167,8 +167,9 @@ Result<std::string_view> JsonRecords::take_object() {
         }
         QD_ASSIGN(const bool more, fill());
         if (!more)
-            return Error{ErrorCode::kBadInput,
-                         fmt::format("the file ends inside the object of line {}", line_)};
+            return Error{
+                ErrorCode::kBadInput,
+                fmt::format("the file ends inside the object that starts in line {}", line_)};
     }
 }
 
@@ -176,9 +177,9 @@ Status JsonRecords::read_fields(std::string_view object) {
     fields_.clear();
     const auto fail = [](simdjson::error_code code) {
         return Error{ErrorCode::kFormat,
-                     fmt::format("no JSON object: {}", simdjson::error_message(code))};
+                     fmt::format("not a valid JSON object: {}", simdjson::error_message(code))};
     };
-    // `object` is in text_, which is given the room behind it that the parser reads.
+    // `object` points into text_, which needs spare capacity for simdjson's padding.
     const auto begin = static_cast<std::size_t>(object.data() - text_.data());
     text_.reserve(text_.size() + simdjson::SIMDJSON_PADDING);
     object_ = std::string_view(text_).substr(begin, object.size());
@@ -189,9 +190,9 @@ Status JsonRecords::read_fields(std::string_view object) {
     if (const auto code = parser_.iterate(padded).get(document)) return fail(code);
     if (const auto code = document.get_object().get(members)) return fail(code);
     if (const auto code = read_members(members, fields_)) return fail(code);
-    // Its error is the end of the text.
+    // current_location() fails only at the end of the text.
     if (document.current_location().error() == simdjson::SUCCESS)
-        return Error{ErrorCode::kFormat, "more follows the object in its line"};
+        return Error{ErrorCode::kFormat, "unexpected text after the JSON object"};
     return {};
 }
 
@@ -201,66 +202,68 @@ const RawMember* JsonRecords::find(std::string_view name) const {
     return found == fields_.end() ? nullptr : &*found;
 }
 
-/// The lines that `export` writes around the points. True where this is one.
-Result<bool> JsonRecords::take_mark() {
+/// Returns true if the current object is one of the markers that `export` writes around points.
+Result<bool> JsonRecords::take_export_marker() {
     if (fields_.size() != 1) return false;
     const auto& field = fields_.front();
     if (field.key == "export_begin" && record_ == 0) {
-        QD_ASSIGN(const auto about, Json::parse(field.json));
-        collection_ = about["recipe"].given() ? about["recipe"].dump() : "";
+        QD_ASSIGN(const auto marker, Json::parse(field.json));
+        collection_ = marker["recipe"].given() ? marker["recipe"].dump() : "";
         exported_ = true;
         return true;
     }
     if (field.key != "export_end") return false;
-    QD_ASSIGN(const auto about, Json::parse(field.json));
-    end_ = static_cast<std::uint64_t>(about["points"].integer());
+    QD_ASSIGN(const auto marker, Json::parse(field.json));
+    end_ = static_cast<std::uint64_t>(marker["points"].integer());
     return true;
 }
 
-/// Nothing more comes: is that right?
-Result<bool> JsonRecords::ended() const {
+/// Checks at the end of the file that the input was complete.
+Result<bool> JsonRecords::check_complete() const {
     const auto rows = vectors_.reader ? vectors_.reader->shape().rows : record_;
     if (rows != record_) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("there are {} here, and {} of vectors", pluralize(record_, "record"),
-                                 pluralize(rows, "row"))};
+                     fmt::format("the payload file has {}, but the vector array has {}",
+                                 pluralize(record_, "record"), pluralize(rows, "row"))};
     }
     if (exported_ && !end_)
-        return Error{ErrorCode::kBadInput,
-                     "the export was cut off: the line that ends it is missing"};
+        return Error{ErrorCode::kBadInput, "the export is truncated: its end marker is missing"};
     if (exported_ && *end_ != record_) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("the export had {}, and {} are here", pluralize(*end_, "point"),
-                                 format_count(record_))};
+                     fmt::format("the export had {}, but the file contains {}",
+                                 pluralize(*end_, "point"), format_count(record_))};
     }
     return false;
 }
 
-/// Of the same place in the file of vectors.
+/// Reads the corresponding row of the vector file.
 Status JsonRecords::take_vector() {
     const auto more = vectors_.reader->next(vector_of_row_);
     if (!more.ok()) return more.error();
     if (*more) return {};
-    return Error{ErrorCode::kBadInput, fmt::format("there are more records than the {} of vectors",
-                                                   pluralize(record_, "row"))};
+    return Error{ErrorCode::kBadInput,
+                 fmt::format("the payload file has more records than the {} of the vector array",
+                             pluralize(record_, "row"))};
 }
 
-/// What stands beside a payload belongs to no point, and is not dropped in silence.
-Status JsonRecords::check_fields_of_point(const RawMember* vector) {
-    constexpr std::array<std::string_view, 3> kOfAnswers{"score", "version", "order_value"};
+/// Rejects extra fields next to `payload`, which would otherwise be dropped silently.
+Status JsonRecords::check_api_point_fields(const RawMember* vector) {
+    constexpr std::array<std::string_view, 3> kSearchResultFields{"score", "version",
+                                                                  "order_value"};
     for (const auto& field : fields_) {
         if (&field == vector || field.key == "id" || field.key == "payload" ||
             field.key == "shard_key" || (vectors_.reader && field.key == "vector"))
             continue;
-        if (std::find(kOfAnswers.begin(), kOfAnswers.end(), field.key) == kOfAnswers.end()) {
-            return Error{ErrorCode::kFormat,
-                         fmt::format("the field '{}' stands beside `payload`, which has all fields "
-                                     "of a point: move it there",
-                                     field.key)};
+        if (std::find(kSearchResultFields.begin(), kSearchResultFields.end(), field.key) ==
+            kSearchResultFields.end()) {
+            return Error{
+                ErrorCode::kFormat,
+                fmt::format("unexpected field '{}' next to `payload`; move it into `payload`",
+                            field.key)};
         }
-        if (!std::exchange(told_of_answers_, true))
-            note(fmt::format("left out, as of an answer and not of its points: {}",
-                             fmt::join(kOfAnswers, ", ")));
+        if (!std::exchange(warned_about_result_fields_, true))
+            note(fmt::format("ignoring fields that belong to a search result, not to a point: {}",
+                             fmt::join(kSearchResultFields, ", ")));
     }
     return {};
 }
@@ -271,21 +274,22 @@ Status JsonRecords::put_vector(PointJsonBuilder& point, const RawMember& vector)
         return {};
     }
     std::string numbers;
-    QD_TRY(append_vector(numbers, plain(vector.json)));
+    QD_TRY(append_vector(numbers, unquote(vector.json)));
     point.vector(numbers, hints_.vector_name);
     return {};
 }
 
-/// A point as the API has it: its vector and payload stay as they are.
-Status JsonRecords::make_point_of_point(Record& record, const RawMember* id,
-                                        const RawMember* vector) {
-    QD_TRY(check_fields_of_point(vector));
-    const auto name = imported_id(plain(id->json));
+/// Converts a record in the API's point format. Its vector and payload stay unchanged.
+Status JsonRecords::convert_api_point(Record& record, const RawMember* id,
+                                      const RawMember* vector) {
+    QD_TRY(check_api_point_fields(vector));
+    const auto point_id = imported_id(unquote(id->json));
     const auto* payload = find("payload");
     if (vector == nullptr && !vectors_.reader)
         return Error{ErrorCode::kFormat,
-                     "no vector; a point that is there already would lose the one that it has"};
-    PointJsonBuilder point(record.json, name.json);
+                     "the record has no vector, so importing it would erase the vector of an "
+                     "existing point"};
+    PointJsonBuilder point(record.json, point_id.json);
     if (vectors_.reader) {
         point.vector(vector_of_row_, hints_.vector_name);
     } else if (!vector->is_null()) {
@@ -293,13 +297,13 @@ Status JsonRecords::make_point_of_point(Record& record, const RawMember* id,
     } else {
         point.vector("{}", "");
     }
-    if (name.made && (payload == nullptr || payload->is_null())) {
+    if (point_id.derived && (payload == nullptr || payload->is_null())) {
         point.payload(id->key, id->json);
-    } else if (name.made) {
+    } else if (point_id.derived) {
         auto object = payload->json;
-        object.remove_prefix(object.find_first_not_of(kWhite, 1));
+        object.remove_prefix(object.find_first_not_of(kWhitespace, 1));
         point.raw_payload(fmt::format("{{{}:{}{}{}", json_string(id->key), id->json,
-                                        object.starts_with('}') ? "" : ",", object));
+                                      object.starts_with('}') ? "" : ",", object));
     } else if (payload != nullptr && !payload->is_null()) {
         point.raw_payload(payload->json);
     }
@@ -326,31 +330,32 @@ Status JsonRecords::make_point(Record& record) {
     if (id == nullptr && !hints_.id.empty())
         return Error{ErrorCode::kFormat, fmt::format("the field '{}' is missing", hints_.id)};
     const auto* payload = find("payload");
-    const bool point_of_api = id != nullptr && id->key == "id" && hints_.text.empty() &&
+    const bool is_api_point = id != nullptr && id->key == "id" && hints_.text.empty() &&
                               (payload != nullptr ? payload->is_object() || payload->is_null()
                                                   : fields_.size() == 2 && vector != nullptr);
-    if (point_of_api) return make_point_of_point(record, id, vector);
+    if (is_api_point) return convert_api_point(record, id, vector);
     if (vector == nullptr && !vectors_.reader) {
-        const auto& wanted = hints_.text.empty() ? hints_.vector : hints_.text;
+        const auto& required_field = hints_.text.empty() ? hints_.vector : hints_.text;
         return Error{ErrorCode::kFormat,
-                     wanted.empty()
-                         ? "no field `vector`; name the right one with --vector, or with "
-                           "--text for a model to read"
-                         : fmt::format("the field '{}' is missing", wanted)};
+                     required_field.empty()
+                         ? "no field `vector`; select another field with --vector, or use --text "
+                           "to embed a text field"
+                         : fmt::format("the field '{}' is missing", required_field)};
     }
-    counts_ids_ = counts_ids_ && id == nullptr;
-    const auto name =
-        id != nullptr ? imported_id(plain(id->json)) : record_id(object_, record_, hints_);
-    PointJsonBuilder point(record.json, name.json);
+    uses_row_numbers_ = uses_row_numbers_ && id == nullptr;
+    const auto point_id =
+        id != nullptr ? imported_id(unquote(id->json)) : record_id(object_, record_, hints_);
+    PointJsonBuilder point(record.json, point_id.json);
     if (vectors_.reader) {
         point.vector(vector_of_row_, hints_.vector_name);
     } else if (!hints_.text.empty()) {
-        point.vector(document_json(plain(vector->json), hints_.model), hints_.vector_name);
+        point.vector(document_json(unquote(vector->json), hints_.model), hints_.vector_name);
     } else {
         QD_TRY(put_vector(point, *vector));
     }
     for (const auto& field : fields_) {
-        const bool used = (&field == id && !name.made) || (&field == vector && hints_.text.empty());
+        const bool used =
+            (&field == id && !point_id.derived) || (&field == vector && hints_.text.empty());
         if (!used) point.payload(field.key, field.json);
     }
     point.done();
@@ -359,22 +364,24 @@ Status JsonRecords::make_point(Record& record) {
 
 Result<bool> JsonRecords::next(Record& record) {
     for (;;) {
-        QD_ASSIGN(const bool more, skip_white());
-        if (!more) return ended();
-        if (end_) return Error{ErrorCode::kBadInput, "more follows the end of the export"};
+        QD_ASSIGN(const bool more, skip_whitespace());
+        if (!more) return check_complete();
+        if (end_)
+            return Error{ErrorCode::kBadInput,
+                         "unexpected data after the end marker of the export"};
         record.json.clear();
         record.shard_key.clear();
         record.line = line_;
         QD_ASSIGN(const auto object, take_object());
         const auto read = read_fields(object);
         if (read.ok()) {
-            QD_ASSIGN(const bool mark, take_mark());
-            if (mark) continue;
+            QD_ASSIGN(const bool is_marker, take_export_marker());
+            if (is_marker) continue;
         }
-        auto made = vectors_.reader ? take_vector() : Status();
-        if (made.ok()) made = read.ok() ? make_point(record) : read;
-        ++record_;  // also of a wrong one: ids go by the rows of the array
-        if (!made.ok()) return made.error();
+        auto status = vectors_.reader ? take_vector() : Status();
+        if (status.ok()) status = read.ok() ? make_point(record) : read;
+        ++record_;  // invalid records count too, so that IDs match the array's rows
+        if (!status.ok()) return status.error();
         return true;
     }
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors of a NumPy file (`.npy`), row by row. How to use: open() with what was read of the file
-// so far, next() until it gives false. Thread safety: none. Errors: kBadInput for other shapes and
-// types than lists of numbers have, and for a file that ends early.
+// Reads the vectors of a NumPy file (`.npy`) row by row.
+// How to use: open() a byte source, then call next() until it returns false.
+// Thread safety: not thread-safe.
+// Errors: kBadInput if the file is truncated or is not a two-dimensional numeric array.
 #pragma once
 
 #include <cstddef>
@@ -14,9 +15,8 @@
 
 namespace qdrantd::cli {
 
-/// What the first lines of such a file say.
 struct NpyHeader {
-    char kind = 'f';  // f: floating, i: integer, u: without a sign
+    char kind = 'f';  // f: float, i: signed integer, u: unsigned integer
     std::size_t bytes = 4;
     bool big_endian = false;
     std::uint64_t rows = 0;
@@ -24,9 +24,9 @@ struct NpyHeader {
 };
 inline constexpr std::string_view kNpyMagic = "\x93NUMPY";
 
-/// Takes the header off the front of `text`. kFormat: more of the file is needed.
+/// Parses the header and removes it from `text`. kFormat means that more input is needed.
 Result<NpyHeader> take_npy_header(std::string& text);
-/// What `export` writes in front of vectors of float32.
+/// Returns the header that `export` writes for float32 vectors.
 std::string npy_header(std::uint64_t rows, std::size_t columns);
 
 class NpyReader {
@@ -34,10 +34,10 @@ class NpyReader {
     using ByteSource = std::function<Result<bool>(std::string& out)>;
     static Result<NpyReader> open(ByteSource bytes);
 
-    /// Gives the next row as a JSON array; false at the end.
+    /// Stores the next row in `json` as an array. Returns false at the end.
     Result<bool> next(std::string& json);
     [[nodiscard]] const NpyHeader& shape() const { return shape_; }
-    [[nodiscard]] std::uint64_t row() const { return row_; }  // how many were given
+    [[nodiscard]] std::uint64_t row() const { return row_; }  // the number of rows read so far
 
   private:
     NpyReader(ByteSource bytes, NpyHeader shape, std::string rest)

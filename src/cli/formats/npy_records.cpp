@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points from an array of vectors alone; their ids are the numbers of the rows.
+// Reads points from a NumPy array without payloads. The row numbers serve as IDs.
 #include "cli/formats/file_records.hpp"
 
 namespace qdrantd::cli {
 
 namespace {
 
-class ArrayRecords : public RecordSource {
+class NpyRecords : public RecordSource {
   public:
-    ArrayRecords(NpyFile file, InputHints hints)
-        : file_(std::move(file)), hints_(std::move(hints)) {}
+    NpyRecords(NpyFile file, InputHints hints) : file_(std::move(file)), hints_(std::move(hints)) {}
 
     Result<bool> next(Record& record) override {
         record.json.clear();
@@ -34,9 +33,9 @@ class ArrayRecords : public RecordSource {
 }  // namespace
 
 std::unique_ptr<RecordSource> npy_records(NpyFile file, const InputHints& hints) {
-    auto counted = hints;
-    if (!counted.first_id) counted.first_id = 0;
-    return std::make_unique<ArrayRecords>(std::move(file), std::move(counted));
+    auto numbered_hints = hints;
+    if (!numbered_hints.first_id) numbered_hints.first_id = 0;
+    return std::make_unique<NpyRecords>(std::move(file), std::move(numbered_hints));
 }
 
 }  // namespace qdrantd::cli

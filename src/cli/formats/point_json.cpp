@@ -42,15 +42,15 @@ std::string uuid_v5(std::string_view text) {
 }
 
 ImportedId imported_id(std::string_view text) {
-    // Tables that pandas wrote have 17.0 where some rows lack a number.
-    const auto whole = text.substr(0, text.size() - (text.ends_with(".0") ? 2U : 0U));
-    const bool number = !whole.empty() && (whole == "0" || whole.front() != '0') &&
-                        whole.find_first_not_of("0123456789") == std::string_view::npos;
-    const auto id = model::PointId::parse(number ? whole : text);
+    // pandas writes 17 as 17.0 if the column has missing values.
+    const auto digits = text.substr(0, text.size() - (text.ends_with(".0") ? 2U : 0U));
+    const bool number = !digits.empty() && (digits == "0" || digits.front() != '0') &&
+                        digits.find_first_not_of("0123456789") == std::string_view::npos;
+    const auto id = model::PointId::parse(number ? digits : text);
     if (!id.ok() || (!number && !id->is_uuid())) return {json_string(uuid_v5(text)), true};
-    ImportedId name;
-    id->append_json(name.json);
-    return name;
+    ImportedId imported;
+    id->append_json(imported.json);
+    return imported;
 }
 
 PointJsonBuilder::PointJsonBuilder(std::string& out, std::string_view id) : out_(out) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A point as JSON, put together from what a file has. Thread safety: pure functions; a builder has
-// one user. Errors: kFormat, naming the field.
+// Assembles the JSON of a point from the fields of an input record.
+// Thread safety: pure functions; a builder is not thread-safe.
+// Errors: kFormat, which names the field.
 #pragma once
 
 #include <cstdint>
@@ -11,25 +12,25 @@
 
 namespace qdrantd::cli {
 
-/// An id as the server takes it. Text that is neither a number nor a UUID gives a UUID made from
-/// it, the same each time.
+/// A point ID that the server accepts. Text that is neither an unsigned integer nor a UUID is
+/// mapped to a deterministic UUID.
 struct ImportedId {
     std::string json;
-    bool made = false;  // from a text, which is worth keeping
+    bool derived = false;  // derived from text, which should be kept in the payload
 };
 ImportedId imported_id(std::string_view text);
-/// Of version 5, as Python's uuid.uuid5(uuid.NAMESPACE_OID, text).
+/// Equivalent to Python's uuid.uuid5(uuid.NAMESPACE_OID, text).
 std::string uuid_v5(std::string_view text);
 
-/// Members of a point in their order: id, vector, payload. Values are JSON.
+/// Call the methods in the order vector, payload, done. All values are serialized JSON.
 class PointJsonBuilder {
   public:
     PointJsonBuilder(std::string& out, std::string_view id);
-    /// `name`: of a named vector.
+    /// `name` is empty for the unnamed vector.
     void vector(std::string_view json, std::string_view name);
-    /// Key as plain text.
+    /// Adds one payload field. `key` is not JSON-encoded.
     void payload(std::string_view key, std::string_view json);
-    /// All of it.
+    /// Sets the whole payload.
     void raw_payload(std::string_view json);
     void done();
 
@@ -38,10 +39,10 @@ class PointJsonBuilder {
     bool payload_open_ = false;
 };
 
-/// `{"text":…,"model":…}`, which the server makes a vector of.
+/// Returns the document `{"text":…,"model":…}`, which the server embeds.
 std::string document_json(std::string_view text, std::string_view model);
 
-/// Whether people call the column of ids, or of vectors, so.
+/// Whether `column` is a conventional name for IDs or for vectors.
 bool is_id_column(std::string_view column);
 bool is_vector_column(std::string_view column);
 

@@ -20,7 +20,7 @@ simdjson::error_code read_raw(simdjson::ondemand::value value, std::string_view&
         if (const auto code = value.get_array().get(array)) return code;
         return array.raw_json().get(json);
     }
-    json = value.raw_json_token();  // with the blanks behind it
+    json = value.raw_json_token();  // includes trailing whitespace
     const auto end = json.find_last_not_of(" \t\r\n");
     json = json.substr(0, end == std::string_view::npos ? 0 : end + 1);
     return simdjson::SUCCESS;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Members of a JSON object as they stand in its text, so that numbers and payloads pass unchanged.
+// Splits a JSON object into raw members, so that numbers and payloads pass through unchanged.
 // Thread safety: pure functions.
 #pragma once
 
@@ -13,13 +13,13 @@ namespace qdrantd::cli {
 
 struct RawMember {
     std::string key;
-    std::string_view json;  // in the text that was parsed
+    std::string_view json;  // a view into the parsed text
 
     [[nodiscard]] bool is_object() const { return json.starts_with('{'); }
     [[nodiscard]] bool is_null() const { return json == "null"; }
 };
 
-/// Appends them to `members`.
+/// Appends the members of `object` to `members`.
 simdjson::error_code read_members(simdjson::ondemand::object object,
                                   std::vector<RawMember>& members);
 

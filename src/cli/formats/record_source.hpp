@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points that are read from a file, one after the other. How to use: open_records() finds what kind
-// of file it is; next() until it gives false. Thread safety: none. Errors of next(): kFormat where
-// this record alone is wrong, and next() goes on behind it; all else ends the file.
+// Reads points from a file, one record at a time.
+// How to use: open_records() detects the format; then call next() until it returns false.
+// Thread safety: not thread-safe.
+// Errors: kFormat means that only this record is invalid, and next() continues after it. Any other
+// error is fatal.
 #pragma once
 
 #include <cstdint>
@@ -19,19 +21,19 @@ namespace qdrantd::cli {
 struct Record {
     std::string json;        // `{"id":…,"vector":…,"payload":{…}}`
     std::string shard_key;   // JSON; empty: none
-    std::uint64_t line = 0;  // where it begins; of arrays of numbers the row, from 0
+    std::uint64_t line = 0;  // the first line, or the zero-based row of a NumPy array
 };
 
-/// What a file cannot say of itself. Empty: it is found.
+/// Options that describe the input. Empty fields are detected from the file.
 struct InputHints {
     std::string encoding;
     std::string id;                         // column or field
-    std::optional<std::uint64_t> first_id;  // of records without ids: they are counted from it on
-    std::string vector;                     // column or field; `dim_*`: all columns that begin so
-    std::string text;                       // column or field that the server makes the vector of
-    std::string model;                      // by this model
-    std::string vector_name;                // of the collection; empty: the one without a name
-    std::string payload;                    // file with the payloads of an array of vectors
+    std::optional<std::uint64_t> first_id;  // numbers the records that have no ID
+    std::string vector;                     // column or field; `dim_*` selects numbered columns
+    std::string text;                       // column or field for the server to embed
+    std::string model;                      // the model that embeds `text`
+    std::string vector_name;                // the target vector; empty: the unnamed vector
+    std::string payload;                    // the payload file for a NumPy array
     std::optional<char> separator;
     std::vector<std::string> columns;
     DecimalSeparator decimal = DecimalSeparator::kUnknown;
@@ -41,18 +43,17 @@ class RecordSource {
   public:
     virtual ~RecordSource() = default;
     virtual Result<bool> next(Record& record) = 0;
-    /// How much was read, 0 to 1; below 0 where that is not known.
+    /// The fraction of the file that was read (0 to 1), or a negative value if it is unknown.
     [[nodiscard]] virtual double fraction() const = 0;
-    /// `line` or `row`, for messages.
+    /// Returns `line` or `row`, for messages.
     [[nodiscard]] virtual std::string_view place() const { return "line"; }
-    /// Whether ids are numbers of rows that nobody asked for: they may be those of other points.
+    /// Whether IDs default to row numbers, which may collide with existing points.
     [[nodiscard]] virtual bool uses_row_numbers_as_ids() const { return false; }
-    /// The request that makes a collection like the one the file was written from; empty: not
-    /// known.
+    /// Returns the spec of the collection that the file was exported from, or "" if it is unknown.
     [[nodiscard]] virtual std::string collection() const { return {}; }
 };
 
-/// `path`: `-` is standard input.
+/// The path `-` means standard input.
 Result<std::unique_ptr<RecordSource>> open_records(const std::string& path,
                                                    const InputHints& hints);
 

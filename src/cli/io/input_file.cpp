@@ -23,7 +23,7 @@ constexpr unsigned kBufferBytes = 256U << 10;
 struct InputFile::Impl {
     std::string path;
     gzFile file = nullptr;
-    std::uint64_t bytes = 0;  // 0: not known
+    std::uint64_t bytes = 0;  // 0 if unknown
 
     ~Impl() {
         if (file != nullptr) gzclose_r(file);
@@ -41,33 +41,34 @@ Result<InputFile> InputFile::open(const std::string& path) {
         return Error{errno == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
                      fmt::format("{}: {}", path, std::strerror(errno))};
     }
-    struct stat about {};
-    const bool known = ::fstat(file, &about) == 0;
-    if (known && S_ISDIR(about.st_mode)) {
+    struct stat file_stat {};
+    const bool known = ::fstat(file, &file_stat) == 0;
+    if (known && S_ISDIR(file_stat.st_mode)) {
         ::close(file);
-        return Error{ErrorCode::kBadInput, fmt::format("{} is a folder", path)};
+        return Error{ErrorCode::kBadInput, fmt::format("{} is a directory", path)};
     }
     auto impl = std::make_unique<Impl>();
     impl->path = path == "-" ? "standard input" : path;
-    if (known && S_ISREG(about.st_mode)) impl->bytes = static_cast<std::uint64_t>(about.st_size);
-    impl->file = gzdopen(file, "rb");  // reads what is not packed as it is
+    if (known && S_ISREG(file_stat.st_mode))
+        impl->bytes = static_cast<std::uint64_t>(file_stat.st_size);
+    impl->file = gzdopen(file, "rb");  // passes uncompressed data through
     if (impl->file == nullptr) {
         ::close(file);
-        return Error{ErrorCode::kIo, fmt::format("{}: no memory to read it", path)};
+        return Error{ErrorCode::kIo, fmt::format("{}: out of memory", path)};
     }
     gzbuffer(impl->file, kBufferBytes);
     return InputFile(std::move(impl));
 }
 
-Result<bool> InputFile::read(std::string& out, std::size_t most) {
+Result<bool> InputFile::read(std::string& out, std::size_t bytes_max) {
     const auto before = out.size();
-    out.resize(before + most);
-    const auto got = gzread(impl_->file, out.data() + before, static_cast<unsigned>(most));
-    out.resize(before + static_cast<std::size_t>(std::max(got, 0)));
+    out.resize(before + bytes_max);
+    const auto count = gzread(impl_->file, out.data() + before, static_cast<unsigned>(bytes_max));
+    out.resize(before + static_cast<std::size_t>(std::max(count, 0)));
     int code = Z_OK;
     const std::string reason = gzerror(impl_->file, &code);
-    // A packed file that was cut off ends like a whole one, but for this.
-    if (got >= 0 && (code == Z_OK || code == Z_STREAM_END)) return got > 0;
+    // Only the error code distinguishes a truncated gzip file from a complete one.
+    if (count >= 0 && (code == Z_OK || code == Z_STREAM_END)) return count > 0;
     return Error{ErrorCode::kIo, fmt::format("{}: {}", impl_->path,
                                              code == Z_ERRNO ? std::strerror(errno) : reason)};
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file as people keep it, or standard input: packed by gzip or not, in UTF-8 or another encoding.
-// How to use: read() for bytes; TextInput for text. Thread safety: none. Errors: kNotFound, kIo of
-// the file; kBadInput where its text cannot be read.
+// Reads a file or standard input, with transparent gzip decompression and text decoding.
+// How to use: InputFile::read() returns bytes, and TextInput converts them to UTF-8.
+// Thread safety: not thread-safe.
+// Errors: kNotFound or kIo for the file; kBadInput if its text cannot be decoded.
 #pragma once
 
 #include <cstddef>
@@ -25,9 +26,9 @@ class InputFile {
     InputFile(InputFile&&) noexcept;
     InputFile& operator=(InputFile&&) noexcept;
 
-    /// Appends up to `most` bytes; false at the end.
-    Result<bool> read(std::string& out, std::size_t most);
-    /// How much of the file was read, 0 to 1; below 0 where its size is not known.
+    /// Appends up to `bytes_max` bytes. Returns false at the end.
+    Result<bool> read(std::string& out, std::size_t bytes_max);
+    /// The fraction of the file that was read (0 to 1), or a negative value if it is unknown.
     [[nodiscard]] double fraction() const;
 
   private:
@@ -36,19 +37,19 @@ class InputFile {
     std::unique_ptr<Impl> impl_;
 };
 
-/// Appends some UTF-8 text; false at the end.
+/// Appends a chunk of UTF-8 text. Returns false at the end.
 using TextSource = std::function<Result<bool>(std::string& out)>;
 
-/// Bytes as UTF-8, without a byte order mark. Where no encoding is given it is found: by the mark,
-/// by the zeros of UTF-16, and by the first byte that is no ASCII, which decides between UTF-8 and
-/// windows-1252.
+/// Converts bytes to UTF-8 and strips the byte order mark. Unless an encoding is given, it is
+/// detected from the byte order mark, from the zero bytes of UTF-16, or from the first non-ASCII
+/// byte, which decides between UTF-8 and windows-1252.
 class TextInput {
   public:
     using ByteSource = std::function<Result<bool>(std::string& out)>;
     explicit TextInput(ByteSource bytes, std::string encoding = {});
 
     Result<bool> read(std::string& out);
-    /// Empty while all was ASCII.
+    /// The encoding is empty as long as all input was ASCII.
     [[nodiscard]] const std::string& encoding() const { return encoding_; }
 
   private:
@@ -58,7 +59,7 @@ class TextInput {
 
     ByteSource bytes_;
     std::string encoding_;
-    std::string waiting_;  // read, and not given yet
+    std::string waiting_;  // bytes that were read but not returned yet
     std::optional<text::Utf8Converter> converter_;
     bool started_ = false;
     bool ended_ = false;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file that appears under its name when it is whole, or standard output. How to use: open(),
-// write(), then finish(); without that nothing is left. Thread safety: none. Errors: kIo,
-// kAlreadyExists.
+// Writes a file atomically, or writes to standard output.
+// How to use: open(), write(), then finish(). Without finish(), no file is left behind.
+// Thread safety: not thread-safe.
+// Errors: kIo.
 #pragma once
 
 #include <cstdio>
@@ -16,7 +17,7 @@ namespace qdrantd::cli {
 
 class OutputFile {
   public:
-    /// `-` is standard output. A file that is there is replaced at the end.
+    /// `-` is standard output. An existing file is replaced by finish().
     static Result<OutputFile> open(const std::string& path);
     ~OutputFile();
     OutputFile(OutputFile&& other) noexcept
@@ -26,7 +27,7 @@ class OutputFile {
     OutputFile& operator=(OutputFile&&) = delete;
 
     Status write(std::string_view text);
-    /// Replaces bytes at the beginning. REQUIRES: not standard output.
+    /// Overwrites the first bytes of the file. REQUIRES: the output is not standard output.
     Status write_at_start(std::string_view text);
     Status finish();
 
@@ -35,7 +36,7 @@ class OutputFile {
     [[nodiscard]] Error failure() const;
 
     std::string path_;
-    std::string temp_path_;  // its name until then; empty: there is none
+    std::string temp_path_;  // the name until finish(); empty if there is no temporary file
     std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, std::fclose};
 };
 

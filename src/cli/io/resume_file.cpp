@@ -16,37 +16,37 @@ namespace qdrantd::cli {
 
 namespace {
 
-constexpr std::chrono::seconds kBetweenMarks{1};
-constexpr std::size_t kMarkBytesMax = 64 << 10;
+constexpr std::chrono::seconds kSaveInterval{1};
+constexpr std::size_t kResumeFileBytesMax = 64 << 10;
 
 }  // namespace
 
 ResumeFile::ResumeFile(std::string path, std::string work)
     : path_(std::move(path)), work_(std::move(work)) {
     std::ifstream file(path_);
-    std::string text(kMarkBytesMax, '\0');
+    std::string text(kResumeFileBytesMax, '\0');
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(file.gcount()));
-    const auto mark = Json::parse(text);
-    // Earlier versions kept passwords in them.
-    if (mark.ok() && redact_credentials((*mark)["work"].text()) == work_)
-        position_ = (*mark)["where"].text();
+    const auto saved = Json::parse(text);
+    // Files written by older versions may contain a password in the URL.
+    if (saved.ok() && redact_credentials((*saved)["work"].text()) == work_)
+        position_ = (*saved)["where"].text();
 }
 
-void ResumeFile::move(const std::string& position) {
-    if (std::chrono::steady_clock::now() - written_ >= kBetweenMarks) keep(position);
+void ResumeFile::save_throttled(const std::string& position) {
+    if (std::chrono::steady_clock::now() - written_ >= kSaveInterval) save(position);
 }
 
-void ResumeFile::keep(const std::string& position) {
+void ResumeFile::save(const std::string& position) {
     written_ = std::chrono::steady_clock::now();
     if (path_.empty()) return;
-    // Whole or not at all: under another name first.
-    const auto next = path_ + ".new";
-    std::ofstream file(next, std::ios::trunc);
+    // Write a temporary file and rename it, so that the update is atomic.
+    const auto temp_path = path_ + ".new";
+    std::ofstream file(temp_path, std::ios::trunc);
     file << JsonObjectBuilder().add("work", work_).add("where", position).done() << '\n';
     file.close();
     std::error_code code;
-    if (file) std::filesystem::rename(next, path_, code);
+    if (file) std::filesystem::rename(temp_path, path_, code);
 }
 
 void ResumeFile::remove() {
@@ -56,10 +56,10 @@ void ResumeFile::remove() {
 }
 
 std::string file_signature(const std::string& path) {
-    struct stat about {};
-    if (::stat(path.c_str(), &about) != 0 || !S_ISREG(about.st_mode)) return {};
-    return fmt::format("{} bytes of {}.{}", about.st_size, about.st_mtim.tv_sec,
-                       about.st_mtim.tv_nsec);
+    struct stat file_stat {};
+    if (::stat(path.c_str(), &file_stat) != 0 || !S_ISREG(file_stat.st_mode)) return {};
+    return fmt::format("{} bytes of {}.{}", file_stat.st_size, file_stat.st_mtim.tv_sec,
+                       file_stat.st_mtim.tv_nsec);
 }
 
 }  // namespace qdrantd::cli

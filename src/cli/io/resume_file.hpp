@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far work came that may be taken up later: a small file, `FILE.qdrantd-import`, that goes when
-// all is done. How to use: open(), read position(), move() now and then, remove() at the end. Thread
-// safety: none. Errors: none; where the file cannot be written, a later run begins anew.
+// Saves the progress of an import or a copy in a small file, such as `FILE.qdrantd-import`.
+// How to use: read position(), call save_throttled() during the work, and remove() at the end.
+// Thread safety: not thread-safe.
+// Errors: none. If the file cannot be written, a later run starts over.
 #pragma once
 
 #include <chrono>
@@ -12,16 +13,16 @@ namespace qdrantd::cli {
 
 class ResumeFile {
   public:
-    /// `work`: what is done, as text without passwords; a mark of other work is not used. Empty
-    /// path: no mark.
+    /// `work` identifies the job and must not contain passwords. It is compared with the text in
+    /// the file, and the file of another job is ignored. An empty `path` disables resuming.
     ResumeFile(std::string path, std::string work);
 
-    /// Empty where nothing was done yet.
+    /// The position that an earlier run saved, or "" if there is none.
     [[nodiscard]] const std::string& position() const { return position_; }
-    /// Written once a second at most.
-    void move(const std::string& position);
-    /// Written now.
-    void keep(const std::string& position);
+    /// Saves at most once per second.
+    void save_throttled(const std::string& position);
+    /// Saves immediately.
+    void save(const std::string& position);
     void remove();
 
   private:
@@ -31,7 +32,7 @@ class ResumeFile {
     std::chrono::steady_clock::time_point written_ = std::chrono::steady_clock::now();
 };
 
-/// Length and time of a file: another one has others. Empty where it is no plain file.
+/// Identifies a file by its size and modification time. Returns "" unless it is a regular file.
 std::string file_signature(const std::string& path);
 
 }  // namespace qdrantd::cli

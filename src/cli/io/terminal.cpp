@@ -18,17 +18,17 @@ namespace qdrantd::cli {
 namespace {
 
 constexpr std::size_t kBarCells = 24;
-constexpr std::chrono::milliseconds kBetweenDrawings{100};
-constexpr const char* kToLineStart = "\r\x1b[K";
+constexpr std::chrono::milliseconds kRedrawInterval{100};
+constexpr const char* kClearLine = "\r\x1b[K";
 
 std::mutex& screen_mutex() {
     static std::mutex mutex;
     return mutex;
 }
-bool bar_stands = false;  // guarded by screen_mutex()
+bool bar_visible = false;  // guarded by screen_mutex()
 
-void wipe_bar() {
-    if (std::exchange(bar_stands, false)) std::fputs(kToLineStart, stderr);
+void erase_bar() {
+    if (std::exchange(bar_visible, false)) std::fputs(kClearLine, stderr);
 }
 
 }  // namespace
@@ -40,7 +40,7 @@ void print(std::string_view text) {
 
 void note(std::string_view line) {
     const std::lock_guard lock(screen_mutex());
-    wipe_bar();
+    erase_bar();
     const auto text = sanitize(line, true);
     std::fprintf(stderr, "%s\n", text.c_str());
 }
@@ -63,24 +63,23 @@ std::string format_progress(const ProgressState& state) {
         text = fmt::format("[{}{}] {:3.0f}%  ", std::string(full, '#'),
                            std::string(kBarCells - full, '-'), std::floor(fraction * 100));
     }
-    text += fmt::format("{} {}", format_count(state.done), state.what);
+    text += fmt::format("{} {}", format_count(state.done), state.unit);
     if (seconds >= 1 && state.done > 0) {
         const auto rate = static_cast<double>(state.done) / seconds;
         text += fmt::format("  {}/s", format_count(static_cast<std::uint64_t>(rate)));
         if (fraction > 0.01 && fraction < 1) {
-            text += fmt::format(
-                "  {} left",
-                format_duration(std::chrono::duration<double>(seconds / fraction * (1 - fraction))));
+            text += fmt::format("  {} left", format_duration(std::chrono::duration<double>(
+                                                 seconds / fraction * (1 - fraction))));
         }
     }
     return text;
 }
 
-Progress::Progress(std::string_view what) : what_(what) {}
+Progress::Progress(std::string_view unit) : unit_(unit) {}
 
 Progress::~Progress() {
     const std::lock_guard lock(screen_mutex());
-    wipe_bar();
+    erase_bar();
     std::fflush(stderr);
 }
 
@@ -88,13 +87,13 @@ void Progress::show(std::uint64_t done, std::uint64_t total, double fraction) {
     static const bool terminal = isatty(STDERR_FILENO) != 0;
     const std::lock_guard lock(mutex_);
     const auto now = Clock::now();
-    if (!terminal || now - drawn_ < kBetweenDrawings) return;
+    if (!terminal || now - drawn_ < kRedrawInterval) return;
     drawn_ = now;
-    const auto text = format_progress({what_, done, total, fraction, now - begun_});
+    const auto text = format_progress({unit_, done, total, fraction, now - begun_});
     const std::lock_guard screen(screen_mutex());
-    std::fprintf(stderr, "%s%s", kToLineStart, text.c_str());
+    std::fprintf(stderr, "%s%s", kClearLine, text.c_str());
     std::fflush(stderr);
-    bar_stands = true;
+    bar_visible = true;
 }
 
 }  // namespace qdrantd::cli

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a command prints beside its result. Results go to standard output, everything else to
-// standard error, so that pipes get the result alone. Thread safety: note() and Progress may be
-// used by several threads.
+// Terminal output. Results go to standard output, and messages and progress bars to standard error,
+// so that a pipe receives only the result.
+// Thread safety: note() and Progress are thread-safe.
 #pragma once
 
 #include <chrono>
@@ -14,25 +14,25 @@
 namespace qdrantd::cli {
 
 void print(std::string_view text);
-/// A line on standard error; in front of it goes a progress bar that stands there.
+/// Prints a line to standard error, after erasing any progress bar.
 void note(std::string_view line);
-/// Columns of the terminal on standard output; 0 where there is none.
+/// Returns the terminal width, or 0 if standard output is not a terminal.
 std::size_t terminal_columns();
 
 struct ProgressState {
-    std::string_view what;  // `points`
+    std::string_view unit;  // for example `points`
     std::uint64_t done = 0;
-    std::uint64_t total = 0;  // 0: not known
-    double fraction = -1;        // 0 to 1 where it is known otherwise; below 0: done / total
+    std::uint64_t total = 0;  // 0 if unknown
+    double fraction = -1;     // 0 to 1; if negative, done / total is used
     std::chrono::duration<double> time{0};
 };
 /// `[#####-----]  50%  31,000 points  8,900/s  3.5 s left`
 std::string format_progress(const ProgressState& state);
 
-/// A bar that moves, where standard error is a terminal; nothing elsewhere.
+/// A progress bar. It is drawn only if standard error is a terminal.
 class Progress {
   public:
-    explicit Progress(std::string_view what);
+    explicit Progress(std::string_view unit);
     ~Progress();
     Progress(const Progress&) = delete;
     Progress& operator=(const Progress&) = delete;
@@ -43,7 +43,7 @@ class Progress {
   private:
     using Clock = std::chrono::steady_clock;
 
-    std::string what_;
+    std::string unit_;
     Clock::time_point begun_ = Clock::now();
     std::mutex mutex_;
     Clock::time_point drawn_;

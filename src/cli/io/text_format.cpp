@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kGap = "  ";
 
-/// How many bytes the character at the front has, by its first one.
+/// Returns the length of the first UTF-8 character, judging by its lead byte.
 std::size_t bytes_of_character(std::string_view text) {
     const auto head = static_cast<unsigned char>(text.front());
     const std::size_t size = head < 0xC0 ? 1 : head < 0xE0 ? 2 : head < 0xF0 ? 3 : 4;
@@ -37,8 +37,8 @@ std::string format_count(std::uint64_t count) {
     return digits;
 }
 
-std::string pluralize(std::uint64_t count, std::string_view one) {
-    return fmt::format("{} {}{}", format_count(count), one, count == 1 ? "" : "s");
+std::string pluralize(std::uint64_t count, std::string_view singular) {
+    return fmt::format("{} {}{}", format_count(count), singular, count == 1 ? "" : "s");
 }
 
 std::string format_bytes(std::uint64_t bytes) {
@@ -53,14 +53,16 @@ std::string format_bytes(std::uint64_t bytes) {
 
 std::string format_duration(std::chrono::duration<double> time) {
     const auto seconds = std::max(0.0, time.count());
-    const auto whole = static_cast<std::uint64_t>(seconds);
+    const auto whole_seconds = static_cast<std::uint64_t>(seconds);
     constexpr std::uint64_t kHour = 3600;
     constexpr std::uint64_t kDay = 24 * kHour;
     if (seconds < 1) return fmt::format("{:.0f} ms", seconds * 1000);
     if (seconds < 60) return fmt::format("{:.1f} s", seconds);
-    if (whole < kHour) return fmt::format("{} min {} s", whole / 60, whole % 60);
-    if (whole < 2 * kDay) return fmt::format("{} h {} min", whole / kHour, whole % kHour / 60);
-    return fmt::format("{} days", whole / kDay);
+    if (whole_seconds < kHour)
+        return fmt::format("{} min {} s", whole_seconds / 60, whole_seconds % 60);
+    if (whole_seconds < 2 * kDay)
+        return fmt::format("{} h {} min", whole_seconds / kHour, whole_seconds % kHour / 60);
+    return fmt::format("{} days", whole_seconds / kDay);
 }
 
 std::string sanitize(std::string_view text, bool keep_lines) {
@@ -68,12 +70,12 @@ std::string sanitize(std::string_view text, bool keep_lines) {
     while (!text.empty()) {
         const auto character = text.substr(0, bytes_of_character(text));
         const auto head = static_cast<unsigned char>(character.front());
-        // U+0080 to U+009F are commands, too; so are the marks that turn the direction of text.
-        const bool obeyed = head < 0x20 || head == 0x7F ||
-                            (character.size() == 2 && head == 0xC2 && character < "\xC2\xA0") ||
-                            (character >= "\xE2\x80\xAA" && character <= "\xE2\x80\xAE") ||
-                            (character >= "\xE2\x81\xA6" && character <= "\xE2\x81\xA9");
-        if (!obeyed || (keep_lines && head == '\n')) {
+        // The C1 controls (U+0080 to U+009F) and the bidirectional overrides are unsafe too.
+        const bool is_control = head < 0x20 || head == 0x7F ||
+                                (character.size() == 2 && head == 0xC2 && character < "\xC2\xA0") ||
+                                (character >= "\xE2\x80\xAA" && character <= "\xE2\x80\xAE") ||
+                                (character >= "\xE2\x81\xA6" && character <= "\xE2\x81\xA9");
+        if (!is_control || (keep_lines && head == '\n')) {
             out += character;
         } else if (head == '\n' || head == '\r' || head == '\t') {
             out.push_back(' ');
@@ -133,9 +135,9 @@ std::string Table::text(std::size_t columns) const {
     for (const auto& row : rows_) {
         std::string line;
         for (std::size_t i = 0; i < row.size(); ++i) {
-            const std::string blanks(widths[i] - display_width(row[i]), ' ');
+            const std::string padding(widths[i] - display_width(row[i]), ' ');
             line += kGap;
-            line += numeric_columns_[i] ? blanks + row[i] : row[i] + blanks;
+            line += numeric_columns_[i] ? padding + row[i] : row[i] + padding;
         }
         line.erase(line.find_last_not_of(' ') + 1);
         out += columns == 0 ? line : truncate_to_width(line, columns);

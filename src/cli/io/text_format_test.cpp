@@ -11,7 +11,7 @@ namespace {
 
 using std::chrono::duration;
 
-TEST(PlainText, Figures) {
+TEST(PlainText, FormatsCountsSizesAndDurations) {
     EXPECT_EQ(format_count(63'666), "63,666");
     EXPECT_EQ(format_count(1'000'000), "1,000,000");
     EXPECT_EQ(pluralize(1, "point"), "1 point");
@@ -22,14 +22,14 @@ TEST(PlainText, Figures) {
     EXPECT_EQ(format_duration(duration<double>(3 * 86'400 + 5)), "3 days");
 }
 
-TEST(PlainText, TerminalsObeyNothingOfIt) {
+TEST(PlainText, ReplacesControlCharacters) {
     EXPECT_EQ(sanitize("a\x1b[31mb\nc"), "a\xEF\xBF\xBD[31mb c");
     EXPECT_EQ(sanitize("a\nb", true), "a\nb");
     EXPECT_EQ(sanitize("é 日本"), "é 日本");
     EXPECT_EQ(sanitize("x\xE2\x80\xAEy"), "x\xEF\xBF\xBDy");
 }
 
-TEST(PlainText, TablesAreAlignedByWhatIsSeen) {
+TEST(PlainText, AlignsTablesByDisplayWidth) {
     Table table({"name", ">points"});
     table.add({"é", "5"});
     table.add({"日本", "1,000"});
@@ -41,7 +41,7 @@ TEST(PlainText, TablesAreAlignedByWhatIsSeen) {
     EXPECT_EQ(truncate_to_width("日本語", 4), "日…");
 }
 
-TEST(ProgressText, TellsShareRateAndWhatIsLeft) {
+TEST(ProgressText, ShowsPercentageRateAndRemainingTime) {
     EXPECT_EQ(format_progress({"points", 500, 1000, -1, duration<double>(10)}),
               "[############------------]  50%  500 points  50/s  10.0 s left");
     EXPECT_EQ(format_progress({"points", 5, 0, -1, duration<double>(0.5)}), "5 points");

@@ -8,12 +8,13 @@ namespace {
 
 using namespace std::string_view_literals;
 
-struct Read {
+struct DecodedText {
     std::string text, encoding;
 };
 
-/// `step`: how many bytes come at a time.
-Result<Read> read_all(std::string_view bytes, std::size_t step, const std::string& encoding = {}) {
+/// Feeds the bytes to a TextInput in chunks of `step`.
+Result<DecodedText> decode_text(std::string_view bytes, std::size_t step,
+                                const std::string& encoding = {}) {
     TextInput input(
         [&](std::string& out) -> Result<bool> {
             const bool more = !bytes.empty();
@@ -22,22 +23,22 @@ Result<Read> read_all(std::string_view bytes, std::size_t step, const std::strin
             return more;
         },
         encoding);
-    Read read;
+    DecodedText decoded;
     for (;;) {
-        QD_ASSIGN(const bool more, input.read(read.text));
+        QD_ASSIGN(const bool more, input.read(decoded.text));
         if (!more) break;
     }
-    read.encoding = input.encoding();
-    return read;
+    decoded.encoding = input.encoding();
+    return decoded;
 }
 
-TEST(TextInput, FindsTheEncoding) {
+TEST(TextInput, DetectsTheEncoding) {
     struct Case {
         std::string_view bytes;
         const char* text;
         const char* encoding;
     };
-    for (const auto& one :
+    for (const auto& sample :
          {Case{"plain"sv, "plain", ""}, Case{"caf\xC3\xA9"sv, "café", "UTF-8"},
           Case{"\xEF\xBB\xBF"
                "a"sv,
@@ -48,29 +49,29 @@ TEST(TextInput, FindsTheEncoding) {
                "ab", "UTF-16LE"},
           Case{"\xFE\xFF\0a\0b"sv, "ab", "UTF-16BE"}, Case{"i\0d\0,\0x\0"sv, "id,x", "UTF-16LE"}}) {
         for (const std::size_t step : {1U, 3U, 1000U}) {
-            const auto read = read_all(one.bytes, step);
-            ASSERT_TRUE(read.ok()) << one.text << describe(read.error());
-            EXPECT_EQ(read->text, one.text) << step;
-            EXPECT_EQ(read->encoding, one.encoding) << one.text << step;
+            const auto decoded = decode_text(sample.bytes, step);
+            ASSERT_TRUE(decoded.ok()) << sample.text << describe(decoded.error());
+            EXPECT_EQ(decoded->text, sample.text) << step;
+            EXPECT_EQ(decoded->encoding, sample.encoding) << sample.text << step;
         }
     }
 }
 
-TEST(TextInput, DecidesByTheFirstByteThatIsNoAscii) {
+TEST(TextInput, DecidesAtTheFirstNonAsciiByte) {
     const auto bytes = std::string(5000, 'a') + "\xE9" + std::string(5000, 'b');
-    const auto read = read_all(bytes, 1000);
-    ASSERT_TRUE(read.ok());
-    EXPECT_EQ(read->text, std::string(5000, 'a') + "é" + std::string(5000, 'b'));
+    const auto decoded = decode_text(bytes, 1000);
+    ASSERT_TRUE(decoded.ok());
+    EXPECT_EQ(decoded->text, std::string(5000, 'a') + "é" + std::string(5000, 'b'));
 }
 
 TEST(TextInput, MixedEncodingsAreNotGuessed) {
     const auto bytes = "caf\xC3\xA9" + std::string(3000, ' ') + "caf\xE9 x";
     for (const std::size_t step : {500U, 10'000U}) {
-        const auto read = read_all(bytes, step);
-        ASSERT_FALSE(read.ok());
-        EXPECT_NE(read.error().message.find("--encoding"), std::string::npos);
+        const auto decoded = decode_text(bytes, step);
+        ASSERT_FALSE(decoded.ok());
+        EXPECT_NE(decoded.error().message.find("--encoding"), std::string::npos);
     }
-    EXPECT_TRUE(read_all(bytes, 500, "windows-1252").ok());
+    EXPECT_TRUE(decode_text(bytes, 500, "windows-1252").ok());
 }
 
 }  // namespace
