@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Elections: a pre-vote asks whether an election could be won, without touching any term; then the
-// election.
+// Elections. A pre-vote first checks, without changing any term, that the election could be won.
 #include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
@@ -10,7 +9,8 @@ namespace qdrantd::raft {
 
 Status Core::campaign() {
     if (role_ == Role::kLeader) return {};
-    if (!promotable()) return Error{ErrorCode::kUnavailable, "this peer may not lead"};
+    if (!promotable())
+        return Error{ErrorCode::kUnavailable, "this peer is not eligible to become leader"};
     start_campaign(Campaign::kPreVote);
     return {};
 }
@@ -20,7 +20,7 @@ void Core::start_campaign(Campaign kind) {
         become_candidate(kind);
         return;
     }
-    // The term and the vote stay; nothing of this needs to be durable.
+    // The term and the vote do not change, so nothing has to be persisted.
     reset(term_, kNoPeer);
     role_ = Role::kPreCandidate;
     if (!mutant(Mutant::kMatchKeptOverTerms)) tracker_.clear();
@@ -32,10 +32,10 @@ void Core::start_campaign(Campaign kind) {
 void Core::become_candidate(Campaign kind) {
     reset(term_ + 1, kNoPeer);
     role_ = Role::kCandidate;
-    // Others must write their votes down first.
+    // Allow time for the other voters to sync their votes.
     if (fast_election_ticks_ > 0) election_timeout_ += config_.election_ticks / 2;
     vote_ = id();
-    // Counted in on_durable(): until then a crash could make this peer forget it, and vote again.
+    // The vote counts only once it is durable. Before that, a crash could let this peer vote twice.
     own_vote_pending_ = true;
     emit(EventKind::kBecameCandidate);
     request_votes(kind);
@@ -63,7 +63,8 @@ Status Core::step_candidate(const Message& message) {
             return step_follower(message);
         case MessageKind::kPreVoteResponse:
             if (role_ != Role::kPreCandidate) return {};
-            if (!message.reject && message.term != term_ + 1) return {};  // of an older attempt
+            // From an earlier attempt.
+            if (!message.reject && message.term != term_ + 1) return {};
             record_vote(message.from, !message.reject);
             return {};
         case MessageKind::kVoteResponse:

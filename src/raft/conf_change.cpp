@@ -7,12 +7,11 @@ namespace qdrantd::raft {
 
 namespace {
 
-// Layout, little endian, do not change without a new version byte:
-// u8 version, u8 kind, u64 peer, u32 length + context, u32 count + u64 voters, u32 count + u64
-// learners.
+// The layout is little endian, and any change needs a new version byte: u8 version, u8 kind, u64
+// peer, u32 length + context, u32 count + u64 voters, u32 count + u64 learners.
 constexpr std::uint8_t kVersion = 1;
 
-bool in(const std::vector<PeerId>& sorted, PeerId peer) {
+bool contains_sorted(const std::vector<PeerId>& sorted, PeerId peer) {
     return std::binary_search(sorted.begin(), sorted.end(), peer);
 }
 
@@ -33,7 +32,7 @@ void put_peers(std::string& out, const std::vector<PeerId>& peers) {
         put(out, peer.value);
 }
 
-/// Reads from the front; after the first failure everything reads as zero and ok() is false.
+/// Reads fields sequentially. After the first failure, ok() is false and every read returns zero.
 class Cursor {
   public:
     explicit Cursor(std::string_view bytes) : rest_(bytes) {}
@@ -67,11 +66,11 @@ class Cursor {
             ok_ = false;
             return {};
         }
-        std::vector<PeerId> found;
-        found.reserve(count);
+        std::vector<PeerId> result;
+        result.reserve(count);
         for (std::uint32_t i = 0; i < count; ++i)
-            found.emplace_back(number<std::uint64_t>());
-        return found;
+            result.emplace_back(number<std::uint64_t>());
+        return result;
     }
 
   private:
@@ -89,8 +88,8 @@ bool strictly_sorted(const std::vector<PeerId>& peers) {
 
 }  // namespace
 
-bool ConfState::is_voter(PeerId peer) const { return in(voters, peer); }
-bool ConfState::is_learner(PeerId peer) const { return in(learners, peer); }
+bool ConfState::is_voter(PeerId peer) const { return contains_sorted(voters, peer); }
+bool ConfState::is_learner(PeerId peer) const { return contains_sorted(learners, peer); }
 
 bool valid_conf_state(const ConfState& conf) {
     if (conf.voters.empty() || !strictly_sorted(conf.voters) || !strictly_sorted(conf.learners)) {
@@ -101,38 +100,38 @@ bool valid_conf_state(const ConfState& conf) {
 }
 
 Result<ConfState> apply_conf_change(const ConfState& conf, const ConfChange& change) {
-    const auto refuse = [](const char* why) { return Error{ErrorCode::kBadInput, why}; };
+    const auto reject = [](const char* reason) { return Error{ErrorCode::kBadInput, reason}; };
     const PeerId peer = change.peer;
-    if (peer == kNoPeer) return refuse("membership change without a peer");
+    if (peer == kNoPeer) return reject("membership change without a peer");
     if (change.context.size() > kConfContextBytesMax)
-        return refuse("context of the change is too long");
+        return reject("the context of the membership change is too long");
     ConfState next = conf;
     switch (change.kind) {
         case ConfChangeKind::kAddLearner:
-            if (conf.contains(peer)) return refuse("peer is a member already");
+            if (conf.contains(peer)) return reject("peer is already a member");
             insert(next.learners, peer);
             return next;
         case ConfChangeKind::kPromote:
-            if (!conf.is_learner(peer)) return refuse("peer is not a learner");
+            if (!conf.is_learner(peer)) return reject("peer is not a learner");
             std::erase(next.learners, peer);
             insert(next.voters, peer);
             return next;
         case ConfChangeKind::kDemote:
-            if (!conf.is_voter(peer)) return refuse("peer is not a voter");
-            if (conf.voters.size() == 1) return refuse("the last voter cannot be demoted");
+            if (!conf.is_voter(peer)) return reject("peer is not a voter");
+            if (conf.voters.size() == 1) return reject("the last voter cannot be demoted");
             std::erase(next.voters, peer);
             insert(next.learners, peer);
             return next;
         case ConfChangeKind::kRemove:
-            if (!conf.contains(peer)) return refuse("peer is not a member");
+            if (!conf.contains(peer)) return reject("peer is not a member");
             if (conf.is_voter(peer) && conf.voters.size() == 1) {
-                return refuse("the last voter cannot be removed");
+                return reject("the last voter cannot be removed");
             }
             std::erase(next.voters, peer);
             std::erase(next.learners, peer);
             return next;
     }
-    return refuse("unknown kind of membership change");
+    return reject("unknown kind of membership change");
 }
 
 std::string encode_conf_entry(const ConfEntry& entry) {
@@ -163,7 +162,7 @@ Result<ConfEntry> decode_conf_entry(std::string_view bytes) {
     entry.conf.voters = cursor.peers();
     entry.conf.learners = cursor.peers();
     if (!cursor.ok() || !cursor.at_end()) {
-        return Error{ErrorCode::kFormat, "membership entry has a wrong length"};
+        return Error{ErrorCode::kFormat, "membership entry has an invalid length"};
     }
     return entry;
 }

@@ -18,7 +18,7 @@ ConfState state(const std::vector<std::uint64_t>& voters,
 
 ConfChange change(ConfChangeKind kind, std::uint64_t peer) { return {kind, PeerId{peer}, {}}; }
 
-TEST(ConfChange, MovesOnePeerAtATime) {
+TEST(ConfChange, ChangesOnePeerAtATime) {
     auto conf = apply_conf_change(state({2}), change(ConfChangeKind::kAddLearner, 1));
     ASSERT_TRUE(conf.ok());
     EXPECT_EQ(*conf, state({2}, {1}));
@@ -33,7 +33,7 @@ TEST(ConfChange, MovesOnePeerAtATime) {
     EXPECT_EQ(*conf, state({1}));
 }
 
-TEST(ConfChange, RefusesWhatDoesNotFit) {
+TEST(ConfChange, RejectsInvalidChanges) {
     const auto conf = state({1}, {2});
     const auto code = [&](ConfChangeKind kind, std::uint64_t peer) {
         const auto next = apply_conf_change(conf, change(kind, peer));
@@ -63,7 +63,7 @@ TEST(ConfChange, ValidStatesAreSortedAndDisjoint) {
     EXPECT_FALSE(valid_conf_state(state({1, 2}, {2})));
 }
 
-TEST(ConfChange, BytesSurviveTheRoundTripAndKeepTheirLayout) {
+TEST(ConfChange, RoundTripsWithStableLayout) {
     const ConfEntry entry{{ConfChangeKind::kPromote, PeerId{0x0102030405060708}, "ab"},
                           state({1, 2}, {3})};
     const auto bytes = encode_conf_entry(entry);
@@ -79,23 +79,23 @@ TEST(ConfChange, BytesSurviveTheRoundTripAndKeepTheirLayout) {
     EXPECT_EQ(bytes, golden);
 }
 
-TEST(ConfChange, RefusesTruncatedLongAndForeignBytes) {
+TEST(ConfChange, RejectsMalformedBytes) {
     const auto bytes =
         encode_conf_entry({change(ConfChangeKind::kRemove, 9), state({1, 2, 3}, {4})});
     for (std::size_t length = 0; length < bytes.size(); ++length) {
         EXPECT_FALSE(decode_conf_entry(std::string_view(bytes).substr(0, length)).ok()) << length;
     }
     EXPECT_FALSE(decode_conf_entry(bytes + "x").ok());
-    auto foreign = bytes;
-    foreign[0] = 2;
-    EXPECT_FALSE(decode_conf_entry(foreign).ok());
-    foreign = bytes;
-    foreign[1] = 4;
-    EXPECT_FALSE(decode_conf_entry(foreign).ok());
-    // A count that asks for more peers than there are bytes must not be believed.
-    foreign = bytes;
-    foreign[14] = foreign[15] = foreign[16] = foreign[17] = static_cast<char>(0xff);
-    EXPECT_FALSE(decode_conf_entry(foreign).ok());
+    auto corrupted = bytes;
+    corrupted[0] = 2;
+    EXPECT_FALSE(decode_conf_entry(corrupted).ok());
+    corrupted = bytes;
+    corrupted[1] = 4;
+    EXPECT_FALSE(decode_conf_entry(corrupted).ok());
+    // A peer count that exceeds the remaining bytes must be rejected.
+    corrupted = bytes;
+    corrupted[14] = corrupted[15] = corrupted[16] = corrupted[17] = static_cast<char>(0xff);
+    EXPECT_FALSE(decode_conf_entry(corrupted).ok());
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST(RaftConfig, DefaultsOnlyLackAnId) {
     EXPECT_TRUE(config.validate().empty());
 }
 
-TEST(RaftConfig, ListsEveryMistake) {
+TEST(RaftConfig, ReportsEveryInvalidOption) {
     Config config;
     config.election_ticks = 5;
     config.heartbeat_ticks = 2;

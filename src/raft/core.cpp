@@ -54,13 +54,12 @@ void Core::randomize_election_timeout() {
         config_.election_ticks + static_cast<std::uint32_t>(random_.below(config_.election_ticks));
 }
 
-/// Those that are left take turns by their ids, so that they do not share the votes between them.
+/// The remaining voters stagger their timeouts by id to avoid a split vote.
 std::uint32_t Core::fast_election_timeout() {
-    const auto before =
+    const auto rank =
         std::count_if(conf().voters.begin(), conf().voters.end(),
                       [this](PeerId voter) { return voter != down_leader_ && voter < config_.id; });
-    return 1 + 2 * static_cast<std::uint32_t>(before) +
-           static_cast<std::uint32_t>(random_.below(2));
+    return 1 + 2 * static_cast<std::uint32_t>(rank) + static_cast<std::uint32_t>(random_.below(2));
 }
 
 void Core::emit(EventKind kind, PeerId peer, Index index, Term log_term) const {
@@ -113,9 +112,8 @@ void Core::become_follower(Term term, PeerId leader) {
     emit(EventKind::kBecameFollower, leader);
 }
 
-// Messages that only a member may send with effect. Requests of leaders and candidates are not
-// among them: a peer that is far behind does not know its newest fellow members yet, and must still
-// follow them and vote for them.
+// Only responses and forwarded requests need a known member as their sender. A peer that lags far
+// behind does not know the newest members yet, but must still follow them and vote for them.
 bool Core::requires_membership(MessageKind kind) const {
     switch (kind) {
         case MessageKind::kPreVoteResponse:
@@ -139,30 +137,30 @@ bool Core::requires_membership(MessageKind kind) const {
 }
 
 Status Core::validate(const Message& message) const {
-    const auto refuse = [](const char* why) { return Error{ErrorCode::kBadInput, why}; };
+    const auto reject = [](const char* reason) { return Error{ErrorCode::kBadInput, reason}; };
     if (static_cast<std::uint8_t>(message.kind) >= kMessageKinds)
-        return refuse("unknown kind of message");
-    if (message.to != id()) return refuse("message for another peer");
+        return reject("unknown kind of message");
+    if (message.to != id()) return reject("message for another peer");
     if (message.from == kNoPeer || message.from == id())
-        return refuse("message from nobody or myself");
-    if (message.term == 0) return refuse("message without a term");
-    if (message.log_term > message.term) return refuse("message with an entry term above its term");
+        return reject("message without a sender or from this peer itself");
+    if (message.term == 0) return reject("message without a term");
+    if (message.log_term > message.term) return reject("message with an entry term above its term");
     if ((message.index == 0) != (message.log_term == 0) &&
         (message.kind == MessageKind::kAppend || message.kind == MessageKind::kVote ||
          message.kind == MessageKind::kPreVote)) {
-        return refuse("message with half a log position");
+        return reject("message with an incomplete log position");
     }
     if (!message.entries.empty() && message.kind != MessageKind::kAppend &&
         message.kind != MessageKind::kPropose) {
-        return refuse("entries in a message of a kind that has none");
+        return reject("entries in a message kind that carries none");
     }
     if (message.kind == MessageKind::kSnapshot) {
         const auto* snapshot = message.snapshot.get();
-        if (snapshot == nullptr) return refuse("snapshot message without a snapshot");
+        if (snapshot == nullptr) return reject("snapshot message without a snapshot");
         if (snapshot->index == 0 || snapshot->term == 0 || snapshot->term > message.term) {
-            return refuse("snapshot with a wrong position");
+            return reject("snapshot with an invalid position");
         }
-        if (!valid_conf_state(snapshot->conf)) return refuse("snapshot with a wrong membership");
+        if (!valid_conf_state(snapshot->conf)) return reject("snapshot with an invalid membership");
     }
     if (message.kind != MessageKind::kAppend) return {};
     Index index = message.index;
@@ -170,15 +168,16 @@ Status Core::validate(const Message& message) const {
     for (const auto& entry : message.entries) {
         if (entry.index != ++index || entry.term < term || entry.term == 0 ||
             entry.term > message.term) {
-            return refuse("append with entries out of order");
+            return reject("append with entries out of order");
         }
         term = entry.term;
         if (entry.kind > EntryKind::kConfig)
-            return refuse("append with an entry of an unknown kind");
+            return reject("append with an entry of an unknown kind");
         if (entry.kind == EntryKind::kConfig) {
             const auto decoded = decode_conf_entry(entry.data);
             if (!decoded.ok()) return decoded.error();
-            if (!valid_conf_state(decoded->conf)) return refuse("append with a wrong membership");
+            if (!valid_conf_state(decoded->conf))
+                return reject("append with an invalid membership");
         }
     }
     return {};
@@ -222,24 +221,23 @@ bool Core::admit_higher_term(const Message& message) {
         case MessageKind::kVote:
         case MessageKind::kPreVote: {
             if (joining_ && !mutant(Mutant::kJoiningPeerVotes)) {
-                // Nobody can need its vote yet: it is made a voter only after it has joined.
+                // Its vote cannot be needed yet, because it is promoted only after it has joined.
                 emit(EventKind::kIgnoredJoining, message.from);
                 return false;
             }
             const bool forced = message.force && conf().is_voter(message.from);
-            const bool hears_leader =
-                leader_ != kNoPeer && election_elapsed_ < config_.election_ticks;
-            if (hears_leader && !forced) {
+            const bool in_lease = leader_ != kNoPeer && election_elapsed_ < config_.election_ticks;
+            if (in_lease && !forced) {
                 emit(EventKind::kIgnoredInLease, message.from, message.index, message.log_term);
                 return false;
             }
-            if (message.kind == MessageKind::kPreVote) return true;  // changes no term
+            if (message.kind == MessageKind::kPreVote) return true;  // The term does not change.
             become_follower(message.term, kNoPeer);
             return true;
         }
         case MessageKind::kPreVoteResponse:
-            // A grant names the term the candidate would take; a refusal, the term of the refusing
-            // peer.
+            // A grant carries the candidate's prospective term, and a rejection the sender's own
+            // term.
             if (!message.reject) return true;
             break;
         case MessageKind::kAppend:
@@ -255,22 +253,23 @@ bool Core::admit_higher_term(const Message& message) {
 }
 
 void Core::reply_to_lower_term(const Message& message) {
-    // Whoever is behind must learn of this term, or a peer that once took it alone could never join
-    // again: with pre-vote and check-quorum it neither wins an election nor accepts the leader.
+    // The sender must learn of this term. Otherwise a peer that raised its term in isolation could
+    // never rejoin: with pre-vote and check-quorum, it neither wins an election nor accepts the
+    // leader.
     switch (message.kind) {
         case MessageKind::kAppend:
         case MessageKind::kHeartbeat:
         case MessageKind::kSnapshot:
-            send_after_sync(
-                make(MessageKind::kAppendResponse, message.from));  // index 0: only the term
+            // Index 0 reports only the term.
+            send_after_sync(make(MessageKind::kAppendResponse, message.from));
             return;
         case MessageKind::kVote:
         case MessageKind::kPreVote: {
-            auto answer = make(message.kind == MessageKind::kVote ? MessageKind::kVoteResponse
-                                                                  : MessageKind::kPreVoteResponse,
-                               message.from);
-            answer.reject = true;
-            send_after_sync(std::move(answer));
+            auto response = make(message.kind == MessageKind::kVote ? MessageKind::kVoteResponse
+                                                                    : MessageKind::kPreVoteResponse,
+                                 message.from);
+            response.reject = true;
+            send_after_sync(std::move(response));
             return;
         }
         default:
@@ -280,33 +279,33 @@ void Core::reply_to_lower_term(const Message& message) {
 
 void Core::handle_vote_request(const Message& message) {
     const bool pre = message.kind == MessageKind::kPreVote;
-    auto answer =
+    auto response =
         make(pre ? MessageKind::kPreVoteResponse : MessageKind::kVoteResponse, message.from);
-    const bool free = vote_ == message.from || (vote_ == kNoPeer && leader_ == kNoPeer) ||
-                      (pre && message.term > term_) || mutant(Mutant::kVoteTwice);
+    const bool may_vote = vote_ == message.from || (vote_ == kNoPeer && leader_ == kNoPeer) ||
+                          (pre && message.term > term_) || mutant(Mutant::kVoteTwice);
     const bool up_to_date =
         log_.up_to_date({message.index, message.log_term}) || mutant(Mutant::kVoteIgnoresLog);
-    // The equal-term case of a joining peer; see admit_higher_term.
-    if ((joining_ && !mutant(Mutant::kJoiningPeerVotes)) || !free || !up_to_date) {
+    // This handles a joining peer at an equal term; admit_higher_term() handles higher terms.
+    if ((joining_ && !mutant(Mutant::kJoiningPeerVotes)) || !may_vote || !up_to_date) {
         emit(EventKind::kVoteRejected, message.from, message.index, message.log_term);
-        answer.reject = true;
-        send_after_sync(std::move(answer));
+        response.reject = true;
+        send_after_sync(std::move(response));
         return;
     }
     emit(EventKind::kVoteGranted, message.from, message.index, message.log_term);
-    answer.term = message.term;
+    response.term = message.term;
     if (!pre) {
         election_elapsed_ = 0;
         vote_ = message.from;
-        // Whom it helps to win is heard of in a moment.
+        // Give the candidate time to win before campaigning against it.
         if (fast_election_ticks_ > 0)
             election_timeout_ = std::max(election_timeout_, config_.election_ticks / 2);
     }
     if (mutant(Mutant::kVoteBeforeSync)) {
-        send(std::move(answer));
+        send(std::move(response));
         return;
     }
-    send_after_sync(std::move(answer));
+    send_after_sync(std::move(response));
 }
 
 bool Core::commit_to(Index index) {
@@ -328,7 +327,7 @@ Status Core::transfer_leadership(PeerId target) {
     }
     if (target == id()) return {};
     if (!conf().is_voter(target))
-        return Error{ErrorCode::kBadInput, "leadership goes to voters only"};
+        return Error{ErrorCode::kBadInput, "leadership can only be transferred to a voter"};
     start_transfer(target);
     return {};
 }
@@ -351,24 +350,24 @@ Status Core::propose_conf_change(const ConfChange& change) {
         QD_ASSIGN(auto data, checked_conf_entry(change));
         return append_local(EntryKind::kConfig, std::move(data));
     }
-    // The leader works out the membership; what is forwarded carries only the change.
+    // Only the change is forwarded; the leader computes the resulting membership.
     return propose(EntryKind::kConfig, encode_conf_entry({change, {}}));
 }
 
 Result<ReadId> Core::read_index() {
-    const auto id_of_read = next_read_id();
+    const auto read_id = next_read_id();
     if (role_ == Role::kLeader) {
-        QD_TRY(handle_read_request(id(), id_of_read));
-        return id_of_read;
+        QD_TRY(handle_read_request(id(), read_id));
+        return read_id;
     }
     if (forwarded_.size() >= config_.max_pending_reads) {
         return Error{ErrorCode::kUnavailable, "too many reads are waiting"};
     }
     auto message = make(MessageKind::kReadIndex, leader_);
-    message.read = id_of_read;
+    message.read = read_id;
     QD_TRY(forward(std::move(message)));
-    forwarded_.add(id_of_read);
-    return id_of_read;
+    forwarded_.add(read_id);
+    return read_id;
 }
 
 }  // namespace qdrantd::raft

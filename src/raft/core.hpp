@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The protocol as one state machine. State shared by all roles and the rules on terms are in
-// core.cpp; what a follower, a candidate and a leader do is in the file of that name; Ready is put
-// together in core_ready.cpp. RawNode is the face; see there for errors and invariants.
+// The Raft state machine behind RawNode, which documents its errors and invariants. core.cpp holds
+// the shared state and the term rules, each role has its own source file, and core_ready.cpp
+// assembles the Ready.
 //
-// Two rules run through everything:
-//   - What this peer promises (a vote, an acknowledgement) goes to messages_after_sync_, so it leaves only
-//   when it is
-//     durable. Promises to itself follow the same rule: a candidate counts its own vote, and a
-//     leader its own entries, in on_durable().
-//   - The membership is the newest one in the log, committed or not; it is read anew each time it
-//   matters.
+// Two rules apply throughout:
+// - Votes and acknowledgements go to messages_after_sync_, so they are sent only once they are
+//   durable. Likewise, a candidate counts its own vote and a leader its own entries only after the
+//   sync.
+// - The membership is the latest one in the log, committed or not, and is never cached.
 #pragma once
 
 #include <deque>
@@ -19,10 +17,10 @@
 #include <qdrantd/raft/raw_node.hpp>
 
 #include "raft/log/conf_history.hpp"
-#include "raft/tracker/progress_tracker.hpp"
-#include "raft/tracker/quorum.hpp"
 #include "raft/log/raft_log.hpp"
 #include "raft/read_index.hpp"
+#include "raft/tracker/progress_tracker.hpp"
+#include "raft/tracker/quorum.hpp"
 
 namespace qdrantd::raft {
 
@@ -61,22 +59,22 @@ class Core {
     std::size_t uncommitted_bytes() const { return uncommitted_bytes_; }
     const ReadQueue& reads() const { return reads_; }
     std::size_t pending_reads() const { return reads_.size() + forwarded_.size(); }
-    /// First entry of this leadership.
+    /// The index of this leader's first entry.
     Index term_start() const { return term_start_; }
     std::uint32_t election_elapsed() const { return election_elapsed_; }
-    /// May start elections: a voter by the newest membership, or by the newest committed one (a
-    /// server whose removal is not committed may be the only one that can finish it;
-    /// dissertation 4.2.2).
+    /// Returns whether this peer may start elections: it must be a voter in the latest or the
+    /// latest committed membership. A peer whose removal is uncommitted may be the only one that
+    /// can commit it (dissertation, section 4.2.2).
     bool promotable() const;
     HardState hard_state() const { return {term_, vote_, log_.committed(), joining_}; }
     bool joining() const { return joining_; }
 
   private:
-    // core.cpp: rules for every role
+    // core.cpp: rules common to all roles
     const ConfState& conf() const { return history_.latest().conf; }
     Status validate(const Message& message) const;
     bool requires_membership(MessageKind kind) const;
-    /// Applies the term rules. True if the message goes on to the role.
+    /// Applies the term rules. Returns true if the current role should handle the message.
     bool admit_term(const Message& message);
     bool admit_higher_term(const Message& message);
     void reply_to_lower_term(const Message& message);
@@ -128,7 +126,7 @@ class Core {
         return role_ == Role::kLeader && log_.committed() >= term_start_;
     }
     bool maybe_commit();
-    /// What follows from a commit. May step down: the last thing to do.
+    /// Reacts to a commit. It may step down, so callers must call it last.
     void on_leader_commit();
     void count_uncommitted(const Entry& entry);
     void count_inherited_entries();
@@ -138,10 +136,10 @@ class Core {
     void broadcast_append();
     void broadcast_heartbeat();
     Message make_append(PeerId peer, Progress& progress, Term previous_term);
-    /// Finds out whether a full window was lost on the way.
+    /// Detects whether a full window of appends was lost in transit.
     void send_window_probe(PeerId peer, Progress& progress);
-    /// An append if the peer may have one now; an empty one if `even_empty`. True if something was
-    /// sent.
+    /// Sends an append unless the peer is paused; an empty one only if `even_empty` is set. Returns
+    /// true if a message was sent.
     bool send_append(PeerId peer, Progress& progress, bool even_empty);
     bool send_snapshot(PeerId peer, Progress& progress);
     void send_heartbeat(PeerId peer, const Progress& progress);
@@ -164,33 +162,34 @@ class Core {
     ConfHistory history_;
     Term term_;
     PeerId vote_;
-    bool joining_;  // see HardState
+    bool joining_;  // See HardState::joining.
     Role role_ = Role::kFollower;
     PeerId leader_ = kNoPeer;
     std::uint32_t election_elapsed_ = 0;
     std::uint32_t heartbeat_elapsed_ = 0;
     std::uint32_t election_timeout_ = 0;
-    /// The last leader, whose process is gone, and for how many ticks that shortens elections.
+    /// The leader that was reported down, and the ticks left in which elections use a short
+    /// timeout.
     PeerId down_leader_ = kNoPeer;
     std::uint32_t fast_election_ticks_ = 0;
 
-    // Candidate: votes received so far, the own one once it is durable.
+    // Candidate state. The candidate's own vote is added once it is durable.
     std::map<PeerId, bool> votes_;
     bool own_vote_pending_ = false;
 
-    // Leader.
+    // Leader state.
     ProgressTracker tracker_;
     ReadQueue reads_;
     Index term_start_ = 0;
     PeerId transfer_target_ = kNoPeer;
     std::uint32_t transfer_elapsed_ = 0;
     std::size_t uncommitted_bytes_ = 0;
-    std::deque<std::pair<Index, std::size_t>> uncommitted_;  // entry -> its bytes
+    std::deque<std::pair<Index, std::size_t>> uncommitted_;  // The index and size of each entry.
 
-    // Follower.
+    // Follower state.
     ForwardedReads forwarded_;
 
-    // For the next Ready.
+    // Output for the next Ready.
     std::vector<Message> messages_;
     std::vector<Message> messages_after_sync_;
     std::vector<ReadState> read_states_;
@@ -198,7 +197,7 @@ class Core {
     HardState reported_hard_state_;
     SoftState reported_soft_state_;
 
-    /// What the Ready that is out makes durable and applied.
+    /// The state that is durable and applied once the outstanding Ready is advanced.
     struct OutstandingReady {
         HardState hard_state;
         LogPosition last_entry;

@@ -49,9 +49,9 @@ std::string event_name(EventKind kind) {
         case EventKind::kVoteGranted:
             return "granted vote";
         case EventKind::kVoteRejected:
-            return "refused vote";
+            return "rejected vote";
         case EventKind::kIgnoredInLease:
-            return "ignored vote request, hears a leader";
+            return "ignored vote request, leader is active";
         case EventKind::kIgnoredNonMember:
             return "ignored message of a non-member";
         case EventKind::kIgnoredJoining:
@@ -61,7 +61,7 @@ std::string event_name(EventKind kind) {
         case EventKind::kConfigRolledBack:
             return "rolled membership back";
         case EventKind::kLogTruncated:
-            return "cut off log";
+            return "truncated log";
         case EventKind::kSnapshotInstalled:
             return "installed snapshot";
         case EventKind::kSnapshotIgnored:
@@ -69,19 +69,19 @@ std::string event_name(EventKind kind) {
         case EventKind::kSnapshotSent:
             return "sent snapshot";
         case EventKind::kSnapshotTimedOut:
-            return "gave up snapshot";
+            return "timed out sending snapshot";
         case EventKind::kQuorumLost:
             return "lost its quorum";
         case EventKind::kRemovedSelf:
-            return "is no voter any more";
+            return "is no longer a voter";
         case EventKind::kTransferStarted:
-            return "hands over";
+            return "started leadership transfer";
         case EventKind::kTransferAborted:
-            return "gave up handing over";
+            return "aborted leadership transfer";
         case EventKind::kProposalDropped:
             return "dropped proposal";
         case EventKind::kLogLost:
-            return "misses acknowledged entries";
+            return "found acknowledged entries missing";
     }
     return number(kind);
 }
@@ -227,7 +227,7 @@ std::string describe(const Message& message) {
         out += fmt::format(" hint={}/{}", message.hint_term, message.hint_index);
     }
     field("round", message.round);
-    // The nonce is chance; the sequence says which request it is.
+    // The nonce is random, and the sequence alone identifies the request in a trace.
     field("read", message.read.sequence);
     field("target", message.target.value);
     if (!message.entries.empty()) {
@@ -256,7 +256,7 @@ std::string describe(const Event& event) {
 std::string describe(const PeerStatus& status) {
     return fmt::format("{} match={} next={} inflight={}{}", describe(status.state), status.match,
                        status.next, status.inflight_messages,
-                       status.recently_active ? "" : " silent");
+                       status.recently_active ? "" : " inactive");
 }
 
 std::string describe(const NodeStatus& status) {

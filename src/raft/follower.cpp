@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a follower does, and what every role does with a leader's messages once it follows.
+// The follower role, including the handling of a leader's appends, heartbeats and snapshots.
 #include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
@@ -38,7 +38,7 @@ Status Core::step_follower(const Message& message) {
             }
             leader_ = message.from;
             election_elapsed_ = 0;
-            // It is there after all.
+            // A leader is alive, so return to the normal election timeout.
             if (std::exchange(fast_election_ticks_, 0) > 0) randomize_election_timeout();
             if (message.kind == MessageKind::kAppend) return handle_append(message);
             if (message.kind == MessageKind::kSnapshot) return handle_snapshot(message);
@@ -53,8 +53,8 @@ Status Core::step_follower(const Message& message) {
             }
             return {};
         case MessageKind::kPropose:
-            // Sent on only once, so that two peers that take each other for the leader do not play
-            // ball.
+            // A proposal is forwarded only once, so it cannot bounce between two peers that each
+            // take the other for the leader.
             emit(EventKind::kProposalDropped, message.from);
             return {};
         default:
@@ -63,27 +63,27 @@ Status Core::step_follower(const Message& message) {
 }
 
 Status Core::handle_append(const Message& message) {
-    auto answer = make(MessageKind::kAppendResponse, message.from);
+    auto response = make(MessageKind::kAppendResponse, message.from);
     if (message.index < log_.committed()) {
-        // An old message. What is committed is known to match; the entries are not looked at, so
-        // nothing that was acknowledged since is cut off.
-        answer.index = log_.committed();
-        answer.joining = joining_;
-        send_after_sync(std::move(answer));
+        // The message is stale. The committed prefix is known to match, and ignoring the entries
+        // ensures that nothing acknowledged since then is truncated.
+        response.index = log_.committed();
+        response.joining = joining_;
+        send_after_sync(std::move(response));
         return {};
     }
     if (!log_.matches({message.index, message.log_term}) &&
         !mutant(Mutant::kAppendSkipsPreviousCheck)) {
         const auto hint = log_.last_at_or_below(message.index, message.log_term);
-        answer.index = message.index;
-        answer.reject = true;
-        answer.hint_index = hint.index;
-        answer.hint_term = hint.term;
-        answer.joining = joining_;
-        send_after_sync(std::move(answer));
+        response.index = message.index;
+        response.reject = true;
+        response.hint_index = hint.index;
+        response.hint_term = hint.term;
+        response.joining = joining_;
+        send_after_sync(std::move(response));
         return {};
     }
-    if (message.index > log_.last_index()) return {};  // only with the check switched off
+    if (message.index > log_.last_index()) return {};  // Reachable only with the mutant above.
     QD_TRY(append_received_entries(message));
     const Index last = message.index + message.entries.size();
     // Only what this message covers is known to match the leader's log.
@@ -91,13 +91,13 @@ Status Core::handle_append(const Message& message) {
     if (message.joining && log_.committed() == message.commit && !conf().voters.empty()) {
         joining_ = false;
     }
-    answer.joining = joining_;
-    answer.index = last;
+    response.joining = joining_;
+    response.index = last;
     if (mutant(Mutant::kAckBeforeSync)) {
-        send(std::move(answer));
+        send(std::move(response));
         return {};
     }
-    send_after_sync(std::move(answer));
+    send_after_sync(std::move(response));
     return {};
 }
 
@@ -118,12 +118,12 @@ Status Core::append_received_entries(const Message& message) {
         }
     }
     const auto skip = static_cast<std::ptrdiff_t>(from - message.entries.front().index);
-    const std::vector<Entry> fresh(message.entries.begin() + skip, message.entries.end());
-    log_.append(fresh);
-    for (const auto& entry : fresh) {
+    const std::vector<Entry> new_entries(message.entries.begin() + skip, message.entries.end());
+    log_.append(new_entries);
+    for (const auto& entry : new_entries) {
         if (entry.kind != EntryKind::kConfig) continue;
         auto decoded = decode_conf_entry(entry.data);
-        QD_ASSERT(decoded.ok());  // validate() has seen it
+        QD_ASSERT(decoded.ok());  // validate() has checked the entry.
         if (mutant(Mutant::kConfigKeptAfterTruncation) && entry.index <= history_.latest().index)
             continue;
         adopt_conf(entry.index, std::move(decoded->conf));
@@ -133,30 +133,31 @@ Status Core::append_received_entries(const Message& message) {
 
 void Core::handle_heartbeat(const Message& message) {
     if (message.commit > log_.last_index()) {
-        // The leader tells only what this peer once acknowledged: it has lost a part of its log.
+        // The leader only sends indexes that this peer has acknowledged, so the log has lost
+        // entries.
         emit(EventKind::kLogLost, message.from, message.commit);
         if (mutant(Mutant::kHeartbeatCommitUnbounded)) commit_to(log_.last_index());
     } else {
         commit_to(message.commit);
     }
-    auto answer = make(MessageKind::kHeartbeatResponse, message.from);
-    answer.round = message.round;
-    answer.joining = joining_;
-    send_after_sync(std::move(answer));
+    auto response = make(MessageKind::kHeartbeatResponse, message.from);
+    response.round = message.round;
+    response.joining = joining_;
+    send_after_sync(std::move(response));
 }
 
 Status Core::handle_snapshot(const Message& message) {
     const auto& snapshot = *message.snapshot;
-    auto answer = make(MessageKind::kAppendResponse, message.from);
+    auto response = make(MessageKind::kAppendResponse, message.from);
     if (install(message.snapshot)) {
         emit(EventKind::kSnapshotInstalled, message.from, snapshot.index, snapshot.term);
-        answer.index = log_.last_index();
+        response.index = log_.last_index();
     } else {
         emit(EventKind::kSnapshotIgnored, message.from, snapshot.index, snapshot.term);
-        answer.index = log_.committed();
+        response.index = log_.committed();
     }
-    answer.joining = joining_;
-    send_after_sync(std::move(answer));
+    response.joining = joining_;
+    send_after_sync(std::move(response));
     return {};
 }
 
@@ -164,14 +165,13 @@ bool Core::install(const std::shared_ptr<const Snapshot>& snapshot) {
     if (!mutant(Mutant::kOldSnapshotInstalled)) {
         if (snapshot->index <= log_.committed()) return false;
         if (log_.matches({snapshot->index, snapshot->term})) {
-            // The log has it all, and maybe more: nothing is dropped, it is only known to be
-            // committed.
+            // The log already contains the snapshot's entries, so only the commit index advances.
             commit_to(snapshot->index);
             return false;
         }
     }
-    // The log contradicts the snapshot or does not reach it: none of it may stay, not even behind
-    // it.
+    // The log conflicts with the snapshot or ends before it, so all of it is discarded, including
+    // any entries after the snapshot.
     if (mutant(Mutant::kLogKeptAfterSnapshot)) {
         log_.restore_keeping_tail(snapshot);
     } else {

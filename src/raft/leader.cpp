@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a leader does with its followers' answers and with its clock. What it takes in from its own
-// peer and from others (proposals, reads, transfers) is in leader_requests.cpp.
+// The leader role: ticks, replication and followers' responses. Proposals, reads and leadership
+// transfers are in leader_requests.cpp.
 #include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
@@ -40,8 +40,8 @@ void Core::become_leader() {
     emit(EventKind::kBecameLeader, kNoPeer, log_.last_index());
     term_start_ = log_.last_index() + 1;
     if (auto* own = tracker_.find(id())) own->acknowledged(log_.stable_index());
-    // Entries of older terms are committed only together with one of this term (paper, 5.4.2), so
-    // there is always one.
+    // Entries of older terms commit only together with an entry of this term (Raft paper, section
+    // 5.4.2), so every leader appends one.
     append_to_log(EntryKind::kNoop, {});
 }
 
@@ -55,7 +55,7 @@ Status Core::step_leader(const Message& message) {
             handle_forwarded_proposal(message);
             return {};
         case MessageKind::kReadIndex:
-            // A refusal is not told: the follower gives the read up by itself.
+            // A rejection needs no response, because the read times out on the follower.
             ignore_result(handle_read_request(message.from, message.read),
                           "the follower's read expires");
             return {};
@@ -72,14 +72,14 @@ Status Core::step_leader(const Message& message) {
         return {};
     }
     if (message.joining && conf().is_voter(message.from)) {
-        // A voter that lost its disk: what it acknowledged and voted before is forgotten, so
-        // nothing it says now may count. It must be removed, and join anew.
+        // This voter lost its disk and has forgotten its acknowledgements and votes, so its
+        // responses must not count. It has to be removed and join again.
         emit(EventKind::kLogLost, message.from, progress->match());
         return {};
     }
     if (message.kind == MessageKind::kAppendResponse) {
         progress->recently_active = true;
-        if (message.index == 0) return {};  // says only which term the peer is in
+        if (message.index == 0) return {};  // The response only reports the peer's term.
         if (message.reject) {
             handle_rejected_append(message, *progress);
         } else {
@@ -93,11 +93,12 @@ Status Core::step_leader(const Message& message) {
 }
 
 void Core::handle_append_response(const Message& message, Progress& progress) {
-    if (message.index > log_.last_index()) return;  // nothing this leader ever sent
+    if (message.index > log_.last_index()) return;  // This leader never sent that index.
     if (!message.joining && message.index >= progress.added_at) progress.can_vote = true;
     const bool was_paused = progress.paused();
-    const bool moved = progress.acknowledged(message.index);
-    if (!moved && !(progress.state() == ProgressState::kProbe && message.index == progress.match()))
+    const bool advanced = progress.acknowledged(message.index);
+    if (!advanced &&
+        !(progress.state() == ProgressState::kProbe && message.index == progress.match()))
         return;
     const bool in_snapshot = progress.state() == ProgressState::kSnapshot;
     if (progress.state() == ProgressState::kProbe ||
@@ -124,7 +125,7 @@ void Core::handle_rejected_append(const Message& message, Progress& progress) {
     Index hint = std::min(message.hint_index, log_.last_index());
     if (message.hint_term > 0) hint = log_.last_at_or_below(hint, message.hint_term).index;
     if (!progress.trusted() && message.index <= progress.match()) {
-        // What it seemed to have belonged to an earlier life of this id.
+        // The match index came from an earlier incarnation of this peer id.
         progress.regress(hint);
     } else if (!progress.rejected(message.index, hint)) {
         return;
@@ -149,7 +150,7 @@ void Core::handle_heartbeat_response(const Message& message, Progress& progress)
 bool Core::maybe_commit() {
     const Index index = tracker_.committed(conf());
     if (index <= log_.committed()) return false;
-    // Counting replicas commits only entries of this term (paper, figure 8).
+    // Only entries of the current term commit by counting replicas (Raft paper, figure 8).
     if (log_.term(index) != term_ && !mutant(Mutant::kCommitOldTerm)) return false;
     return commit_to(index);
 }
@@ -164,7 +165,7 @@ void Core::on_leader_commit() {
         confirm_reads();
     }
     if (!history_.latest_is_committed()) return;
-    // Peers that left have just been told the commit of their removal, if they listen.
+    // Removed peers have just been sent the commit of their removal, so they can be dropped.
     tracker_.keep_only(conf());
     finish_removal();
 }
@@ -172,7 +173,7 @@ void Core::on_leader_commit() {
 void Core::finish_removal() {
     if (conf().is_voter(id()) || mutant(Mutant::kRemovedLeaderStays)) return;
     emit(EventKind::kRemovedSelf);
-    // Only to spare the others an election timeout.
+    // This is only an optimization that saves the cluster an election timeout.
     const PeerId successor = tracker_.most_up_to_date_voter(conf(), id());
     if (successor != kNoPeer && tracker_.find(successor)->match() == log_.last_index()) {
         send_timeout_now(successor);
@@ -195,7 +196,8 @@ void Core::broadcast_heartbeat() {
 
 void Core::send_heartbeat(PeerId peer, const Progress& progress) {
     auto message = make(MessageKind::kHeartbeat, peer);
-    // A follower takes this without looking at its log, so it must not reach past what it has.
+    // The follower adopts this index without checking its log, so it must not exceed the match
+    // index.
     message.commit = progress.trusted() ? std::min(progress.match(), log_.committed()) : 0;
     if (mutant(Mutant::kHeartbeatCommitUnbounded)) message.commit = log_.committed();
     message.round = reads_.round();
@@ -220,7 +222,7 @@ bool Core::send_append(PeerId peer, Progress& progress, bool even_empty) {
     if (progress.next() <= log_.last_index()) {
         auto read = log_.entries(progress.next(), log_.last_index(), config_.max_message_bytes);
         if (!read.ok()) {
-            // A disk that fails now is asked again with the next heartbeat.
+            // After a disk error, the next heartbeat response retries the read.
             return read.error().code == ErrorCode::kNotFound && send_snapshot(peer, progress);
         }
         entries = std::move(read).value();
@@ -242,15 +244,15 @@ void Core::send_window_probe(PeerId peer, Progress& progress) {
         send(make_append(peer, progress, *previous_term));
         return;
     }
-    // What is under way was compacted meanwhile; should it be lost, only a snapshot helps.
+    // The in-flight entries have been compacted. If they were lost, the follower needs a snapshot.
     progress.become_probe();
     send_append(peer, progress, true);
 }
 
 bool Core::send_snapshot(PeerId peer, Progress& progress) {
-    if (!progress.recently_active) return false;  // nobody is there to take it
+    if (!progress.recently_active) return false;  // The peer is unresponsive.
     auto snapshot = log_.snapshot();
-    if (!snapshot.ok()) return false;  // being made; asked for again with the next answer
+    if (!snapshot.ok()) return false;  // Still being built; the next response retries.
     QD_ASSERT(*snapshot != nullptr && (*snapshot)->index + 1 >= log_.first_index());
     emit(EventKind::kSnapshotSent, peer, (*snapshot)->index, (*snapshot)->term);
     progress.become_snapshot((*snapshot)->index);

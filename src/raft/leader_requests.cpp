@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a leader is asked to do: append, change the membership, confirm reads, hand over.
+// Requests to the leader: proposals, membership changes, reads and leadership transfers.
 #include <qdrantd/base/assert.hpp>
 
 #include "raft/core.hpp"
@@ -12,8 +12,8 @@ void Core::count_uncommitted(const Entry& entry) {
     uncommitted_bytes_ += entry_bytes(entry);
 }
 
-// What earlier leaders left uncommitted takes room, too. A page that cannot be read now ends the
-// count: the limit is then wider than asked for, by what an earlier leader was allowed at most.
+// Uncommitted entries from earlier leaders count towards the limit too. A read error ends the
+// count, which loosens the limit by at most what an earlier leader was allowed.
 void Core::count_inherited_entries() {
     Index next = log_.committed() + 1;
     while (next <= log_.last_index()) {
@@ -26,17 +26,17 @@ void Core::count_inherited_entries() {
 }
 
 Status Core::check_capacity(std::size_t bytes) const {
-    // One proposal is always allowed, or a limit below its size would refuse it for ever.
+    // One proposal is always allowed; otherwise one that exceeds the limit could never succeed.
     if (uncommitted_bytes_ == 0 || uncommitted_bytes_ + bytes <= config_.max_uncommitted_bytes ||
         mutant(Mutant::kUncommittedUnbounded)) {
         return {};
     }
-    return Error{ErrorCode::kUnavailable, "too many entries wait to be committed"};
+    return Error{ErrorCode::kUnavailable, "too many entries are waiting to be committed"};
 }
 
 Status Core::append_local(EntryKind kind, std::string data) {
     if (transfer_target_ != kNoPeer) {
-        return Error{ErrorCode::kUnavailable, "leadership is being handed over"};
+        return Error{ErrorCode::kUnavailable, "a leadership transfer is in progress"};
     }
     QD_TRY(check_capacity(data.size() + kEntryOverheadBytes));
     append_to_log(kind, std::move(data));
@@ -53,10 +53,10 @@ void Core::append_to_log(EntryKind kind, std::string data) {
     log_.append({entry});
     if (kind == EntryKind::kConfig) {
         auto decoded = decode_conf_entry(entry.data);
-        QD_ASSERT(decoded.ok());  // made by checked_conf_entry
+        QD_ASSERT(decoded.ok());  // checked_conf_entry() encoded it.
         adopt_conf(entry.index, std::move(decoded->conf));
-        // Peers that leave stay in the tracker until that is committed, to be told; they count for
-        // nothing.
+        // A removed peer stays in the tracker until its removal commits, so that it learns of it.
+        // It no longer counts towards quorums.
         tracker_.add_members(conf(), log_.last_index(), entry.index);
     }
     if (mutant(Mutant::kSelfAckBeforeSync)) {
@@ -66,9 +66,9 @@ void Core::append_to_log(EntryKind kind, std::string data) {
 }
 
 Result<std::string> Core::checked_conf_entry(const ConfChange& change) const {
-    // Ongaro's correction: without a committed entry of this term, an older change that this leader
-    // does not know of may be committed elsewhere, two changes away from this one, and majorities
-    // would not intersect.
+    // Ongaro's correction: until an entry of this term commits, an older change unknown to this
+    // leader could still commit elsewhere. The two memberships would differ by two peers, and their
+    // majorities might not intersect.
     if (!committed_in_term() && !mutant(Mutant::kConfigBeforeNoop)) {
         return Error{ErrorCode::kUnavailable,
                      "the leader has not committed an entry of its term yet"};
@@ -78,9 +78,9 @@ Result<std::string> Core::checked_conf_entry(const ConfChange& change) const {
     }
     QD_ASSIGN(auto next, apply_conf_change(conf(), change));
     if (change.kind == ConfChangeKind::kPromote && !mutant(Mutant::kPromoteEmptyLearner)) {
-        // It must hold, durably and in this life, an entry of this term, so that it cannot vote for
-        // a candidate of this or an older term once more; and it must be able to vote, or an
-        // election could wait for its vote for ever.
+        // The learner's current incarnation must durably hold an entry of this term, so that it
+        // cannot vote a second time in this or an older term. It must also be able to vote, or an
+        // election could wait for it forever.
         const auto* progress = tracker_.find(change.peer);
         if (progress == nullptr || !progress->can_vote ||
             progress->match() < std::max(term_start_, progress->added_at)) {
@@ -92,21 +92,21 @@ Result<std::string> Core::checked_conf_entry(const ConfChange& change) const {
 
 void Core::handle_forwarded_proposal(const Message& message) {
     for (const auto& entry : message.entries) {
-        Status done;
+        Status status;
         if (entry.data.size() > config_.max_entry_bytes) {
-            done = Error{ErrorCode::kBadInput, "proposal is larger than max_entry_bytes"};
+            status = Error{ErrorCode::kBadInput, "proposal is larger than max_entry_bytes"};
         } else if (entry.kind == EntryKind::kData) {
-            done = append_local(entry.kind, entry.data);
+            status = append_local(entry.kind, entry.data);
         } else if (entry.kind == EntryKind::kConfig) {
-            const auto asked = decode_conf_entry(entry.data);
-            auto data =
-                asked.ok() ? checked_conf_entry(asked->change) : Result<std::string>(asked.error());
-            done =
-                data.ok() ? append_local(entry.kind, std::move(data).value()) : Status(data.error());
+            const auto decoded = decode_conf_entry(entry.data);
+            auto data = decoded.ok() ? checked_conf_entry(decoded->change)
+                                     : Result<std::string>(decoded.error());
+            status = data.ok() ? append_local(entry.kind, std::move(data).value())
+                               : Status(data.error());
         } else {
-            done = Error{ErrorCode::kBadInput, "proposal of an unknown kind"};
+            status = Error{ErrorCode::kBadInput, "proposal of an unknown kind"};
         }
-        if (!done.ok()) emit(EventKind::kProposalDropped, message.from);
+        if (!status.ok()) emit(EventKind::kProposalDropped, message.from);
     }
 }
 
@@ -119,8 +119,7 @@ Status Core::handle_read_request(PeerId from, ReadId read) {
         return {};
     }
     if (!committed_in_term() && !mutant(Mutant::kReadBeforeOwnTerm)) {
-        // Only an entry of this term proves that everything committed before is known to be so
-        // here.
+        // The commit index is known to be current only once an entry of this term has committed.
         reads_.add_waiting(from, read);
         return {};
     }
@@ -141,10 +140,10 @@ void Core::respond_to_read(const ReadQueue::Request& request) {
         read_states_.push_back({request.id, request.index});
         return;
     }
-    auto answer = make(MessageKind::kReadIndexResponse, request.from);
-    answer.index = request.index;
-    answer.read = request.id;
-    send(std::move(answer));
+    auto response = make(MessageKind::kReadIndexResponse, request.from);
+    response.index = request.index;
+    response.read = request.id;
+    send(std::move(response));
 }
 
 void Core::start_transfer(PeerId target) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Planted bugs. The simulator must find each of them; see docs/raft-simulation.md.
-// In the product mutant() is a constant false and nothing of this is compiled in; only the second
-// copy of the library, built for the simulator with QD_RAFT_MUTANTS, has the switch. Thread safety:
-// one switch per thread.
+// Mutants are deliberate bugs, each of which the simulator (tests/sim) must detect. In the product,
+// mutant() is constant false and the mutants compile away. Only the simulator's build of the
+// library, with QD_RAFT_MUTANTS, can enable one.
+// Thread safety: the active mutant is thread-local.
 #pragma once
 
 #include <cstdint>

@@ -10,23 +10,25 @@ namespace {
 
 constexpr std::size_t kScanPageBytes = 1024 * 1024;
 
-Error corrupt(const char* why) { return Error{ErrorCode::kChecksum, why}; }
+Error corrupt(const char* reason) { return Error{ErrorCode::kChecksum, reason}; }
 
 Status check_initial(const LogReader& log, const InitialState& initial) {
     const Index base = log.first_index() - 1;
     const Index last = log.last_index();
     const auto& hard = initial.hard_state;
     if (last < base) return corrupt("raft log ends before it begins");
-    if (!log.term(base) || !log.term(last)) return corrupt("raft log does not know its terms");
-    if (hard.commit > last) return corrupt("raft commit index lies behind the end of the log");
+    if (!log.term(base) || !log.term(last))
+        return corrupt("raft log lacks the term of its first or last entry");
+    if (hard.commit > last) return corrupt("raft commit index is beyond the end of the log");
     if (hard.commit < base)
         return corrupt("raft commit index lies in the compacted part of the log");
     if (*log.term(last) > hard.term)
-        return corrupt("raft log has entries of a term that was never begun");
-    if (initial.applied > hard.commit) return corrupt("more is applied than raft has committed");
-    if (initial.applied < base) return corrupt("the log was compacted beyond what is applied");
+        return corrupt("raft log has entries of a term above the stored term");
+    if (initial.applied > hard.commit)
+        return corrupt("the applied index is beyond the raft commit index");
+    if (initial.applied < base) return corrupt("raft log was compacted beyond the applied index");
     if (initial.conf_index < base || initial.conf_index > hard.commit) {
-        return corrupt("the membership does not belong to the kept log");
+        return corrupt("the index of the stored membership is outside the retained raft log");
     }
     const bool joining = initial.conf == ConfState{};
     if (!joining && !valid_conf_state(initial.conf))
@@ -34,7 +36,7 @@ Status check_initial(const LogReader& log, const InitialState& initial) {
     return {};
 }
 
-/// The memberships of the entries behind the stored one.
+/// Rebuilds the membership history from the entries that follow the stored membership.
 Result<ConfHistory> scan_history(const LogReader& log, const InitialState& initial) {
     ConfHistory history(initial.conf_index, initial.conf);
     const Index end = log.last_index() + 1;
@@ -54,7 +56,7 @@ Result<ConfHistory> scan_history(const LogReader& log, const InitialState& initi
     return history;
 }
 
-class SilentEvents final : public EventSink {
+class NullEventSink final : public EventSink {
   public:
     void on_event(const Event& /*event*/) override {}
 };
@@ -62,18 +64,18 @@ class SilentEvents final : public EventSink {
 }  // namespace
 
 EventSink& null_event_sink() {
-    static SilentEvents events;
+    static NullEventSink events;
     return events;
 }
 
 Result<std::unique_ptr<RawNode>> RawNode::create(const Config& config, const LogReader& log,
                                                  EventSink& events) {
-    const auto mistakes = config.validate();
-    if (!mistakes.empty()) {
-        std::string all;
-        for (const auto& mistake : mistakes)
-            all += (all.empty() ? "" : "; ") + mistake;
-        return Error{ErrorCode::kValidation, all};
+    const auto errors = config.validate();
+    if (!errors.empty()) {
+        std::string message;
+        for (const auto& error : errors)
+            message += (message.empty() ? "" : "; ") + error;
+        return Error{ErrorCode::kValidation, message};
     }
     const auto initial = log.initial_state();
     QD_TRY(check_initial(log, initial));

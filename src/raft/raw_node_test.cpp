@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Start, refusals and the order of Ready. What peers do to each other is in tests/raft and
-// tests/sim.
+// Tests start-up, input validation and the ordering of Ready. Interactions between peers are tested
+// in tests/raft and tests/sim.
 #include <qdrantd/raft/raw_node.hpp>
 
 #include <gtest/gtest.h>
@@ -33,16 +33,16 @@ std::unique_ptr<RawNode> start(const MemoryLog& log, const Config& config = conf
 }
 
 Message message(MessageKind kind, std::uint64_t from, Term term) {
-    Message made;
-    made.kind = kind;
-    made.from = PeerId{from};
-    made.to = PeerId{1};
-    made.term = term;
-    return made;
+    Message result;
+    result.kind = kind;
+    result.from = PeerId{from};
+    result.to = PeerId{1};
+    result.term = term;
+    return result;
 }
 
-/// Carries one Ready out, and returns it.
-Ready turn(RawNode& node, MemoryLog& log) {
+/// Processes one Ready and returns it.
+Ready process_ready(RawNode& node, MemoryLog& log) {
     auto ready = node.ready();
     EXPECT_TRUE(ready.ok());
     log.save(*ready);
@@ -51,23 +51,23 @@ Ready turn(RawNode& node, MemoryLog& log) {
     return std::move(ready).value();
 }
 
-/// Voter 1 leads, by the vote of the other one, 2.
+/// Makes voter 1 the leader with the vote of voter 2.
 void elect(RawNode& node, MemoryLog& log) {
     ASSERT_TRUE(node.campaign().ok());
-    turn(node, log);
+    process_ready(node, log);
     ASSERT_TRUE(node.step(message(MessageKind::kPreVoteResponse, 2, 1)).ok());
-    turn(node, log);
+    process_ready(node, log);
     ASSERT_TRUE(node.step(message(MessageKind::kVoteResponse, 2, 1)).ok());
 }
 
-TEST(RawNode, RefusesOptionsThatDoNotValidate) {
+TEST(RawNode, RejectsInvalidOptions) {
     const MemoryLog log(with_voters({1}));
     const auto node = RawNode::create(Config{}, log, null_event_sink());
     ASSERT_FALSE(node.ok());
     EXPECT_EQ(node.error().code, ErrorCode::kValidation);
 }
 
-TEST(RawNode, RefusesALogThatContradictsItsHardState) {
+TEST(RawNode, RejectsLogThatContradictsHardState) {
     MemoryLog commit_beyond(with_voters({1}));
     commit_beyond.set_hard_state({3, kNoPeer, 5});
     auto node = RawNode::create(config_of(1), commit_beyond, null_event_sink());
@@ -106,25 +106,25 @@ TEST(RawNode, SingleVoterLeadsOnlyWhenItsVoteIsDurable) {
     auto node = start(log);
     ASSERT_TRUE(node->campaign().ok());
     EXPECT_EQ(node->status().role, Role::kCandidate);
-    const auto first = turn(*node, log);
+    const auto first = process_ready(*node, log);
     EXPECT_TRUE(first.must_sync);
     EXPECT_EQ(first.hard_state, (HardState{1, PeerId{1}, 0}));
     EXPECT_EQ(node->status().role, Role::kLeader);
     EXPECT_EQ(node->status().hard_state.commit, 0U) << "its entry is not durable yet";
-    turn(*node, log);
+    process_ready(*node, log);
     EXPECT_EQ(node->status().hard_state.commit, 1U);
-    const auto third = turn(*node, log);
+    const auto third = process_ready(*node, log);
     EXPECT_FALSE(third.must_sync) << "only the commit index moved";
     ASSERT_EQ(third.committed.size(), 1U);
     EXPECT_EQ(third.committed[0].kind, EntryKind::kNoop);
     EXPECT_FALSE(node->has_ready());
 }
 
-TEST(RawNode, PromisesWaitForTheDisk) {
+TEST(RawNode, VotesAndAcksWaitForSync) {
     MemoryLog log(with_voters({1, 2, 3}));
     auto node = start(log);
     ASSERT_TRUE(node->step(message(MessageKind::kVote, 2, 5)).ok());
-    auto ready = turn(*node, log);
+    auto ready = process_ready(*node, log);
     EXPECT_TRUE(ready.messages.empty());
     ASSERT_EQ(ready.messages_after_sync.size(), 1U);
     EXPECT_EQ(describe(ready.messages_after_sync[0]), "1->2 VoteResponse term=5");
@@ -133,15 +133,15 @@ TEST(RawNode, PromisesWaitForTheDisk) {
     auto append = message(MessageKind::kAppend, 2, 5);
     append.entries = {{1, 5, EntryKind::kNoop, ""}};
     ASSERT_TRUE(node->step(append).ok());
-    ready = turn(*node, log);
+    ready = process_ready(*node, log);
     EXPECT_TRUE(ready.messages.empty());
     ASSERT_EQ(ready.messages_after_sync.size(), 1U);
     EXPECT_EQ(ready.entries.size(), 1U);
 }
 
-// What lies behind an append may be another leader's, and is neither acknowledged nor committed
-// with it.
-TEST(RawNode, AppendVouchesOnlyForWhatItCovers) {
+// Entries beyond an append may come from another leader, so the append neither acknowledges nor
+// commits them.
+TEST(RawNode, AppendAcknowledgesOnlyEntriesItCovers) {
     MemoryLog log(with_voters({1, 2, 3}));
     Ready tail;
     tail.entries = {
@@ -156,36 +156,36 @@ TEST(RawNode, AppendVouchesOnlyForWhatItCovers) {
     ASSERT_TRUE(node->step(append).ok());
     EXPECT_EQ(node->status().hard_state.commit, 1U);
     EXPECT_EQ(node->status().last_index, 3U) << "nothing contradicts the tail yet";
-    const auto ready = turn(*node, log);
+    const auto ready = process_ready(*node, log);
     ASSERT_EQ(ready.messages_after_sync.size(), 1U);
     EXPECT_EQ(ready.messages_after_sync[0].index, 1U);
 }
 
-// An emptied voter has forgotten whom it follows, so its answer to a heartbeat confirms no read.
-TEST(RawNode, EmptiedVoterConfirmsNoRead) {
+// A voter that lost its disk has forgotten its leader, so its heartbeat response confirms no read.
+TEST(RawNode, VoterThatLostItsDiskConfirmsNoRead) {
     MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
     ASSERT_NO_FATAL_FAILURE(elect(*node, log));
-    turn(*node, log);
+    process_ready(*node, log);
     auto stored = message(MessageKind::kAppendResponse, 2, 1);
     stored.index = 1;
     ASSERT_TRUE(node->step(stored).ok());
     ASSERT_EQ(node->status().hard_state.commit, 1U);
     ASSERT_TRUE(node->read_index().ok());
-    turn(*node, log);
-    auto answer = message(MessageKind::kHeartbeatResponse, 2, 1);
-    answer.round = 1;
-    answer.joining = true;
-    ASSERT_TRUE(node->step(answer).ok());
+    process_ready(*node, log);
+    auto response = message(MessageKind::kHeartbeatResponse, 2, 1);
+    response.round = 1;
+    response.joining = true;
+    ASSERT_TRUE(node->step(response).ok());
     if (node->has_ready()) {
-        EXPECT_TRUE(turn(*node, log).reads.empty());
+        EXPECT_TRUE(process_ready(*node, log).reads.empty());
     }
-    answer.joining = false;
-    ASSERT_TRUE(node->step(answer).ok());
-    EXPECT_EQ(turn(*node, log).reads.size(), 1U);
+    response.joining = false;
+    ASSERT_TRUE(node->step(response).ok());
+    EXPECT_EQ(process_ready(*node, log).reads.size(), 1U);
 }
 
-TEST(RawNode, RefusesMalformedMessages) {
+TEST(RawNode, RejectsMalformedMessages) {
     MemoryLog log(with_voters({1, 2, 3}));
     auto node = start(log);
     std::vector<Message> bad;
@@ -215,53 +215,53 @@ TEST(RawNode, RefusesMalformedMessages) {
     auto half = message(MessageKind::kAppend, 2, 1);
     half.index = 4;
     bad.push_back(half);
-    for (const auto& each : bad)
-        EXPECT_FALSE(node->step(each).ok()) << describe(each);
+    for (const auto& malformed : bad)
+        EXPECT_FALSE(node->step(malformed).ok()) << describe(malformed);
     EXPECT_EQ(node->status().last_index, 0U);
     EXPECT_FALSE(node->has_ready());
 }
 
-TEST(RawNode, APeerThatIsReachedHearsOfItsLeaderAtOnce) {
+TEST(RawNode, SendsHeartbeatToReconnectedPeer) {
     MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
     node->report_reachable(PeerId{2});
-    EXPECT_FALSE(node->has_ready()) << "it does not lead";
+    EXPECT_FALSE(node->has_ready()) << "the node is not the leader";
     ASSERT_NO_FATAL_FAILURE(elect(*node, log));
-    turn(*node, log);
+    process_ready(*node, log);
     node->report_reachable(PeerId{2});
-    const auto ready = turn(*node, log);
+    const auto ready = process_ready(*node, log);
     ASSERT_EQ(ready.messages.size(), 1U);
     EXPECT_EQ(ready.messages[0].kind, MessageKind::kHeartbeat);
     EXPECT_EQ(ready.messages[0].to, PeerId{2});
     node->report_reachable(PeerId{3});
-    EXPECT_FALSE(node->has_ready()) << "it is no member";
+    EXPECT_FALSE(node->has_ready()) << "peer 3 is not a member";
 }
 
-TEST(RawNode, WhoFollowedAProcessThatIsGoneAsksForVotesSoon) {
+TEST(RawNode, CampaignsSoonAfterLeaderIsReportedDown) {
     MemoryLog log(with_voters({1, 2, 3}));
     auto node = start(log);
     ASSERT_TRUE(node->step(message(MessageKind::kHeartbeat, 3, 1)).ok());
-    turn(*node, log);
+    process_ready(*node, log);
     node->report_peer_down(PeerId{2});
     EXPECT_EQ(node->status().leader, PeerId{3});
     node->report_peer_down(PeerId{3});
     EXPECT_EQ(node->status().leader, kNoPeer);
-    // It keeps nobody from an election any more.
+    // The leader lease no longer blocks other candidates.
     ASSERT_TRUE(node->step(message(MessageKind::kPreVote, 2, 2)).ok());
-    const auto answers = turn(*node, log).messages_after_sync;
-    ASSERT_EQ(answers.size(), 1U);
-    EXPECT_FALSE(answers[0].reject);
+    const auto responses = process_ready(*node, log).messages_after_sync;
+    ASSERT_EQ(responses.size(), 1U);
+    EXPECT_FALSE(responses[0].reject);
     node->tick();
     node->tick();
     EXPECT_EQ(node->status().role, Role::kPreCandidate);
-    // The leader was there after all.
+    // The leader turns out to be alive.
     ASSERT_TRUE(node->step(message(MessageKind::kHeartbeat, 3, 1)).ok());
     for (std::uint32_t i = 1; i < Config().election_ticks; ++i)
         node->tick();
     EXPECT_EQ(node->status().role, Role::kFollower);
 }
 
-TEST(RawNode, SaysSoWhenThereIsNoLeader) {
+TEST(RawNode, ReturnsUnavailableWithoutLeader) {
     MemoryLog log(with_voters({1, 2}));
     auto node = start(log);
     EXPECT_EQ(node->propose("x").error().code, ErrorCode::kUnavailable);
@@ -296,7 +296,7 @@ TEST(RawNode, SameSeedSameOutputs) {
         for (int tick = 0; tick < 300; ++tick) {
             node->tick();
             if (!node->has_ready()) continue;
-            const auto ready = turn(*node, log);
+            const auto ready = process_ready(*node, log);
             trace += std::to_string(tick) + ":";
             for (const auto& sent : ready.messages_after_sync)
                 trace += describe(sent) + ";";

@@ -44,12 +44,12 @@ std::vector<ReadQueue::Request> ReadQueue::reset() {
 
 std::vector<ReadId> ForwardedReads::tick(std::uint32_t limit) {
     std::vector<ReadId> expired;
-    for (auto place = ages_.begin(); place != ages_.end();) {
-        if (++place->second >= limit) {
-            expired.push_back(place->first);
-            place = ages_.erase(place);
+    for (auto it = ages_.begin(); it != ages_.end();) {
+        if (++it->second >= limit) {
+            expired.push_back(it->first);
+            it = ages_.erase(it);
         } else {
-            ++place;
+            ++it;
         }
     }
     return expired;

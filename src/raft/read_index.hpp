@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Linearizable reads without log entries (dissertation, 6.4), on both sides.
-// A read may be answered with the commit index of its arrival once a majority has answered a
-// heartbeat that was sent after its arrival. Each request opens a new round, and rounds are counted
-// anew in each term, so a late answer never confirms a younger request. A request id is used once,
-// over all starts of a peer.
+// Read index: linearizable reads without log entries (dissertation, section 6.4). A read may use
+// the commit index at its arrival once a majority has acknowledged a heartbeat sent after that
+// arrival. Each request opens a new round, and rounds restart in every term, so a late response
+// never confirms a newer request. Request ids are unique across restarts of a peer.
 #pragma once
 
 #include <deque>
@@ -14,30 +13,31 @@
 
 namespace qdrantd::raft {
 
-/// The leader's side: requests of all peers in order of arrival.
+/// The leader's queue of read requests from all peers, in arrival order.
 class ReadQueue {
   public:
     struct Request {
         PeerId from;
         ReadId id;
         Index index = 0;
-        std::uint64_t round = 0;  // 0: waits until the leader has committed in its term
+        std::uint64_t round = 0;  // 0 until the leader has committed an entry of its term.
     };
 
     std::size_t size() const { return requests_.size(); }
     std::uint64_t round() const { return round_; }
-    /// Newest round that confirmed a request.
+    /// The latest round that confirmed a request.
     std::uint64_t confirmed() const { return confirmed_; }
 
     /// Opens a round that confirms the request at commit index `index`.
     void add(PeerId from, ReadId id, Index index);
-    /// Keeps the request until release().
+    /// Holds the request until release().
     void add_waiting(PeerId from, ReadId id);
-    /// The leader has committed up to `index`, in its term. True if a round was opened.
+    /// Assigns `index`, committed in the leader's term, to the held requests. Returns true if that
+    /// opened a round.
     bool release(Index index);
-    /// Takes out what the rounds up to `round` confirm.
+    /// Removes and returns the requests that the rounds up to `round` confirm.
     std::vector<Request> take_confirmed(std::uint64_t round);
-    /// A new leadership, or none: takes out everything and counts from 0 again.
+    /// Removes and returns all requests and restarts the rounds. Called when leadership changes.
     std::vector<Request> reset();
 
   private:
@@ -46,14 +46,14 @@ class ReadQueue {
     std::uint64_t confirmed_ = 0;
 };
 
-/// A follower's side: its own requests that a leader was asked about.
+/// The read requests that a follower has forwarded to the leader.
 class ForwardedReads {
   public:
     std::size_t size() const { return ages_.size(); }
     void add(ReadId id) { ages_.emplace(id, 0); }
-    /// True once per id.
+    /// Returns true at most once for each id.
     bool resolve(ReadId id) { return ages_.erase(id) > 0; }
-    /// One tick passed; returns the ids that are `limit` ticks old, and forgets them.
+    /// Ages all requests by one tick, then removes and returns those that are `limit` ticks old.
     std::vector<ReadId> tick(std::uint32_t limit);
     std::vector<ReadId> take_all();
 

@@ -29,7 +29,7 @@ TEST(ReadQueue, WaitingRequestsAreConfirmedOnlyByALaterRound) {
     EXPECT_EQ(taken[0].index, 5U);
 }
 
-TEST(ReadQueue, ResetCountsRoundsAnew) {
+TEST(ReadQueue, ResetRestartsRounds) {
     ReadQueue queue;
     queue.add(PeerId{1}, {7, 1}, 10);
     EXPECT_EQ(queue.reset().size(), 1U);
@@ -37,13 +37,13 @@ TEST(ReadQueue, ResetCountsRoundsAnew) {
     EXPECT_EQ(queue.size(), 0U);
 }
 
-TEST(ForwardedReads, AnswersOnceAndExpires) {
+TEST(ForwardedReads, ResolvesOnceAndExpires) {
     ForwardedReads reads;
     reads.add({7, 1});
     reads.add({7, 2});
     EXPECT_TRUE(reads.resolve({7, 1}));
     EXPECT_FALSE(reads.resolve({7, 1}));
-    EXPECT_FALSE(reads.resolve({8, 2})) << "of an earlier start";
+    EXPECT_FALSE(reads.resolve({8, 2})) << "an id from an earlier incarnation";
     EXPECT_TRUE(reads.tick(2).empty());
     EXPECT_EQ(reads.tick(2), (std::vector<ReadId>{{7, 2}}));
     EXPECT_EQ(reads.size(), 0U);

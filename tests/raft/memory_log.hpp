@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A log store in memory, as the driver of a raft core would keep it on disk. For tests.
-// Use: hand it to RawNode::create; save(ready) is step 2 of ready.hpp. Copy it to model what a disk
-// holds. Thread safety: none.
+// An in-memory Raft log store for tests. Pass it to RawNode::create(), and call save() as step 2 of
+// ready.hpp. Copy it to model the contents of a disk.
+// Thread safety: none.
 #pragma once
 
 #include <qdrantd/base/assert.hpp>
@@ -32,15 +32,15 @@ class MemoryLog final : public LogReader {
                                        std::size_t max_bytes) const override {
         if (low <= base_) return Error{ErrorCode::kNotFound, "log is compacted"};
         QD_ASSERT(low < high && high <= last_index() + 1);
-        std::vector<Entry> found;
+        std::vector<Entry> result;
         std::size_t bytes = 0;
-        for (Index at = low; at < high; ++at) {
-            const auto& entry = entries_[at - base_ - 1];
+        for (Index position = low; position < high; ++position) {
+            const auto& entry = entries_[position - base_ - 1];
             bytes += entry_bytes(entry);
-            if (bytes > max_bytes && !found.empty()) break;
-            found.push_back(entry);
+            if (bytes > max_bytes && !result.empty()) break;
+            result.push_back(entry);
         }
-        return found;
+        return result;
     }
 
     Result<std::shared_ptr<const Snapshot>> snapshot() const override {
@@ -48,7 +48,7 @@ class MemoryLog final : public LogReader {
         return snapshot_;
     }
 
-    /// Step 2 of ready.hpp: snapshot, entries and hard state as one write.
+    /// Performs step 2 of ready.hpp: stores the snapshot, entries and hard state as one write.
     void save(const Ready& ready) {
         if (ready.snapshot) {
             snapshot_ = ready.snapshot;
@@ -67,25 +67,25 @@ class MemoryLog final : public LogReader {
         if (ready.hard_state) hard_state_ = *ready.hard_state;
     }
 
-    /// The state machine has applied up to `index`; the kept membership follows.
+    /// Records that the state machine has applied up to `index`.
     void set_applied(Index index) { applied_ = index; }
     void set_conf(Index index, ConfState conf) {
         conf_index_ = index;
         conf_ = std::move(conf);
     }
-    /// Newest membership known to be applied.
+    /// Returns the latest applied membership.
     const ConfState& conf() const { return conf_; }
     Index conf_index() const { return conf_index_; }
     Index applied() const { return applied_; }
     const HardState& hard_state() const { return hard_state_; }
     void set_hard_state(const HardState& state) { hard_state_ = state; }
 
-    /// Makes a snapshot of what is applied, with the bytes `data`.
+    /// Takes a snapshot at the applied index with the contents `data`.
     void take_snapshot(std::string data) {
         snapshot_ = std::make_shared<const Snapshot>(
             Snapshot{applied_, term(applied_).value(), conf_, std::move(data)});
     }
-    /// Drops entries up to `index`. REQUIRES: a snapshot covers them, and they are applied.
+    /// Drops the entries up to `index`. REQUIRES: they are applied and covered by a snapshot.
     void compact(Index index) {
         QD_ASSERT(snapshot_ && index <= snapshot_->index && index <= applied_);
         if (index <= base_) return;
@@ -93,7 +93,7 @@ class MemoryLog final : public LogReader {
         entries_.erase(entries_.begin(),
                        entries_.begin() + static_cast<std::ptrdiff_t>(index - base_));
         base_ = index;
-        // What the start needs: a membership at or above the base.
+        // RawNode::create() requires a membership at or above the base.
         if (conf_index_ < base_) conf_index_ = base_;
     }
 

@@ -8,7 +8,7 @@ namespace {
 
 class RaftScript : public testing::TestWithParam<std::string> {};
 
-TEST_P(RaftScript, OutputIsAsWritten) {
+TEST_P(RaftScript, MatchesExpectedOutput) {
     check_script<ScriptCluster>(std::string(QD_RAFT_SCRIPTS) + "/" + GetParam() + ".txt");
 }
 

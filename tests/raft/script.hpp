@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Golden scripts: blocks of "command arguments", "----", expected output, a blank line; "#" starts
-// a comment. Use: Script::load(path), run each block, compare or rewrite(). Thread safety: none.
-// Errors: load() says why.
+// Golden scripts. A block consists of a command with its arguments, "----", the expected output and
+// a blank line. "#" starts a comment.
+// Thread safety: none.
+// Errors: kIo, or kFormat for a malformed script.
 #pragma once
 
 #include <functional>
@@ -13,7 +14,7 @@
 namespace qdrantd::raft {
 
 struct ScriptBlock {
-    std::vector<std::string> comments;  // lines before the command, kept on rewriting
+    std::vector<std::string> comments;  // The lines before the command, which a rewrite keeps.
     std::string command;
     std::string expected;
     std::size_t line = 0;
@@ -21,7 +22,7 @@ struct ScriptBlock {
 
 struct Script {
     std::vector<ScriptBlock> blocks;
-    std::vector<std::string> tail;  // comments after the last block
+    std::vector<std::string> tail;  // The comments after the last block.
 
     static Result<Script> load(const std::string& path);
     Status save(const std::string& path) const;

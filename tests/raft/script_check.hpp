@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What tests of golden scripts share: the names of the scripts, and the comparison of each block's
-// output. QDRANTD_REWRITE=1 writes what came out instead of comparing it: read the diff, and keep
-// it only if you can explain it. Thread safety: none.
+// Shared helpers for golden script tests: listing the scripts and comparing each block's output.
+// QDRANTD_REWRITE=1 rewrites the expected output instead. Keep the resulting diff only if you can
+// explain it.
+// Thread safety: none.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +17,7 @@
 
 namespace qdrantd::raft {
 
-/// Of all scripts in a folder, sorted.
+/// Returns the sorted names of all scripts in a directory.
 inline std::vector<std::string> script_names(const std::string& directory) {
     std::vector<std::string> names;
     for (const auto& file : std::filesystem::directory_iterator(directory)) {
@@ -26,14 +27,14 @@ inline std::vector<std::string> script_names(const std::string& directory) {
     return names;
 }
 
-/// The name of a script as gtest takes it.
+/// Converts a script's name to a valid gtest name.
 inline std::string script_test_name(const testing::TestParamInfo<std::string>& info) {
     auto name = info.param;
     std::replace(name.begin(), name.end(), '-', '_');
     return name;
 }
 
-/// Runs every command on a new Subject, which has run(command) -> output.
+/// Runs every command on a new Subject, whose run(command) returns the output.
 template <typename Subject>
 void check_script(const std::string& path) {
     auto script = Script::load(path);

@@ -15,17 +15,17 @@ namespace {
 
 std::vector<std::uint64_t> numbers(const std::string& list) {
     std::istringstream in(list);
-    std::vector<std::uint64_t> found;
+    std::vector<std::uint64_t> result;
     for (std::string word; std::getline(in, word, ',');)
-        found.push_back(std::stoull(word));
-    return found;
+        result.push_back(std::stoull(word));
+    return result;
 }
 
 std::vector<PeerId> peer_ids(const std::string& list) {
-    std::vector<PeerId> found;
+    std::vector<PeerId> result;
     for (const auto id : numbers(list))
-        found.emplace_back(id);
-    return found;
+        result.emplace_back(id);
+    return result;
 }
 
 }  // namespace
@@ -36,9 +36,9 @@ std::uint64_t ScriptCluster::Arguments::number(std::size_t at) const {
 }
 
 std::uint64_t ScriptCluster::Arguments::named_number(const std::string& name,
-                                                     std::uint64_t otherwise) const {
-    const auto place = named.find(name);
-    return place == named.end() ? otherwise : std::stoull(place->second);
+                                                     std::uint64_t fallback) const {
+    const auto it = named.find(name);
+    return it == named.end() ? fallback : std::stoull(it->second);
 }
 
 ScriptCluster::Arguments ScriptCluster::parse(const std::string& line) {
@@ -83,9 +83,9 @@ void ScriptCluster::print(const Status& status) {
 }
 
 ScriptCluster::Peer& ScriptCluster::peer(std::uint64_t id) {
-    const auto place = peers_.find(id);
-    if (place == peers_.end()) throw std::invalid_argument("no such peer");
-    return place->second;
+    const auto it = peers_.find(id);
+    if (it == peers_.end()) throw std::invalid_argument("no such peer");
+    return it->second;
 }
 
 std::vector<std::uint64_t> ScriptCluster::peers_of(const Arguments& arguments) const {
@@ -132,8 +132,8 @@ void ScriptCluster::add_nodes(const Arguments& arguments) {
     }
 }
 
-// "tick 1 5": five ticks; "tick 1 election": until it does something, at most two election
-// timeouts.
+// "tick 1 5" runs five ticks. "tick 1 election" ticks until the role changes, for at most two
+// election timeouts.
 void ScriptCluster::tick(const Arguments& arguments) {
     auto& node = *peer(arguments.number(0)).node;
     if (arguments.words.size() > 1 && arguments.words[1] == "election") {
@@ -175,7 +175,7 @@ void ScriptCluster::print_ready(std::uint64_t id, const Ready& ready) {
     for (const auto& entry : ready.committed)
         print("  apply " + describe(entry));
     for (const auto& read : ready.reads)
-        print("  answer " + describe(read));
+        print("  serve " + describe(read));
     for (const auto& read : ready.lost_reads)
         print(fmt::format("  lost read {}", read.sequence));
 }
@@ -192,10 +192,11 @@ void ScriptCluster::take_ready(Peer& peer) {
 }
 
 void ScriptCluster::finish_ready(Peer& peer) {
-    if (!peer.taken) throw std::invalid_argument("no ready is out");
+    if (!peer.taken) throw std::invalid_argument("no Ready is outstanding");
     const auto ready = std::exchange(peer.taken, nullptr);
     peer.log.save(*ready);
-    in_flight_.insert(in_flight_.end(), ready->messages_after_sync.begin(), ready->messages_after_sync.end());
+    in_flight_.insert(in_flight_.end(), ready->messages_after_sync.begin(),
+                      ready->messages_after_sync.end());
     apply(peer, *ready);
     peer.node->advance();
 }
@@ -216,44 +217,44 @@ void ScriptCluster::apply(Peer& peer, const Ready& ready) {
 }
 
 bool ScriptCluster::deliver(const std::vector<std::uint64_t>& to) {
-    std::vector<Message> rest;
-    std::vector<Message> now;
+    std::vector<Message> remaining;
+    std::vector<Message> due;
     for (auto& message : in_flight_) {
         const bool wanted = std::find(to.begin(), to.end(), message.to.value) != to.end();
-        (wanted ? now : rest).push_back(std::move(message));
+        (wanted ? due : remaining).push_back(std::move(message));
     }
-    in_flight_ = std::move(rest);
-    for (const auto& message : now) {
+    in_flight_ = std::move(remaining);
+    for (const auto& message : due) {
         print(describe(message));
         auto& receiver = peer(message.to.value);
         if (receiver.node) print(receiver.node->step(message));
     }
-    return !now.empty();
+    return !due.empty();
 }
 
 void ScriptCluster::stabilize(const std::vector<std::uint64_t>& ids) {
     for (int rounds = 0; rounds < 200; ++rounds) {
         bool moved = false;
         for (const auto id : ids) {
-            auto& one = peer(id);
-            if (!one.node || one.taken || !one.node->has_ready()) continue;
-            take_ready(one);
-            finish_ready(one);
+            auto& member = peer(id);
+            if (!member.node || member.taken || !member.node->has_ready()) continue;
+            take_ready(member);
+            finish_ready(member);
             moved = true;
         }
         if (deliver(ids)) moved = true;
         if (!moved) return;
     }
-    out_ += "does not come to rest\n";
+    out_ += "does not stabilize\n";
 }
 
-// "drop from=1 to=2 kind=Append": any of the three may be left out.
+// In "drop from=1 to=2 kind=Append", each of the three filters is optional.
 void ScriptCluster::move_messages(const Arguments& arguments, std::vector<Message>* target) {
     const auto wanted = [&](const char* name, const std::string& value) {
-        const auto place = arguments.named.find(name);
-        return place == arguments.named.end() || place->second == value;
+        const auto it = arguments.named.find(name);
+        return it == arguments.named.end() || it->second == value;
     };
-    std::vector<Message> rest;
+    std::vector<Message> remaining;
     for (auto& message : in_flight_) {
         if (wanted("from", std::to_string(message.from.value)) &&
             wanted("to", std::to_string(message.to.value)) &&
@@ -261,10 +262,10 @@ void ScriptCluster::move_messages(const Arguments& arguments, std::vector<Messag
             print((target == nullptr ? "dropped " : "held ") + describe(message));
             if (target != nullptr) target->push_back(std::move(message));
         } else {
-            rest.push_back(std::move(message));
+            remaining.push_back(std::move(message));
         }
     }
-    in_flight_ = std::move(rest);
+    in_flight_ = std::move(remaining);
 }
 
 void ScriptCluster::release(const Arguments& arguments) {
@@ -273,9 +274,9 @@ void ScriptCluster::release(const Arguments& arguments) {
 }
 
 void ScriptCluster::compact(const Arguments& arguments) {
-    auto& one = peer(arguments.number(0));
-    one.log.take_snapshot(one.state);
-    one.log.compact(arguments.words.size() > 1 ? arguments.number(1) : one.log.applied());
+    auto& member = peer(arguments.number(0));
+    member.log.take_snapshot(member.state);
+    member.log.compact(arguments.words.size() > 1 ? arguments.number(1) : member.log.applied());
 }
 
 void ScriptCluster::show_log(std::uint64_t id) {
@@ -288,12 +289,12 @@ void ScriptCluster::show_log(std::uint64_t id) {
 }
 
 void ScriptCluster::show_status(std::uint64_t id) {
-    const auto& one = peer(id);
-    if (!one.node) {
+    const auto& member = peer(id);
+    if (!member.node) {
         out_ += fmt::format("{} is down\n", id);
         return;
     }
-    const auto status = one.node->status();
+    const auto status = member.node->status();
     out_ += describe(status) + "\n";
     for (const auto& [other, progress] : status.peers) {
         out_ += fmt::format("  {} {}\n", other.value, describe(progress));
@@ -354,9 +355,9 @@ bool ScriptCluster::dispatch_fault(const std::string& command, const Arguments& 
         peer(arguments.number(0)).node.reset();
         peer(arguments.number(0)).taken.reset();
     } else if (command == "restart") {
-        auto& one = peer(arguments.number(0));
-        one.config.seed += 100;
-        start(one);
+        auto& member = peer(arguments.number(0));
+        member.config.seed += 100;
+        start(member);
     } else if (command == "set-hard-state") {
         peer(arguments.number(0))
             .log.set_hard_state({arguments.named_number("term", 0),

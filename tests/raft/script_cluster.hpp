@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The cluster a raft script plays with: peers with disks in memory, and messages that move only
-// when told to. Use: run("command arguments") gives the output of one block. tests/raft/README.md
-// lists the commands. Thread safety: none.
+// The cluster that a Raft script drives: peers with in-memory disks, and messages that move only on
+// command. run() executes one block and returns its output. tests/raft/README.md lists the
+// commands.
+// Thread safety: none.
 #pragma once
 
 #include <map>
@@ -22,8 +23,8 @@ class ScriptCluster final : private EventSink {
   private:
     struct Peer {
         Config config;
-        MemoryLog log;      // as it would be after a crash
-        std::string state;  // what the machine has applied
+        MemoryLog log;      // What would survive a crash.
+        std::string state;  // The applied commands.
         std::unique_ptr<RawNode> node;
         std::unique_ptr<Ready> taken;
     };
@@ -31,7 +32,7 @@ class ScriptCluster final : private EventSink {
         std::vector<std::string> words;
         std::map<std::string, std::string> named;
         std::uint64_t number(std::size_t at) const;
-        std::uint64_t named_number(const std::string& name, std::uint64_t otherwise) const;
+        std::uint64_t named_number(const std::string& name, std::uint64_t fallback) const;
     };
 
     void on_event(const Event& event) override;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Membership changes, one peer at a time, and their bytes in the log.
-// Use: RawNode::propose_conf_change(change); read the outcome from committed kConfig entries.
-// Thread safety: pure functions over values. Ownership: values.
-// Errors: kBadInput for a change that does not fit the membership; kFormat for undecodable bytes.
-// Invariants: each change moves one peer, so that majorities before and after it intersect; a voter
-// is always made of a learner, so that a peer without a log never has a vote. Source: Ongaro's
-// dissertation, chapter 4, with the correction of 2015 (see RawNode).
+// Single-server membership changes and their encoding in the log. Call
+// RawNode::propose_conf_change() and read the outcome from the committed kConfig entries.
+// Thread safety: pure functions.
+// Errors: kBadInput if a change does not fit the membership; kFormat for malformed bytes.
+// Invariants: each change affects one peer, so the majorities before and after it intersect. Only a
+// learner can be promoted to voter, so a peer without a log never votes.
+// Source: Ongaro's dissertation, chapter 4, with the correction of 2015 (see RawNode).
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@
 
 namespace qdrantd::raft {
 
-/// Written to disk and wire: do not renumber.
+/// These values are stored on disk and sent on the wire. Do not renumber them.
 enum class ConfChangeKind : std::uint8_t {
     kAddLearner = 0,
     kPromote = 1,  // learner to voter
@@ -27,15 +27,15 @@ enum class ConfChangeKind : std::uint8_t {
 struct ConfChange {
     ConfChangeKind kind = ConfChangeKind::kAddLearner;
     PeerId peer;
-    std::string context;  // the driver's bytes, for example the peer's address
+    std::string context;  // Opaque to Raft; for example, the peer's address.
 
     bool operator==(const ConfChange&) const = default;
 };
 
 inline constexpr std::size_t kConfContextBytesMax = 64 * 1024;
 
-/// A kConfig entry: the change and the whole membership after it, which holds from the moment the
-/// entry is in a peer's log.
+/// The payload of a kConfig entry: the change and the complete resulting membership. A peer uses
+/// that membership as soon as the entry is in its log.
 struct ConfEntry {
     ConfChange change;
     ConfState conf;
@@ -43,10 +43,10 @@ struct ConfEntry {
     bool operator==(const ConfEntry&) const = default;
 };
 
-/// The membership after `change`. Refuses changes without effect and the removal of the last voter.
+/// Returns the membership after `change`. Rejects no-op changes and the removal of the last voter.
 Result<ConfState> apply_conf_change(const ConfState& conf, const ConfChange& change);
 
-/// A list is valid when sorted, without zero, and shared by no other; voters are not empty.
+/// Checks that both lists are sorted, disjoint and free of id 0, and that there is a voter.
 bool valid_conf_state(const ConfState& conf);
 
 std::string encode_conf_entry(const ConfEntry& entry);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Options of one Raft peer. Use: fill, call validate(), hand to RawNode::create.
-// Thread safety: value. Ownership: value. Units: ticks of the driver (100 ms by default) and bytes.
-// Pre-vote and check-quorum are always on: clusters in which only some peers have them can lock up.
+// Options of one Raft peer. Check them with validate() and pass them to RawNode::create().
+// Pre-vote and check-quorum are always on, because a cluster in which only some peers use them can
+// deadlock.
+// Units: driver ticks (100 ms by default) and bytes.
 #pragma once
 
 #include <cstddef>
@@ -14,39 +15,38 @@
 namespace qdrantd::raft {
 
 struct Config {
-    PeerId id;  // not zero, unique in the cluster
+    PeerId id;  // Non-zero and unique in the cluster.
 
-    /// Source of election jitter and of the read nonce. Must differ between peers and between
-    /// starts of one peer; the same seed and inputs give the same outputs.
+    /// Seeds the election jitter and the read nonce. It must differ between peers and between
+    /// restarts of one peer. The same seed and inputs produce the same outputs.
     std::uint64_t seed = 0;
 
-    /// A follower that hears from no leader for this long, plus a jitter of up to as much again,
-    /// asks for votes. A leader that hears from no majority for this long steps down.
+    /// A follower starts an election after this long without contact from a leader, plus a random
+    /// jitter of up to the same length. A leader steps down after this long without a quorum.
     std::uint32_t election_ticks = 20;
-    /// Between two heartbeats. At most a third of election_ticks.
+    /// The heartbeat interval; at most a third of election_ticks.
     std::uint32_t heartbeat_ticks = 2;
-    /// A snapshot about which nothing was heard for this long is sent again.
+    /// A snapshot that remains unacknowledged for this long is sent again.
     std::uint32_t snapshot_ticks = 600;
 
-    /// Entries of one append message; one entry is always allowed.
+    /// Limits the entries in one append message. A single entry is always allowed.
     std::size_t max_message_bytes = 1024 * 1024;
-    /// Appends under way to one follower. A full window sends nothing but heartbeats and empty
-    /// appends.
+    /// Limits the appends in flight to one follower. While the window is full, the leader sends
+    /// only heartbeats and empty appends.
     std::size_t max_inflight_messages = 128;
-    /// Bytes under way to one follower; may be passed by at most one message.
+    /// Limits the bytes in flight to one follower. One message may exceed the limit.
     std::size_t max_inflight_bytes = 8 * 1024 * 1024;
-    /// Largest proposal. A larger one is refused with kBadInput.
+    /// Larger proposals are rejected with kBadInput.
     std::size_t max_entry_bytes = 8 * 1024 * 1024;
-    /// Entries appended by a leader and not committed. Past it proposals are refused with
-    /// kUnavailable.
+    /// Limits a leader's uncommitted entries. Further proposals are rejected with kUnavailable.
     std::size_t max_uncommitted_bytes = 64 * 1024 * 1024;
-    /// Committed entries handed out by one Ready; one entry is always allowed.
+    /// Limits the committed entries in one Ready. A single entry is always allowed.
     std::size_t max_apply_bytes = 8 * 1024 * 1024;
-    /// Read requests waiting, of a leader (for all peers) and of a follower (its own). Past it
-    /// kUnavailable.
+    /// Limits the pending reads of a leader (from all peers) or of a follower (its own). Further
+    /// reads are rejected with kUnavailable.
     std::size_t max_pending_reads = 4096;
 
-    /// Every mistake, one sentence each; empty when the options are good.
+    /// Returns one sentence for each invalid option.
     std::vector<std::string> validate() const;
 };
 

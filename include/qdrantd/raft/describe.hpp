@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One stable line of text for every message, state and event; golden scripts depend on it.
-// Thread safety: pure functions. Ownership: values. Errors: none; unknown enum values print as
-// numbers.
+// Formats messages, states and events as single lines. The golden test scripts depend on the text.
+// Thread safety: pure functions.
+// Errors: none; unknown enum values are printed as numbers.
 #pragma once
 
 #include <string>
@@ -18,15 +18,15 @@ std::string describe(MessageKind kind);
 std::string describe(Role role);
 std::string describe(ProgressState state);
 std::string describe(ConfChangeKind kind);
-/// term/index kind "data", with unprintable bytes as \xNN.
+/// Format: term/index kind "data", with unprintable bytes as \xNN.
 std::string describe(const Entry& entry);
 std::string describe(const HardState& state);
 std::string describe(const SoftState& state);
-/// voters=(1 2 3) learners=(4)
+/// Example: voters=(1 2 3) learners=(4)
 std::string describe(const ConfState& conf);
 std::string describe(const ConfChange& change);
 std::string describe(const Snapshot& snapshot);
-/// 1->2 Append term=2 index=4 log_term=1 commit=4 entries=[2/5 data "x"]
+/// Example: 1->2 Append term=2 index=4 log_term=1 commit=4 entries=[2/5 data "x"]
 std::string describe(const Message& message);
 std::string describe(const ReadState& state);
 std::string describe(const Event& event);

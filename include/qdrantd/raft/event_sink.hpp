@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A trace of the core's transitions, for logs, metrics and scripts. The core itself never logs.
-// Use: implement on_event, or hand in null_event_sink(). describe(event) gives a line.
-// Thread safety: called on the caller's thread of RawNode. Ownership: borrowed by RawNode for its
-// whole life. Errors: none; on_event must not throw and must not call back into the RawNode.
+// Reports the core's state transitions for logs, metrics and test scripts; the core never logs.
+// Implement on_event() or pass null_event_sink(). describe() formats an event.
+// Thread safety: on_event() runs on the thread that calls RawNode.
+// Ownership: the sink must outlive the RawNode.
+// Errors: on_event() must not throw and must not call back into the RawNode.
 #pragma once
 
 #include <qdrantd/raft/message.hpp>
@@ -10,28 +11,28 @@
 namespace qdrantd::raft {
 
 enum class EventKind : std::uint8_t {
-    kBecameFollower,  // peer: leader or none
+    kBecameFollower,  // peer: the leader, if known
     kBecamePreCandidate,
     kBecameCandidate,
-    kBecameLeader,  // index: last index before its own first entry
+    kBecameLeader,  // index: the last index before the leader's first entry
     kVoteGranted,   // peer: candidate; index, log_term: its last entry
     kVoteRejected,
-    kIgnoredInLease,     // a vote request while a leader is heard
-    kIgnoredNonMember,   // a message of a peer that is not, or no longer, a member
-    kIgnoredJoining,     // a vote request while this peer is still joining
-    kConfigChanged,      // index: entry that brought it
-    kConfigRolledBack,   // index: entry whose membership holds again
-    kLogTruncated,       // index: first entry cut off
+    kIgnoredInLease,     // A vote request arrived while a leader is active.
+    kIgnoredNonMember,   // The sender is not, or is no longer, a member.
+    kIgnoredJoining,     // A vote request arrived while this peer is still joining.
+    kConfigChanged,      // index: the membership entry
+    kConfigRolledBack,   // index: the entry whose membership applies again
+    kLogTruncated,       // index: the first removed entry
     kSnapshotInstalled,  // index
-    kSnapshotIgnored,    // index: already covered here
+    kSnapshotIgnored,    // index: already covered by the local log
     kSnapshotSent,       // peer, index
     kSnapshotTimedOut,   // peer
-    kQuorumLost,         // a leader heard from no majority and steps down
-    kRemovedSelf,        // a leader committed its own removal and steps down
+    kQuorumLost,         // The leader lost contact with a quorum and steps down.
+    kRemovedSelf,        // The leader committed its own removal and steps down.
     kTransferStarted,    // peer
     kTransferAborted,    // peer
-    kProposalDropped,    // peer: sender of a forwarded proposal
-    kLogLost,            // index: commit index that reaches past this peer's log
+    kProposalDropped,    // peer: the sender of a forwarded proposal
+    kLogLost,            // index: an acknowledged index that the peer's log no longer reaches
 };
 
 struct Event {
@@ -49,7 +50,7 @@ class EventSink {
     virtual void on_event(const Event& event) = 0;
 };
 
-/// A sink that keeps nothing.
+/// Returns a sink that discards all events.
 EventSink& null_event_sink();
 
 }  // namespace qdrantd::raft

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the core may ask of the durable log. Implemented by the driver; never written through.
-// Use: implement over the log store; it shows what the last Ready that was advanced made durable.
+// The core's read-only view of the durable log. The driver implements it over the log store; it
+// reflects everything that the last advanced Ready made durable.
 // Thread safety: called only from within RawNode's functions, on the caller's thread.
-// Ownership: borrowed by RawNode for its whole life. Entries are copies; the core keeps none that
-// is durable. Errors: kNotFound for compacted indexes, kIo or kChecksum from the disk, kUnavailable
-// from snapshot(). Invariants: the log is gapless from first_index() to last_index(). It changes
-// only between the taking of a Ready and its advance() (as that Ready says), and by compaction,
-// which may happen between any two calls.
+// Ownership: must outlive the RawNode. Entries are returned by value; the core does not cache
+// durable entries.
+// Errors: kNotFound for compacted indexes, kIo or kChecksum from the disk, and kUnavailable from
+// snapshot().
+// Invariants: the log has no gaps from first_index() to last_index(). It changes only between
+// ready() and advance(), as that Ready prescribes, or by compaction, which may happen between any
+// two calls.
 #pragma once
 
 #include <cstddef>
@@ -21,16 +23,15 @@ namespace qdrantd::raft {
 
 struct InitialState {
     HardState hard_state;
-    /// The membership at `conf_index`, which is at least first_index() - 1 and at most
-    /// hard_state.commit. A first peer starts with itself as the only voter at index 0; a peer that
-    /// joins, with nothing. It may join under an id that was a member before, once the removal of
-    /// that member is committed, and messages to it and leaders of its time are gone (two election
-    /// timeouts).
+    /// The membership at `conf_index`, which lies in [first_index() - 1, hard_state.commit]. A
+    /// bootstrapping peer starts as the only voter at index 0; a joining peer starts with an empty
+    /// membership. A peer may reuse the id of a former member once that member's removal is
+    /// committed and the messages and leaders from that time have expired (two election timeouts).
     ConfState conf;
     Index conf_index = 0;
-    /// Last entry the state machine has applied; committed entries are handed out from the next one
-    /// on. At least first_index() - 1: a snapshot that was written before a crash is installed
-    /// before the start.
+    /// The last entry that the state machine has applied; delivery of committed entries resumes
+    /// after it. It is at least first_index() - 1, so a snapshot that was written before a crash
+    /// must be installed before the node starts.
     Index applied = 0;
 };
 
@@ -41,20 +42,20 @@ class LogReader {
     /// Called once, by RawNode::create.
     virtual InitialState initial_state() const = 0;
 
-    /// First entry that is kept: one past the last compacted index or the last snapshot's; 1 when
-    /// empty.
+    /// The first retained entry: one past the last compacted or snapshotted index, initially 1.
     virtual Index first_index() const = 0;
-    /// Last entry that is kept; first_index() - 1 when there is none.
+    /// The last retained entry, or first_index() - 1 if the log is empty.
     virtual Index last_index() const = 0;
-    /// Known, without the disk, for every index in [first_index() - 1, last_index()]; 0 for index
-    /// 0.
+    /// Must answer without disk I/O for every index in [first_index() - 1, last_index()]. The term
+    /// of index 0 is 0.
     virtual std::optional<Term> term(Index index) const = 0;
-    /// Entries of [low, high), cut off at `max_bytes` (by entry_bytes) but never empty.
+    /// Returns the entries in [low, high), limited to `max_bytes` (by entry_bytes()) but at least
+    /// one.
     /// REQUIRES: first_index() <= low < high <= last_index() + 1.
     virtual Result<std::vector<Entry>> entries(Index low, Index high,
                                                std::size_t max_bytes) const = 0;
-    /// The newest snapshot; its index is at least first_index() - 1. kUnavailable while it is being
-    /// made: the core asks again later.
+    /// Returns the latest snapshot, whose index is at least first_index() - 1. Returns kUnavailable
+    /// while the snapshot is being built; the core retries later.
     virtual Result<std::shared_ptr<const Snapshot>> snapshot() const = 0;
 };
 

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The whole surface of the consensus core: inputs go in, Ready values come out, nothing else
-// happens. Use: create(); then for ever: tick() by the clock, step() for each arriving message,
-// propose(); whenever has_ready(), take ready(), do what ready.hpp says, advance(). Thread safety:
-// none; one caller at a time. Ownership: the LogReader and EventSink are borrowed for life. Errors:
-// kBadInput (a malformed message or request), kUnavailable (no leader, transfer under way, full
-// queue: try again), kInternal (a message that contradicts what this peer knows to be committed or
-// true: a bug or a foreign cluster), and what the LogReader returned. Units: ticks, bytes.
-// Deterministic: same Config, log and inputs give the same outputs. Invariants: those of the Raft
-// paper; a membership holds from the moment its entry is in the log and is rolled back with it; at
-// most one membership entry is uncommitted, and none is proposed before the leader has committed an
-// entry of its own term (Ongaro's correction of 2015).
+// The public interface of the Raft core, which turns inputs into Ready values and performs no I/O.
+// After create(), call tick() periodically, step() for each incoming message and propose() for each
+// command. Whenever has_ready() is true, call ready(), process the result as ready.hpp describes,
+// and call advance(). The same Config, log and inputs produce the same outputs.
+// Thread safety: none.
+// Ownership: the LogReader and the EventSink must outlive the node.
+// Errors: kBadInput for a malformed message or request; kUnavailable if the call should be retried
+// (no leader, leadership transfer in progress, full queue); kInternal for a message that
+// contradicts committed or known state (a bug or a foreign cluster); and the LogReader's errors.
+// Invariants: those of the Raft paper. A membership applies as soon as its entry is in the log and
+// is rolled back with that entry. At most one membership entry is uncommitted, and a leader
+// proposes none before it has committed an entry of its own term (Ongaro's correction of 2015).
 #pragma once
 
 #include <map>
@@ -47,70 +48,71 @@ struct NodeStatus {
     Index applied = 0;
     Index first_index = 0;
     Index last_index = 0;
-    ConfState conf;        // the newest in the log
-    Index conf_index = 0;  // where it came from
+    ConfState conf;        // The latest membership in the log.
+    Index conf_index = 0;  // The index of its entry.
     bool conf_committed = false;
     PeerId transfer_target = kNoPeer;
-    std::map<PeerId, PeerStatus> peers;  // on a leader only
+    std::map<PeerId, PeerStatus> peers;  // Empty unless this peer is the leader.
 };
 
 class RawNode {
   public:
-    /// Reads the initial state and the membership entries of the log. Refuses options that do not
-    /// validate and a log that contradicts its hard state (kChecksum: this peer must not vote; let
-    /// it join anew).
+    /// Reads the initial state and the log's membership entries. Fails if the options are invalid,
+    /// or with kChecksum if the log contradicts the hard state. Such a peer must not vote and has
+    /// to rejoin the cluster.
     static Result<std::unique_ptr<RawNode>> create(const Config& config, const LogReader& log,
                                                    EventSink& events);
     ~RawNode();
 
-    /// One unit of time has passed.
+    /// Advances the logical clock by one tick.
     void tick();
 
-    /// A message from another peer. After an error neither log nor commit index moved.
+    /// Handles a message from another peer. An error leaves the log and commit index unchanged.
     Status step(const Message& message);
 
-    /// Starts an election (with pre-vote) as if the timeout had passed. Without effect on a leader;
-    /// kUnavailable on a peer that may not lead.
+    /// Starts an election (with pre-vote) as if the election timeout had expired. Does nothing on a
+    /// leader, and returns kUnavailable on a peer that is not eligible.
     Status campaign();
 
-    /// Appends `data` on a leader; on a follower hands it to the leader. Ok promises nothing yet:
-    /// an entry counts when it shows up in Ready::committed, and a proposal may be lost or, where
-    /// the network repeats messages, be committed twice.
+    /// Appends `data` on a leader, or forwards it to the leader. Success guarantees nothing until
+    /// the entry appears in Ready::committed: a proposal may be lost, or committed twice if the
+    /// network duplicates messages.
     Status propose(std::string data);
 
-    /// Proposes a change of one peer; follows the rules of the Invariants above. On a follower it
-    /// is handed to the leader, which drops it silently if it is not allowed now.
+    /// Proposes a single-server membership change, subject to the invariants above. A follower
+    /// forwards it to the leader, which drops it silently if it is not currently allowed.
     Status propose_conf_change(const ConfChange& change);
 
-    /// Asks for a linearizable read. The answer comes as Ready::reads or Ready::lost_reads with
-    /// this id; a request or answer that the network loses comes back as lost after election_ticks.
+    /// Requests a read index for a linearizable read. The returned id later appears in Ready::reads
+    /// or Ready::lost_reads. If the network drops a message, the read is reported as lost after
+    /// election_ticks.
     Result<ReadId> read_index();
 
-    /// Hands leadership to a voter; given up after election_ticks. Proposals are refused meanwhile.
+    /// Transfers leadership to a voter. Proposals are rejected until the transfer completes or is
+    /// aborted after election_ticks.
     Status transfer_leadership(PeerId target);
 
-    /// The transport could not deliver to `peer`.
+    /// Reports that the transport could not deliver a message to `peer`.
     void report_unreachable(PeerId peer);
-    /// The process of `peer` is gone. Who followed it asks for votes soon, not after
-    /// election_ticks, and no longer keeps others from it. Being wrong costs an election at most.
+    /// Reports that the process of `peer` has exited. If `peer` was the leader, this follower drops
+    /// the leader lease and campaigns soon instead of after election_ticks. A false report costs at
+    /// most one election.
     void report_peer_down(PeerId peer);
-    /// A connection to `peer` is open again: as the leader it says so at once, not with its next
-    /// heartbeat.
+    /// Reports that `peer` is connected again. A leader sends it a heartbeat immediately.
     void report_reachable(PeerId peer);
-    /// A snapshot for `peer` was delivered, or not. Optional: without it the core waits
-    /// snapshot_ticks.
+    /// Reports whether a snapshot reached `peer`. Without a report, the core waits snapshot_ticks.
     void report_snapshot(PeerId peer, bool delivered);
 
     bool has_ready() const;
-    /// REQUIRES: no Ready is out. On failure (the disk did not give committed entries) nothing
-    /// changed.
+    /// Fails without changing any state if the committed entries cannot be read.
+    /// REQUIRES: no Ready is outstanding.
     Result<Ready> ready();
-    /// The Ready that is out has been carried out, steps 1 to 4. REQUIRES: one is out.
+    /// Confirms that steps 1 to 4 in ready.hpp are complete. REQUIRES: a Ready is outstanding.
     void advance();
     bool has_outstanding_ready() const;
 
     NodeStatus status() const;
-    /// For tests of the core itself.
+    /// Exposes the core to tests.
     const Core& core() const { return *core_; }
 
   private:

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the driver must do next, and in which order.
-// Use, for each Ready taken from RawNode::ready():
-//   1. send `messages` (they rest on nothing that this Ready makes durable);
-//   2. write in ONE atomic, checksummed record: `snapshot` if set (the whole old log is dropped and
-//   starts
-//      anew behind it), `entries` (whatever stood at or behind the first one is cut off),
-//      `hard_state` if set; sync it to the disk if `must_sync`;
-//   3. after the sync, send `messages_after_sync` (votes, acknowledgements: a promise must outlive
-//   a crash);
-//   4. install `snapshot`, then apply `committed`, in order; answer `reads`, fail `lost_reads`;
-//   5. call RawNode::advance().
-// Between taking a Ready and advance(), step(), tick() and proposals may be called; a second Ready
-// may not be taken. Steps 1 and 2 may run at the same time. If step 2 fails, drop the RawNode and
-// start from the disk. Thread safety: value. Ownership: value; the snapshot is shared and
-// immutable.
+// The work that the driver must do next. For each Ready from RawNode::ready():
+// 1. Send `messages`, which do not depend on anything that this Ready persists.
+// 2. Write one atomic, checksummed record with `snapshot` (if set; it replaces the whole log),
+//    `entries` (they replace the log from their first index on) and `hard_state` (if set). Sync the
+//    record if `must_sync` is true.
+// 3. After the sync, send `messages_after_sync`: votes and acknowledgements must survive a crash.
+// 4. Install `snapshot`, apply `committed` in order, serve `reads` and fail `lost_reads`.
+// 5. Call RawNode::advance().
+//
+// While a Ready is outstanding, the driver may call step() and tick() and may propose, but must not
+// take a second Ready. Steps 1 and 2 may run concurrently. If step 2 fails, destroy the RawNode and
+// restart it from the disk.
+// Ownership: a value; the snapshot is shared and immutable.
 #pragma once
 
 #include <optional>
@@ -25,14 +23,14 @@ namespace qdrantd::raft {
 
 enum class Role : std::uint8_t { kFollower, kPreCandidate, kCandidate, kLeader };
 
-/// Volatile; for those who want to know who leads.
+/// Volatile state for observers of the leadership.
 struct SoftState {
     PeerId leader = kNoPeer;
     Role role = Role::kFollower;
     bool operator==(const SoftState&) const = default;
 };
 
-/// The read `id` is linearizable once the entry at `index` has been applied here.
+/// The read `id` is linearizable once this peer has applied the entry at `index`.
 struct ReadState {
     ReadId id;
     Index index = 0;
@@ -44,14 +42,14 @@ struct Ready {
     std::shared_ptr<const Snapshot> snapshot;
     std::vector<Entry> entries;
     std::optional<HardState> hard_state;
-    /// False when only the commit index moved: losing that write loses nothing.
+    /// False if only the commit index changed, which is safe to lose in a crash.
     bool must_sync = false;
     std::vector<Message> messages_after_sync;
     std::vector<Entry> committed;
     std::vector<ReadState> reads;
-    /// Reads that will not be answered (leader gone or silent); ask again under a new id.
+    /// Reads that failed because the leader changed or did not respond. Retry them with a new id.
     std::vector<ReadId> lost_reads;
-    std::optional<SoftState> soft_state;  // set when it changed
+    std::optional<SoftState> soft_state;  // Set only if it changed.
 };
 
 }  // namespace qdrantd::raft

@@ -9,7 +9,7 @@ namespace qdrantd::raft {
 
 bool ConfHistory::contains_peer(PeerId peer) const {
     return std::any_of(confs_.begin(), confs_.end(),
-                       [&](const IndexedConf& placed) { return placed.conf.contains(peer); });
+                       [&](const IndexedConf& indexed) { return indexed.conf.contains(peer); });
 }
 
 void ConfHistory::reset(Index index, ConfState conf) {

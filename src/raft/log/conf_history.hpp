@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The memberships in the log: the newest committed one, and the ones behind it that may still be
-// cut off. A membership holds from the moment its entry is in the log; when the entry is cut off,
-// the one before holds again. Invariant: indexes grow strictly; the first one is committed.
+// The memberships in the log: the latest committed one and any uncommitted successors. A membership
+// applies as soon as its entry is in the log. Truncating the entry restores the previous one.
+// Invariants: indexes strictly increase, and the first membership is committed.
 #pragma once
 
 #include <deque>
@@ -20,18 +20,18 @@ class ConfHistory {
     ConfHistory(Index index, ConfState conf) { reset(index, std::move(conf)); }
 
     const IndexedConf& latest() const { return confs_.back(); }
-    /// The newest one known to be committed.
+    /// The latest membership that is known to be committed.
     const IndexedConf& committed() const { return confs_.front(); }
     bool latest_is_committed() const { return confs_.size() == 1; }
-    /// Member of any membership that may come to hold.
+    /// Returns whether `peer` belongs to any membership that may still take effect.
     bool contains_peer(PeerId peer) const;
 
     void reset(Index index, ConfState conf);
     /// REQUIRES: index > latest().index.
     void append(Index index, ConfState conf);
-    /// The log was cut off from `index` on. False if no membership went with it.
+    /// Drops the memberships at or after `index`. Returns false if there were none.
     bool truncate_from(Index index);
-    /// Everything up to `index` is committed.
+    /// Marks the memberships up to `index` as committed.
     void commit_to(Index index);
 
   private:

@@ -13,7 +13,7 @@ ConfState voters(std::uint64_t count) {
     return conf;
 }
 
-TEST(ConfHistory, TruncationBringsThePreviousMembershipBack) {
+TEST(ConfHistory, TruncationRestoresPreviousMembership) {
     ConfHistory history(0, voters(1));
     history.append(5, voters(2));
     history.append(9, voters(3));
@@ -24,7 +24,7 @@ TEST(ConfHistory, TruncationBringsThePreviousMembershipBack) {
     EXPECT_EQ(history.latest().conf, voters(1));
 }
 
-TEST(ConfHistory, CommitForgetsWhatCannotComeBack) {
+TEST(ConfHistory, CommitDropsOlderMemberships) {
     ConfHistory history(0, voters(1));
     history.append(5, voters(2));
     EXPECT_FALSE(history.latest_is_committed());
@@ -35,7 +35,7 @@ TEST(ConfHistory, CommitForgetsWhatCannotComeBack) {
     EXPECT_TRUE(history.latest_is_committed());
 }
 
-TEST(ConfHistory, KnowsMembersOfEveryMembershipThatMayHold) {
+TEST(ConfHistory, ContainsPeersOfEveryRetainedMembership) {
     ConfHistory history(0, voters(3));
     history.append(5, voters(2));
     EXPECT_TRUE(history.contains_peer(PeerId{3}));

@@ -22,7 +22,7 @@ Index RaftLog::first_index() const {
 
 Index RaftLog::last_index() const {
     if (const auto last = unstable_.last_index()) return *last;
-    // Durable entries behind the offset are already cut off as far as the protocol is concerned.
+    // Durable entries at or after the offset are already logically truncated.
     return unstable_.offset() - 1;
 }
 
@@ -45,26 +45,26 @@ bool RaftLog::up_to_date(LogPosition last) const {
 }
 
 Result<std::vector<Entry>> RaftLog::entries(Index low, Index last, std::size_t max_bytes) const {
-    std::vector<Entry> found;
+    std::vector<Entry> result;
     const Index end = std::min(last, last_index()) + 1;
-    if (low >= end) return found;
+    if (low >= end) return result;
     if (low < first_index()) return Error{ErrorCode::kNotFound, "log is compacted"};
     std::size_t bytes = 0;
     if (low < unstable_.offset()) {
         const Index durable_end = std::min(end, unstable_.offset());
-        QD_ASSIGN(found, log_->entries(low, durable_end, max_bytes));
-        QD_ASSERT(!found.empty() && found.front().index == low);
-        if (found.back().index + 1 < durable_end) return found;
-        for (const auto& entry : found)
+        QD_ASSIGN(result, log_->entries(low, durable_end, max_bytes));
+        QD_ASSERT(!result.empty() && result.front().index == low);
+        if (result.back().index + 1 < durable_end) return result;
+        for (const auto& entry : result)
             bytes += entry_bytes(entry);
     }
-    for (Index at = std::max(low, unstable_.offset()); at < end; ++at) {
-        const auto& entry = unstable_.entries()[at - unstable_.offset()];
+    for (Index index = std::max(low, unstable_.offset()); index < end; ++index) {
+        const auto& entry = unstable_.entries()[index - unstable_.offset()];
         bytes += entry_bytes(entry);
-        if (bytes > max_bytes && !found.empty()) break;
-        found.push_back(entry);
+        if (bytes > max_bytes && !result.empty()) break;
+        result.push_back(entry);
     }
-    return found;
+    return result;
 }
 
 Result<std::shared_ptr<const Snapshot>> RaftLog::snapshot() const {
@@ -79,13 +79,13 @@ Index RaftLog::find_conflict(const std::vector<Entry>& entries) const {
     return 0;
 }
 
-LogPosition RaftLog::last_at_or_below(Index index, Term highest) const {
+LogPosition RaftLog::last_at_or_below(Index index, Term term_max) const {
     index = std::min(index, last_index());
     for (; index > 0; --index) {
-        const auto here = term(index);
-        if (!here)
-            return {index, 0};  // compacted: the term is not known, so the leader tries just here
-        if (*here <= highest) return {index, *here};
+        const auto entry_term = term(index);
+        if (!entry_term)
+            return {index, 0};  // Compacted: the term is unknown, so the leader probes here.
+        if (*entry_term <= term_max) return {index, *entry_term};
     }
     return {0, 0};
 }

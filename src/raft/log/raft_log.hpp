@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The whole log as the protocol sees it: what is durable (LogReader), what is not yet
-// (UnstableLog), and how far it is committed and handed out for application. Invariant:
-// first_index() - 1 <= applied <= committed <= last_index().
+// The log as the protocol sees it: the durable part (LogReader), the unstable part (UnstableLog),
+// and the commit and apply indexes.
+// Invariants: first_index() - 1 <= applied <= committed <= last_index().
 #pragma once
 
 #include <qdrantd/base/result.hpp>
@@ -11,7 +11,6 @@
 
 namespace qdrantd::raft {
 
-/// Place and term of one entry.
 struct LogPosition {
     Index index = 0;
     Term term = 0;
@@ -26,38 +25,37 @@ class RaftLog {
     Index first_index() const;
     Index last_index() const;
     Term last_term() const;
-    /// Last index below which everything is durable.
+    /// The last index up to which the log is durable.
     Index stable_index() const { return unstable_.offset() - 1; }
     Index committed() const { return committed_; }
     Index applied() const { return applied_; }
     const UnstableLog& unstable() const { return unstable_; }
 
-    /// Nothing below first_index() - 1 (compacted) and behind last_index().
+    /// Returns nullopt for compacted indexes (below first_index() - 1) and beyond last_index().
     std::optional<Term> term(Index index) const;
     bool matches(LogPosition position) const { return term(position.index) == position.term; }
-    /// A candidate whose log ends at `last` may win this peer's vote.
+    /// Returns whether a log that ends at `last` is at least as up to date as this one.
     bool up_to_date(LogPosition last) const;
 
-    /// Entries from `low` on, at most up to `last`, cut off at `max_bytes` but never empty if there
-    /// are any.
+    /// Returns the entries in [low, last], limited to `max_bytes` but at least one if any exist.
     Result<std::vector<Entry>> entries(Index low, Index last, std::size_t max_bytes) const;
     Result<std::shared_ptr<const Snapshot>> snapshot() const;
 
-    /// First entry of `entries` that is not in the log, or 0 if all are.
+    /// Returns the index of the first of `entries` that is not in the log, or 0 if all are.
     Index find_conflict(const std::vector<Entry>& entries) const;
-    /// The last place at or below `index` whose term is at most `term`: where the logs may still
-    /// agree.
+    /// Returns the last position at or below `index` whose term is at most `term`. The logs may
+    /// still match there.
     LogPosition last_at_or_below(Index index, Term term) const;
 
     /// REQUIRES: the first entry is above committed() and leaves no gap.
     void append(const std::vector<Entry>& entries);
-    /// REQUIRES: index <= last_index(). False if nothing moved.
+    /// Returns false if the commit index did not advance. REQUIRES: index <= last_index().
     bool commit_to(Index index);
     void applied_to(Index index);
     void stable_to(LogPosition position) { unstable_.stable_to(position.index, position.term); }
     void snapshot_stable_to(Index index) { unstable_.snapshot_stable_to(index); }
     void restore(std::shared_ptr<const Snapshot> snapshot);
-    /// Planted bug only: installs without dropping what follows.
+    /// Restores the snapshot but keeps the entries after it. Only a mutant calls this.
     void restore_keeping_tail(const std::shared_ptr<const Snapshot>& snapshot);
 
   private:

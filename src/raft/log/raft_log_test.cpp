@@ -12,7 +12,7 @@ Entry entry(Index index, Term term, std::string data = "x") {
     return {index, term, EntryKind::kData, std::move(data)};
 }
 
-/// Entries 1.. with the given terms, durable.
+/// Returns a durable log whose entries, from index 1 on, have the given terms.
 MemoryLog stored(const std::vector<Term>& terms) {
     MemoryLog log;
     Ready ready;
@@ -31,15 +31,15 @@ TEST(RaftLog, ReadsAcrossDurableAndUnstableEntries) {
     const auto all = log.entries(2, 5, SIZE_MAX);
     ASSERT_TRUE(all.ok());
     EXPECT_EQ(all->size(), 4U);
-    const auto one = log.entries(2, 5, 1);
-    ASSERT_TRUE(one.ok());
-    EXPECT_EQ(one->size(), 1U) << "never empty";
+    const auto single = log.entries(2, 5, 1);
+    ASSERT_TRUE(single.ok());
+    EXPECT_EQ(single->size(), 1U) << "never empty";
     const auto across = log.entries(3, 5, 2 * entry_bytes(entry(1, 1)));
     ASSERT_TRUE(across.ok());
     EXPECT_EQ(across->size(), 2U);
 }
 
-TEST(RaftLog, CutOffEntriesAreGoneBeforeTheDiskKnows) {
+TEST(RaftLog, TruncationTakesEffectBeforeItIsDurable) {
     const auto stored_log = stored({1, 1, 1, 1});
     RaftLog log(stored_log, 1, 0);
     log.append({entry(2, 2)});
@@ -47,11 +47,11 @@ TEST(RaftLog, CutOffEntriesAreGoneBeforeTheDiskKnows) {
     EXPECT_FALSE(log.term(3).has_value());
     EXPECT_EQ(log.stable_index(), 1U);
     log.stable_to({2, 2});
-    EXPECT_EQ(log.last_index(), 2U) << "the store still ends at 4 until it is told";
+    EXPECT_EQ(log.last_index(), 2U) << "the store itself still ends at 4";
     EXPECT_FALSE(log.term(4).has_value());
 }
 
-TEST(RaftLog, WritingThatWasOvertakenDoesNotCount) {
+TEST(RaftLog, IgnoresSyncOfReplacedEntries) {
     const auto stored_log = stored({1});
     RaftLog log(stored_log, 1, 0);
     log.append({entry(2, 2), entry(3, 2)});
@@ -73,7 +73,7 @@ TEST(RaftLog, UpToDateComparesTermsFirst) {
     EXPECT_FALSE(log.up_to_date({9, 1}));
 }
 
-TEST(RaftLog, FindsWhereLogsMayStillAgree) {
+TEST(RaftLog, FindsLastPossibleMatch) {
     const auto stored_log = stored({1, 1, 3, 3, 5});
     const RaftLog log(stored_log, 0, 0);
     EXPECT_EQ(log.last_at_or_below(5, 4), (LogPosition{4, 3}));
@@ -96,12 +96,12 @@ TEST(RaftLog, SnapshotReplacesEverything) {
     EXPECT_EQ(log.first_index(), 4U);
     EXPECT_EQ(log.last_index(), 3U);
     EXPECT_EQ(log.term(3), Term{2});
-    EXPECT_FALSE(log.term(4).has_value()) << "an old entry behind the snapshot";
+    EXPECT_FALSE(log.term(4).has_value()) << "an old entry after the snapshot";
     EXPECT_FALSE(log.term(2).has_value());
     EXPECT_EQ(log.committed(), 3U);
 }
 
-TEST(RaftLog, ASecondSnapshotSurvivesTheWritingOfTheFirst) {
+TEST(RaftLog, SecondSnapshotSurvivesSyncOfFirst) {
     const auto stored_log = stored({1});
     RaftLog log(stored_log, 1, 1);
     log.restore(std::make_shared<const Snapshot>(Snapshot{3, 2, {}, ""}));
@@ -113,7 +113,7 @@ TEST(RaftLog, ASecondSnapshotSurvivesTheWritingOfTheFirst) {
     EXPECT_EQ(log.unstable().snapshot(), nullptr);
 }
 
-TEST(RaftLog, CompactionKeepsTheTermAtItsEdge) {
+TEST(RaftLog, CompactionKeepsTermOfLastCompactedEntry) {
     auto stored_log = stored({1, 1, 2, 2});
     RaftLog log(stored_log, 3, 3);
     stored_log.set_applied(3);

@@ -13,8 +13,8 @@ std::optional<Index> UnstableLog::last_index() const {
 
 std::optional<Term> UnstableLog::term(Index index) const {
     if (index >= offset_) {
-        const auto place = index - offset_;
-        if (place < entries_.size()) return entries_[place].term;
+        const auto position = index - offset_;
+        if (position < entries_.size()) return entries_[position].term;
         return std::nullopt;
     }
     if (snapshot_ && snapshot_->index == index) return snapshot_->term;
@@ -26,7 +26,7 @@ void UnstableLog::append(const std::vector<Entry>& entries) {
     const Index first = entries.front().index;
     QD_ASSERT(!snapshot_ || first > snapshot_->index);
     if (first <= offset_) {
-        // Also cuts off durable entries: the log now continues from the durable ones below `first`.
+        // This also truncates durable entries: the log now continues from the entry before `first`.
         offset_ = first;
         entries_ = entries;
         return;
@@ -43,8 +43,9 @@ void UnstableLog::restore(std::shared_ptr<const Snapshot> snapshot) {
 }
 
 void UnstableLog::stable_to(Index index, Term stable_term) {
-    // The entry may have been replaced, or covered by a snapshot, while it was being written. If it
-    // went and came back (same index and term), what was written is what is here, by log matching.
+    // The entry may have been replaced or covered by a snapshot during the write. If it was
+    // replaced and then restored (same index and term), log matching guarantees that the written
+    // data is current.
     if (index < offset_ || term(index) != stable_term) return;
     const auto count = static_cast<std::ptrdiff_t>(index + 1 - offset_);
     entries_.erase(entries_.begin(), entries_.begin() + count);

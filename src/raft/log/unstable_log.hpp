@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The end of the log that is not durable yet, and a snapshot that is not installed yet.
-// Invariant: entries_[i].index == offset_ + i; everything below offset_ is durable or in the
-// snapshot.
+// The log suffix that is not durable yet, and any snapshot that is not installed yet.
+// Invariants: entries_[i].index == offset_ + i. Everything below offset_ is durable or covered by
+// the snapshot.
 #pragma once
 
 #include <memory>
@@ -23,12 +23,11 @@ class UnstableLog {
     std::optional<Index> last_index() const;
     std::optional<Term> term(Index index) const;
 
-    /// Appends; whatever stood at or behind the first entry is forgotten, also what was durable.
+    /// Appends `entries`, replacing the log from their first index on, including durable entries.
     void append(const std::vector<Entry>& entries);
     void restore(std::shared_ptr<const Snapshot> snapshot);
 
-    /// The log up to (index, term) is durable. Without effect if that entry has been replaced
-    /// meanwhile.
+    /// Marks the log as durable up to (index, term), unless that entry has since been replaced.
     void stable_to(Index index, Term term);
     void snapshot_stable_to(Index index);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Append messages under way to one follower: a window bounded by count and bytes.
+// The window of append messages in flight to one follower, bounded by count and by bytes.
 #pragma once
 
 #include <cstddef>
@@ -18,9 +18,9 @@ class Inflights {
     std::size_t count() const { return window_.size(); }
     std::size_t bytes() const { return bytes_; }
 
-    /// A message whose last entry is `last` has been sent. REQUIRES: last grows from call to call.
+    /// Records a sent message whose last entry is `last`. REQUIRES: `last` strictly increases.
     void add(Index last, std::size_t bytes);
-    /// Everything up to `last` has arrived.
+    /// Frees the messages that are acknowledged up to `last`.
     void free_to(Index last);
     void clear();
 

@@ -20,7 +20,7 @@ bool Progress::paused() const {
 }
 
 void Progress::become_probe() {
-    // After a snapshot the follower has at least what the snapshot covered, if it arrived.
+    // If a snapshot was delivered, the follower's log reaches at least the snapshot's index.
     const Index from = state_ == ProgressState::kSnapshot ? pending_snapshot_ : match_;
     next_ = std::max(match_, from) + 1;
     state_ = ProgressState::kProbe;
@@ -71,11 +71,11 @@ bool Progress::acknowledged(Index index) {
 bool Progress::rejected(Index rejected, Index hint) {
     if (state_ == ProgressState::kSnapshot) return false;
     if (state_ == ProgressState::kReplicate) {
-        if (rejected <= match_) return false;  // an old answer: that much is known to match
+        if (rejected <= match_) return false;  // Stale: the log is known to match that far.
         become_probe();
         return true;
     }
-    if (next_ - 1 != rejected) return false;  // not the answer to the probe under way
+    if (next_ - 1 != rejected) return false;  // Not the response to the current probe.
     next_ = std::max(std::min(rejected, hint + 1), match_ + 1);
     probe_sent_ = false;
     return true;

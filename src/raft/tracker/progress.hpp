@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// How far one follower is, as its leader knows it, and how the leader may talk to it.
-//   kProbe      the place of agreement is unknown: one append, then wait for the answer or a
-//   heartbeat's; kReplicate  the follower keeps up: appends are sent ahead, bounded by the window;
-//   kSnapshot   a snapshot is under way: nothing else is sent.
-// Invariant: match < next; in kProbe and kReplicate everything in [match + 1, next) may be under
-// way.
+// The leader's view of one follower's log, and the flow control state for that follower:
+// - kProbe: the match point is unknown. The leader sends one append and waits for a response to it
+//   or to a heartbeat.
+// - kReplicate: the follower keeps up. Appends are pipelined within the in-flight window.
+// - kSnapshot: a snapshot is in flight, and no appends are sent.
+//
+// Invariants: match < next. In kProbe and kReplicate, any of [match + 1, next) may be in flight.
 #pragma once
 
 #include <qdrantd/raft/raw_node.hpp>
@@ -23,44 +24,44 @@ class Progress {
     const Inflights& inflights() const { return inflights_; }
     Index pending_snapshot() const { return pending_snapshot_; }
 
-    /// Nothing with entries may be sent now.
+    /// Returns true if no entries may be sent now.
     bool paused() const;
-    /// A full window is opened for one empty append, which finds out whether the window was lost.
+    /// A full window still admits an empty append, which detects whether the window was lost.
     bool window_full() const { return state_ == ProgressState::kReplicate && inflights_.full(); }
 
     void become_probe();
     void become_replicate();
     void become_snapshot(Index index);
-    /// The snapshot did not arrive: probe from what is known.
+    /// Returns to probing from the match index after a snapshot was not delivered.
     void abort_snapshot();
 
-    /// An append with `count` entries of `bytes` bytes has been sent from next() on.
+    /// Records an append of `count` entries, `bytes` in total, starting at next().
     void sent_entries(std::size_t count, std::size_t bytes);
-    /// The follower answered something: a waiting probe may be repeated.
+    /// Allows another probe, because the follower has responded.
     void resume_probe() { probe_sent_ = false; }
 
-    /// The follower has everything up to `index`. False if that was known.
+    /// Records that the follower's log matches up to `index`. Returns false if that was known.
     bool acknowledged(Index index);
-    /// The follower refused the append behind `rejected`; `hint` is the last place worth trying.
-    /// False if the answer is stale.
+    /// Records that the follower rejected the append that follows index `rejected`; `hint` is the
+    /// last index that may match. Returns false if the response is stale.
     bool rejected(Index rejected, Index hint);
-    /// A learner that lost its log starts again behind `hint`.
+    /// Restarts replication after `hint` for a learner that lost its log.
     void regress(Index hint);
 
-    /// True once a snapshot under way has been silent for `limit` ticks.
+    /// Counts one tick. Returns true once a snapshot has been in flight for `limit` ticks.
     bool snapshot_timed_out(std::uint32_t limit);
 
     bool recently_active = false;
-    /// Newest read round the peer has answered, in this leadership.
+    /// The latest read round that the peer has acknowledged in this term.
     std::uint64_t acked_round = 0;
-    /// Commit index the peer was last told in an append.
+    /// The commit index in the last append to the peer.
     Index sent_commit = 0;
-    /// Entry of this leadership that made the peer a member. Answers that reach less far may stem
-    /// from an earlier life of a peer with the same id, so they prove nothing.
+    /// The entry of this term that added the peer. Responses below that index may come from an
+    /// earlier incarnation with the same id, so they prove nothing.
     Index added_at = 0;
-    /// It said, in this leadership and in this life, that it is not joining any more.
+    /// The peer's current incarnation has reported in this term that it has finished joining.
     bool can_vote = false;
-    /// Everything the peer claims to have, it has in this life.
+    /// Returns whether the match index is known to describe the peer's current incarnation.
     bool trusted() const { return match_ >= added_at; }
 
   private:

@@ -37,7 +37,7 @@ TEST(Progress, ProbeSendsOnceAndWaits) {
     EXPECT_FALSE(progress.paused());
 }
 
-TEST(Progress, ReplicateRunsAheadWithinItsWindow) {
+TEST(Progress, ReplicatePipelinesWithinWindow) {
     auto progress = replicating(4, 2);
     progress.sent_entries(3, 10);
     EXPECT_EQ(progress.next(), 8U);
@@ -49,9 +49,9 @@ TEST(Progress, ReplicateRunsAheadWithinItsWindow) {
     EXPECT_EQ(progress.match(), 7U);
 }
 
-TEST(Progress, RefusalInProbeJumpsToTheHintButNeverBelowTheMatch) {
+TEST(Progress, RejectedProbeJumpsToHintButNeverBelowMatch) {
     Progress progress(20, Inflights(3, 1000));
-    EXPECT_FALSE(progress.rejected(18, 3)) << "not the probe under way";
+    EXPECT_FALSE(progress.rejected(18, 3)) << "not the current probe";
     EXPECT_TRUE(progress.rejected(19, 3));
     EXPECT_EQ(progress.next(), 4U);
     progress.acknowledged(6);
@@ -60,7 +60,7 @@ TEST(Progress, RefusalInProbeJumpsToTheHintButNeverBelowTheMatch) {
     EXPECT_EQ(progress.next(), 7U);
 }
 
-TEST(Progress, OldRefusalDoesNotDisturbReplication) {
+TEST(Progress, IgnoresStaleRejection) {
     auto progress = replicating(10);
     EXPECT_FALSE(progress.rejected(10, 5));
     EXPECT_EQ(progress.state(), ProgressState::kReplicate);
@@ -84,7 +84,7 @@ TEST(Progress, SnapshotPausesUntilItArrivesFailsOrTimesOut) {
     EXPECT_EQ(progress.next(), 11U);
 }
 
-TEST(Progress, AnEarlierLifeProvesNothing) {
+TEST(Progress, DistrustsAcksFromEarlierIncarnation) {
     Progress progress(50, Inflights(3, 1000));
     progress.added_at = 49;
     progress.acknowledged(30);

@@ -19,7 +19,7 @@ std::vector<PeerId> all_members(const ConfState& conf) {
 Progress ProgressTracker::initial_progress(Index last_index) const {
     Progress progress(last_index + 1,
                       Inflights(config_->max_inflight_messages, config_->max_inflight_bytes));
-    // A new member gets one whole period before its silence counts.
+    // A new member gets a full check-quorum period before it counts as unresponsive.
     progress.recently_active = true;
     return progress;
 }
@@ -32,8 +32,8 @@ void ProgressTracker::reset(const ConfState& conf, Index last_index) {
 
 void ProgressTracker::add_members(const ConfState& conf, Index last_index, Index added_at) {
     for (const auto peer : all_members(conf)) {
-        const auto [place, is_new] = peers_.try_emplace(peer, initial_progress(last_index));
-        if (is_new) place->second.added_at = added_at;
+        const auto [it, is_new] = peers_.try_emplace(peer, initial_progress(last_index));
+        if (is_new) it->second.added_at = added_at;
     }
 }
 
@@ -42,13 +42,13 @@ void ProgressTracker::keep_only(const ConfState& conf) {
 }
 
 Progress* ProgressTracker::find(PeerId peer) {
-    const auto place = peers_.find(peer);
-    return place == peers_.end() ? nullptr : &place->second;
+    const auto it = peers_.find(peer);
+    return it == peers_.end() ? nullptr : &it->second;
 }
 
 const Progress* ProgressTracker::find(PeerId peer) const {
-    const auto place = peers_.find(peer);
-    return place == peers_.end() ? nullptr : &place->second;
+    const auto it = peers_.find(peer);
+    return it == peers_.end() ? nullptr : &it->second;
 }
 
 Index ProgressTracker::committed(const ConfState& conf) const {

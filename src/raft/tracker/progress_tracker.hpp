@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The leader's view of all peers: who is counted, who is merely told. Counting always uses the
-// membership handed in, so that a peer that left is never part of a majority, though it may still
-// be told that it left.
+// The leader's view of all peers. Quorums are always computed from the membership passed in, so a
+// removed peer never counts, although it stays tracked until it can be told of its removal.
 #pragma once
 
 #include <map>
@@ -17,11 +16,11 @@ class ProgressTracker {
   public:
     explicit ProgressTracker(const Config& config) : config_(&config) {}
 
-    /// Forgets everything and starts with the members of `conf`, all probed behind `last_index`.
+    /// Resets the tracker to the members of `conf`, each to be probed after `last_index`.
     void reset(const ConfState& conf, Index last_index);
-    /// Adds the members of `conf` that are new, made members by the entry at `added_at`.
+    /// Starts tracking the new members of `conf`, which the entry at `added_at` added.
     void add_members(const ConfState& conf, Index last_index, Index added_at);
-    /// Drops peers that are no members of `conf`.
+    /// Stops tracking the peers that are not members of `conf`.
     void keep_only(const ConfState& conf);
     void clear() { peers_.clear(); }
 
@@ -30,13 +29,15 @@ class ProgressTracker {
     std::map<PeerId, Progress>& peers() { return peers_; }
     const std::map<PeerId, Progress>& peers() const { return peers_; }
 
-    /// Largest index that a majority of the voters has made durable.
+    /// Returns the highest index that is durable on a majority of the voters.
     Index committed(const ConfState& conf) const;
-    /// Newest read round that a majority of the voters has answered; the leader itself answers all.
+    /// Returns the latest read round that a majority of the voters has acknowledged. The leader
+    /// implicitly acknowledges every round.
     std::uint64_t confirmed_round(const ConfState& conf, PeerId self) const;
-    /// Whether a majority of the voters was heard since the last call. Starts a new period.
+    /// Returns whether a majority of the voters responded since the last call, and resets the
+    /// flags.
     bool quorum_active(const ConfState& conf, PeerId self);
-    /// The voter other than `self` with the longest log, or none.
+    /// Returns the voter other than `self` with the highest match index, or kNoPeer.
     PeerId most_up_to_date_voter(const ConfState& conf, PeerId self) const;
 
   private:

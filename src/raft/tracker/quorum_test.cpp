@@ -23,20 +23,20 @@ TEST(Quorum, MajorityIsMoreThanHalf) {
     EXPECT_EQ(majority(7), 4U);
 }
 
-TEST(Quorum, NobodyWinsWithoutVoters) {
+TEST(Quorum, ElectionWithoutVotersIsLost) {
     EXPECT_EQ(tally(0, 5, 0), VoteResult::kLost);
     EXPECT_EQ(quorum_value({}), 0U);
 }
 
-TEST(Quorum, ElectionIsOpenUntilAMajorityIsDecided) {
+TEST(Quorum, ElectionIsPendingUntilMajorityDecides) {
     EXPECT_EQ(tally(4, 2, 1), VoteResult::kPending);
     EXPECT_EQ(tally(4, 3, 1), VoteResult::kWon);
     EXPECT_EQ(tally(4, 2, 2), VoteResult::kLost);
     EXPECT_EQ(tally(5, 2, 2), VoteResult::kPending);
 }
 
-// The judge counts, for each value, how many have reached it.
-TEST(Quorum, AgreesWithADumbModel) {
+// The reference model counts, for each value, how many voters have reached it.
+TEST(Quorum, MatchesNaiveModel) {
     const auto seed = test_seed();
     SCOPED_TRACE("replay with QDRANTD_SEED=" + std::to_string(seed));
     Random random(seed);
