@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies that the log does not reach: whole states, read at one position, and then the log.
+// Catch-up for replicas that the log no longer reaches: a snapshot, followed by the log after it.
 #include <algorithm>
 
 #include <qdrantd/base/assert.hpp>
@@ -9,24 +9,25 @@
 namespace qdrantd::replication {
 
 void Core::enter_transfer(PeerId peer, Progress& progress, bool rebuild) {
-    const bool told = progress.state == ProgressState::kTransfer && progress.rebuild == rebuild &&
-                      ticks_ - progress.resync_requested_tick < config_.transfer_request_ticks;
+    const bool recently_requested =
+        progress.state == ProgressState::kTransfer && progress.rebuild == rebuild &&
+        ticks_ - progress.resync_requested_tick < config_.transfer_request_ticks;
     progress.state = ProgressState::kTransfer;
     progress.rebuild = rebuild;
     progress.inflight.clear();
-    if (told) return;
+    if (recently_requested) return;
     progress.resync_requested_tick = ticks_;
     transfers_.push_back({peer, progress.incarnation, rebuild});
 }
 
-/// The primary believes that entries are applied here that its log does not hold.
+/// Checks the primary's claim that this replica has applied entries that the primary's log lacks.
 void Core::maybe_request_rebuild(const Message& message) {
-    // Its log may have grown since, by entries of its own epoch: what is here of that epoch came
-    // from there.
+    // The primary's log may have grown since it sent the message, but only by entries of its own
+    // epoch, and any local entries of that epoch came from it.
     const auto end = std::max(message.previous.seq, log_.last().seq);
-    const auto log_matches =
+    const auto common_seq =
         last_common_seq(log_.history(), log_.last().seq, EpochHistory(message.history), end);
-    if (!log_matches || *log_matches < applied_floor()) {
+    if (!common_seq || *common_seq < applied_floor()) {
         rebuild_ = message.epoch;
     } else {
         rebuild_.reset();
@@ -40,55 +41,62 @@ std::optional<SnapshotPosition> Core::pin(PeerId target) {
     auto history = log_.history();
     history.truncate_after(applied_);
     primary_term_->pins[target] = applied_;
-    return SnapshotPosition{primary_term_->epoch, {*epoch, applied_}, history.starts(), latest_write_time_};
+    return SnapshotPosition{
+        primary_term_->epoch, {*epoch, applied_}, history.starts(), latest_write_time_};
 }
 
 void Core::unpin(PeerId target) {
     if (primary_term_) primary_term_->pins.erase(target);
 }
 
-Status Core::begin_install(const SnapshotPosition& mark) {
-    const auto refuse = [](const char* why) { return Error{ErrorCode::kPreconditionFailed, why}; };
-    const EpochHistory history(mark.history);
-    if (history.epoch_at(mark.at.seq) != mark.at.epoch || mark.at.epoch > mark.primary_term ||
+Status Core::begin_install(const SnapshotPosition& position) {
+    const auto reject = [](const char* reason) {
+        return Error{ErrorCode::kPreconditionFailed, reason};
+    };
+    const EpochHistory history(position.history);
+    if (history.epoch_at(position.at.seq) != position.at.epoch ||
+        position.at.epoch > position.primary_term ||
         (!history.starts().empty() && history.starts().front().first.value != 1))
-        return Error{ErrorCode::kBadInput, "a state without a proper epoch history"};
-    if (hard_state_.fenced) return refuse("this copy doubts");
-    if (primary_term_) return refuse("this copy is the primary");
+        return Error{ErrorCode::kBadInput, "the snapshot has an invalid epoch history"};
+    if (hard_state_.fenced) return reject("this replica is fenced");
+    if (primary_term_) return reject("this replica is the primary");
     if (has_divergent_log() && !mutant(Mutant::kDivergedAcceptsSnapshot))
-        return refuse("this copy took writes alone that are not merged yet");
-    if (mark.primary_term < hard_state_.epoch) return refuse("the state was read in an older epoch");
+        return reject("this replica has unmerged writes accepted without quorum");
+    if (position.primary_term < hard_state_.epoch)
+        return reject("the snapshot was taken in an older epoch");
     if (!mutant(Mutant::kOldStateInstalled)) {
-        if (self_in_sync() && !rebuild_) return refuse("this copy is in the set");
-        // A primary's answers to what is logged here may be under way: never behind them.
-        if (log_.holds(mark.at) && !rebuild_) return refuse("the log already covers the state");
-        if (mark.at.seq <= applied_floor() && rebuild_ != mark.primary_term)
-            return refuse("more than the state is applied");
+        if (self_in_sync() && !rebuild_) return reject("this replica is already in sync");
+        // Acknowledgements of local entries may be in flight, so the log must never move back.
+        if (log_.holds(position.at) && !rebuild_)
+            return reject("the log already covers the snapshot");
+        if (position.at.seq <= applied_floor() && rebuild_ != position.primary_term)
+            return reject("the applied state is newer than the snapshot");
     }
-    // A mark that a crash brought back would be one of the new log.
-    const bool marked = durable_hard_state_.divergence && !mutant(Mutant::kDivergedAcceptsSnapshot);
-    if (write_inflight_ || inflight_apply_ || installing_ || marked)
-        return Error{ErrorCode::kUnavailable, "the disk is busy with this copy"};
+    // If a crash restored the old divergence marker, it would wrongly refer to the new log.
+    const bool has_marker =
+        durable_hard_state_.divergence && !mutant(Mutant::kDivergedAcceptsSnapshot);
+    if (write_inflight_ || inflight_apply_ || installing_ || has_marker)
+        return Error{ErrorCode::kUnavailable, "this replica has a disk write in progress"};
     dirty_ = true;
-    learn_epoch(mark.primary_term);
+    learn_epoch(position.primary_term);
     awaiting_sync_.clear();
     fail_reads();
-    installing_ = mark;
+    installing_ = position;
     return {};
 }
 
 void Core::end_install(bool done) {
     QD_ASSERT(installing_);
     dirty_ = true;
-    const auto mark = *std::exchange(installing_, std::nullopt);
+    const auto position = *std::exchange(installing_, std::nullopt);
     if (!done) return;
-    log_.reset(mark.at, EpochHistory(mark.history));
-    latest_write_time_ = std::max(latest_write_time_, mark.latest);
-    applied_ = mark.at.seq;
-    commit_seq_ = mark.at.seq;
+    log_.reset(position.at, EpochHistory(position.history));
+    latest_write_time_ = std::max(latest_write_time_, position.latest);
+    applied_ = position.at.seq;
+    commit_seq_ = position.at.seq;
     rebuild_.reset();
-    learn_epoch(mark.at.epoch);
-    // Changes of the old log need no write any more; the hard state still may.
+    learn_epoch(position.at.epoch);
+    // Changes to the old log no longer need writing, but the hard state still may.
     if (hard_state_ == durable_hard_state_) changes_written_ = changes_;
     maybe_become_primary();
 }

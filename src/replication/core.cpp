@@ -48,9 +48,9 @@ void Core::tick() {
 
 Status Core::step(const Message& message) {
     if (message.to != config_.self || message.from == config_.self || message.from == kNoPeer)
-        return Error{ErrorCode::kBadInput, "a message that is not for this copy"};
+        return Error{ErrorCode::kBadInput, "the message has the wrong sender or recipient"};
     dirty_ = true;
-    // What it lost might be what the message asks about: it neither learns nor answers.
+    // A fenced replica may have lost the entries in question, so it ignores all messages.
     if (hard_state_.fenced) return {};
     if (message.kind == MessageKind::kAppend) return handle_append(message);
     if (message.kind == MessageKind::kReleased) {
@@ -68,7 +68,7 @@ void Core::on_replica_set_changed(const ReplicaSet& set) {
     set_ = set;
     update_lease_waits(before);
     learn_epoch(set_.epoch);
-    // Whatever its epoch: there is a majority again, and it decides on the shard's line.
+    // Any new version, whatever its epoch, means that quorum is back and consensus decides again.
     if (std::exchange(degraded_, false) && primary_term_) step_down();
     follow_forced_promotions();
     if (!self_in_sync() || has_divergent_log()) fail_reads();
@@ -77,7 +77,7 @@ void Core::on_replica_set_changed(const ReplicaSet& set) {
     maybe_become_primary();
 }
 
-void Core::set_quorum_available(bool seen) { quorum_available_ = seen; }
+void Core::set_quorum_available(bool available) { quorum_available_ = available; }
 
 void Core::written() {
     QD_ASSERT(write_inflight_);
@@ -93,7 +93,8 @@ void Core::written() {
     }
     maybe_propose_own_removal();
     if (apply_with_write_through_) {
-        // Confirmed by being the only copy when it was handed out, and applied with it.
+        // As the sole replica, it committed these entries by writing them, and the write applied
+        // them.
         const auto through = *std::exchange(apply_with_write_through_, std::nullopt);
         applied_ = std::max(applied_, through);
         commit_seq_ = primary_term_ ? commit_seq_ : std::max(commit_seq_, through);
@@ -116,7 +117,7 @@ void Core::on_write_failed() {
     disk_failing_ = true;
     retry_write_at_ = ticks_ + config_.retry_write_ticks;
     if (log_.write_inflight()) log_.on_write_failed();
-    // Its answers wait for the disk; the primary must hear why.
+    // The acknowledgements are stuck behind the disk, so tell the primary why.
     for (const auto& waiting : awaiting_sync_) {
         auto failed = make(MessageKind::kFailed, waiting.message.to);
         if (messages_.empty() || messages_.back().kind != MessageKind::kFailed)
@@ -146,8 +147,9 @@ void Core::learn_epoch(Epoch epoch) {
     if (epoch <= hard_state_.epoch) return;
     hard_state_.epoch = epoch;
     ++changes_;
-    // Promises to an older epoch rest on a log that the new one may change.
-    std::erase_if(awaiting_sync_, [&](const DurableMessage& send_when_durable) { return send_when_durable.message.epoch < epoch; });
+    // Acknowledgements for an older epoch depend on a log that the new primary may change.
+    std::erase_if(awaiting_sync_,
+                  [&](const DurableMessage& waiting) { return waiting.message.epoch < epoch; });
     if (primary_term_ && primary_term_->epoch < epoch) step_down();
 }
 
@@ -186,7 +188,7 @@ void Core::truncate_after(OpSeq seq) {
     log_.truncate_after(seq);
     ++changes_;
     commit_seq_ = std::min(commit_seq_, seq);
-    // What was acknowledged is in every line that may follow, so waiting for the rest is needless.
+    // Truncated entries were never acknowledged, so reads need not wait for them.
     for (auto& read : reads_)
         read.barrier_seq = std::min(read.barrier_seq, seq);
     complete_reads();
@@ -196,7 +198,7 @@ ReplicaReport Core::report() const {
     ReplicaReport report;
     report.start = config_.start;
     report.epoch = durable_hard_state_.epoch;
-    // What is durable, and its epoch: a choice by it must outlive a crash.
+    // Report only durable entries, because a failover decision based on them must survive a crash.
     report.appended = {log_.history().epoch_at(log_.durable()).value_or(Epoch(0)), log_.durable()};
     report.applied = applied_;
     report.fenced = hard_state_.fenced;
@@ -206,36 +208,38 @@ ReplicaReport Core::report() const {
 }
 
 std::vector<CatchUpProgress> Core::catching_up_replicas() const {
-    std::vector<CatchUpProgress> found;
-    if (!primary_term_) return found;
+    std::vector<CatchUpProgress> result;
+    if (!primary_term_) return result;
     for (const auto& [peer, progress] : primary_term_->replicas) {
-        const auto* copy = set_.find(peer);
-        if (copy != nullptr && !copy->in_sync && copy->state == ReplicaState::kCatchingUp &&
-            progress.log_matches && progress.state != ProgressState::kTransfer)
-            found.push_back({peer, progress.match, log_.last().seq});
+        const auto* replica = set_.find(peer);
+        if (replica != nullptr && !replica->in_sync &&
+            replica->state == ReplicaState::kCatchingUp && progress.log_matches &&
+            progress.state != ProgressState::kTransfer)
+            result.push_back({peer, progress.match, log_.last().seq});
     }
-    return found;
+    return result;
 }
 
 OpSeq Core::retain_log_from() const {
     auto seq = applied_;
     if (hard_state_.divergence) seq = std::min(seq, next(hard_state_.divergence->applied));
     if (primary_term_) {
-        for (const auto& [peer, at] : primary_term_->pins)
-            seq = std::min(seq, next(at));
+        for (const auto& [peer, pinned] : primary_term_->pins)
+            seq = std::min(seq, next(pinned));
         if (keeps_adopted_log()) seq = std::min(seq, *primary_term_->adopted_from);
         for (const auto& [peer, progress] : primary_term_->replicas) {
-            // What a dead copy misses may be more than is worth keeping.
-            const auto* copy = set_.find(peer);
-            const bool dead = copy == nullptr || copy->state == ReplicaState::kDead;
-            // Nobody gives a listener up that is silent; it gets a whole state then.
-            const bool lost = copy != nullptr && copy->state == ReplicaState::kListener &&
+            // A dead replica may fall too far behind to be worth retaining the log for.
+            const auto* replica = set_.find(peer);
+            const bool dead = replica == nullptr || replica->state == ReplicaState::kDead;
+            // An unresponsive listener is never marked dead. It gets a snapshot when it returns.
+            const bool lost = replica != nullptr && replica->state == ReplicaState::kListener &&
                               ticks_ - progress.last_response_tick >= config_.unresponsive_ticks;
             const bool reads_log = !dead && !lost && progress.state != ProgressState::kTransfer;
             if (!progress.responded || !(counts_for_commit(peer) || reads_log)) continue;
-            // Where the logs agree, and nothing is acknowledged yet, it goes on from there.
-            const bool told = counts_for_commit(peer) || progress.log_matches;
-            seq = std::min(seq, told ? next(progress.match) : progress.next);
+            // Until the replica acknowledges an entry, replication resumes from where the logs
+            // match.
+            const bool has_match = counts_for_commit(peer) || progress.log_matches;
+            seq = std::min(seq, has_match ? next(progress.match) : progress.next);
         }
     }
     return std::max(seq, log_.first());

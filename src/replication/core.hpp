@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The protocol as one state machine. State shared by all roles and the rules on epochs are in
-// core.cpp; what a follower and a primary do is in the file of that name; admission, removal, doubt
-// and handing over in membership.cpp; transfers in catch_up.cpp; reads in reads.cpp; idle copies in
-// rest.cpp; Ready is put together in core_ready.cpp. Replica is the face; see there for errors and
-// invariants.
+// The replication state machine behind Replica, which documents its errors and invariants. The
+// private functions are grouped below by the source file that defines them.
 //
-// Two rules run through everything:
-//   - What this copy promises (that it has logged, that it knows a newer epoch) goes through
-//     send_when_durable(), so it leaves only when the disk has what it rests on. A primary counts its own
-//     entries by the same mark, LogWindow::durable().
-//   - Membership is read from the set as applied here each time it matters; the only addition to it
-//     are the admissions that this primary proposed (Reign::pending).
+// Two rules apply throughout:
+// - Acknowledgements of entries and epochs go through send_when_durable(), so they are sent only
+//   once the disk has what they depend on. Likewise, a primary counts its own entries only up to
+//   LogWindow::durable().
+// - Membership is always read from the locally applied replica set. The only additions are the
+//   admissions that this primary has proposed (PrimaryTerm::pending).
 #pragma once
 
 #include <deque>
@@ -32,7 +29,7 @@ class Core {
     void tick();
     Status step(const Message& message);
     void on_replica_set_changed(const ReplicaSet& set);
-    void set_quorum_available(bool seen);
+    void set_quorum_available(bool available);
     void written();
     void on_write_failed();
     void applied(OpSeq seq);
@@ -47,8 +44,8 @@ class Core {
     std::optional<DivergentRange> divergence() const;
     void divergence_merged();
     std::optional<ReadBarrier> begin_read_barrier() const;
-    Status await_read(std::uint64_t ticket, const ReadBarrier& note);
-    Status begin_install(const SnapshotPosition& mark);
+    Status await_read(std::uint64_t ticket, const ReadBarrier& barrier);
+    Status begin_install(const SnapshotPosition& position);
     void end_install(bool done);
     std::optional<SnapshotPosition> pin(PeerId target);
     void unpin(PeerId target);
@@ -63,7 +60,7 @@ class Core {
     OpSeq committed() const { return std::min(commit_seq_, log_.durable()); }
     const std::optional<PrimaryTerm>& primary_term() const { return primary_term_; }
     const std::vector<LeaseWait>& lease_waits() const { return lease_waits_; }
-    /// Whether the peer told that its lives before this one serve no more.
+    /// Returns whether the peer has released the leases of its incarnations before this one.
     bool is_released(PeerId peer, Incarnation incarnation) const;
     std::size_t waiting_reads() const { return reads_.size(); }
     bool installing() const { return installing_.has_value(); }
@@ -73,7 +70,8 @@ class Core {
     bool is_quiescent() const;
     std::vector<CatchUpProgress> catching_up_replicas() const;
     OpSeq retain_log_from() const;
-    /// Everything that decides what this copy will do; times relative to now. For the model.
+    /// Hashes all state that determines future behaviour, with relative times, for the model
+    /// checker.
     void add_to(StateHash& hash) const;
 
   private:
@@ -83,10 +81,10 @@ class Core {
     void send(Message message);
     Message make(MessageKind kind, PeerId to) const;
     bool self_in_sync() const { return set_.in_sync(config_.self); }
-    /// Nothing at or below it may be cut: it is applied, or being applied.
+    /// Entries up to this one are applied or being applied, and must not be truncated.
     OpSeq applied_floor() const {
-        return std::max(
-            {applied_, inflight_apply_.value_or(applied_), apply_with_write_through_.value_or(applied_)});
+        return std::max({applied_, inflight_apply_.value_or(applied_),
+                         apply_with_write_through_.value_or(applied_)});
     }
     void truncate_after(OpSeq seq);
 
@@ -144,14 +142,15 @@ class Core {
     void enter_transfer(PeerId peer, Progress& progress, bool rebuild);
     void maybe_request_rebuild(const Message& message);
 
-    // become_degraded_primary.cpp
-    /// What this copy took alone is neither the shard's line yet nor merged into it.
+    // degraded_primary.cpp
+    //
+    // Returns whether this replica has degraded writes that are neither adopted nor merged.
     bool has_divergent_log() const { return hard_state_.divergence.has_value() && !primary_term_; }
     bool keeps_adopted_log() const;
     void clear_divergence_marker();
     void follow_forced_promotions();
 
-    // rest.cpp
+    // quiescence.cpp
     bool primary_is_quiescent() const;
     bool is_responsive(const Progress& progress) const;
 
@@ -169,7 +168,7 @@ class Core {
     OpSeq apply_limit() const;
     bool may_defer_apply() const;
 
-    /// A message that rests on the first `changes` changes of log and hard state.
+    /// A message that depends on the first `changes` changes to the log and the hard state.
     struct DurableMessage {
         std::uint64_t changes = 0;
         Message message;
@@ -182,45 +181,48 @@ class Core {
     static constexpr std::size_t kAwaitingSyncMax = 1024;
 
     Config config_;
-    HardState hard_state_;          // as it is to be
-    HardState durable_hard_state_;  // as the disk has it
+    HardState hard_state_;          // The current state, which may not be durable yet.
+    HardState durable_hard_state_;  // The state on disk.
     HardState inflight_hard_state_;
     ReplicaSet set_;
     LogWindow log_;
     OpSeq applied_;
     std::optional<OpSeq> inflight_apply_;
-    std::optional<std::uint64_t> applied_at_;  // tick of the last application
-    OpSeq commit_seq_;                               // known to be confirmed, of this log's line
+    std::optional<std::uint64_t> applied_at_;  // The tick of the last Apply.
+    OpSeq commit_seq_;  // The highest entry of this log that is known to be committed.
     std::uint64_t ticks_ = 0;
     bool quorum_available_ = true;
     bool dirty_ = true;
 
-    // Changes that the disk must have before a promise leaves.
+    // Counters of changes to the log and the hard state: made, durable, and being written.
     std::uint64_t changes_ = 0;
     std::uint64_t changes_written_ = 0;
     std::uint64_t changes_inflight_ = 0;
     bool write_inflight_ = false;
-    std::optional<OpSeq> apply_with_write_through_;  // the write that is out also applies, up to here
+    // Set if the outstanding write also applies entries, up to this one.
+    std::optional<OpSeq> apply_with_write_through_;
     bool disk_failing_ = false;
-    std::uint64_t retry_write_at_ = 0;  // tick
+    std::uint64_t retry_write_at_ = 0;  // A tick.
     std::deque<DurableMessage> awaiting_sync_;
 
     std::optional<SnapshotPosition> installing_;
-    std::optional<Epoch> rebuild_;  // the primary of this epoch holds another line than is applied
-    std::optional<PendingChange> own_removal_;  // the removal of itself that a doubting copy proposes
+    // The epoch of a primary whose log diverges from the entries applied here.
+    std::optional<Epoch> rebuild_;
+    std::optional<PendingChange> own_removal_;  // Proposed while this replica is fenced.
     std::vector<LeaseWait> lease_waits_;
-    std::map<PeerId, Incarnation> released_;  // newest life that a removed copy's peer told of
+    std::map<PeerId, Incarnation> released_;  // The latest incarnation in each peer's kReleased.
     std::deque<Read> reads_;
-    std::optional<std::uint64_t> last_read_wait_;  // tick in which a read last had to wait
-    std::optional<Message> last_ack_;        // the last kAppended that left
+    std::optional<std::uint64_t> last_read_wait_;  // The last tick in which a read had to wait.
+    std::optional<Message> last_ack_;              // The last kAppended that was sent.
     std::optional<PrimaryTerm> primary_term_;
-    Epoch last_primary_epoch_;           // newest epoch this process reigned in
-    bool degraded_ = false;  // by `set_`, which is the applied one with this copy alone
-    ReplicaSet set_before_degraded_;   // the applied one, meanwhile
+    Epoch last_primary_epoch_;  // The latest epoch in which this process was primary.
+    // While true, `set_` is the applied replica set reduced to this replica.
+    bool degraded_ = false;
+    ReplicaSet set_before_degraded_;  // The applied replica set, while degraded.
     WriteTime now_;
-    WriteTime latest_write_time_;  // of all entries that this copy had
+    WriteTime latest_write_time_;  // The latest time of any entry that this replica ever held.
 
-    // For the next Ready.
+    // Output for the next Ready.
     std::vector<Message> messages_;
     std::vector<SetChange> proposals_;
     std::vector<WriteResponse> responses_;

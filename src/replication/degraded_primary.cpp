@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes without a majority: a copy reigns alone, and what it took becomes the shard's line or is
-// merged into it (docs/replication.md, standing in).
+// Writes without quorum. One replica acts as a degraded primary, and its writes are later either
+// adopted as the shard's log or merged into it. See docs/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"
@@ -8,23 +8,26 @@
 namespace qdrantd::replication {
 
 Status Core::become_degraded_primary(Epoch epoch) {
-    // A later epoch that was heard of ends the reign, and not the need for one.
+    // A degraded primary that stepped down on seeing a later epoch may take over again.
     if (degraded_ && primary_term_) return {};
-    const auto refuse = [](const char* why) { return Error{ErrorCode::kPreconditionFailed, why}; };
-    if (hard_state_.fenced && !mutant(Mutant::kFencedBecomesDegradedPrimary)) return refuse("this copy doubts");
-    if (!self_in_sync()) return refuse("this copy is not in sync");
-    if (epoch <= hard_state_.epoch || epoch <= set_.epoch) return refuse("the epoch is not new");
-    if (installing_) return Error{ErrorCode::kUnavailable, "the copy is being filled"};
+    const auto reject = [](const char* reason) {
+        return Error{ErrorCode::kPreconditionFailed, reason};
+    };
+    if (hard_state_.fenced && !mutant(Mutant::kFencedBecomesDegradedPrimary))
+        return reject("this replica is fenced");
+    if (!self_in_sync()) return reject("this replica is not in sync");
+    if (epoch <= hard_state_.epoch || epoch <= set_.epoch) return reject("the epoch is not new");
+    if (installing_) return Error{ErrorCode::kUnavailable, "this replica is installing a snapshot"};
     dirty_ = true;
-    // What is logged behind the applied part may be nowhere else, and a client that repeats it is
-    // told that it is done.
+    // Entries after the applied position may exist only here, and a client that retries one of them
+    // will be told that it succeeded.
     if (!hard_state_.divergence) {
         const auto from = mutant(Mutant::kMarkerNamesLogEnd) ? log_.last().seq : applied_;
         hard_state_.divergence = DivergenceMarker{from, set_.forced_promotions};
         ++changes_;
     }
     learn_epoch(epoch);
-    // Under the same version, so that the next one that consensus makes takes its place.
+    // The version stays the same, so the next replica set from consensus replaces this one.
     if (!degraded_) set_before_degraded_ = set_;
     auto own = *set_.find(config_.self);
     own.state = ReplicaState::kActive;
@@ -38,11 +41,11 @@ Status Core::become_degraded_primary(Epoch epoch) {
 }
 
 std::optional<DivergentRange> Core::divergence() const {
-    // Nobody is asked before the disk knows that there is something to ask for.
-    if (!has_divergent_log() || self_in_sync() || !durable_hard_state_.divergence || set_.primary == kNoPeer ||
-        set_.primary == config_.self)
+    // A merge is requested only once the divergence marker is durable.
+    if (!has_divergent_log() || self_in_sync() || !durable_hard_state_.divergence ||
+        set_.primary == kNoPeer || set_.primary == config_.self)
         return std::nullopt;
-    // What was on its way to the disk when the reign ended belongs to it.
+    // Entries that were still being written when the term ended belong to the range too.
     if (log_.durable() != log_.last().seq) return std::nullopt;
     return DivergentRange{hard_state_.divergence->applied, log_.last().seq, set_.primary};
 }
@@ -59,46 +62,55 @@ void Core::clear_divergence_marker() {
     ++changes_;
 }
 
-/// While a copy lacks what this one took alone, it is brought level from the log.
+/// The log is retained while another replica still needs the adopted writes to catch up.
 bool Core::keeps_adopted_log() const {
-    if (!primary_term_->adopted_from || ticks_ - primary_term_->start_tick >= config_.adopted_log_ticks) return false;
-    return std::any_of(set_.replicas.begin(), set_.replicas.end(), [&](const ReplicaRecord& copy) {
-        const auto at = primary_term_->replicas.find(copy.peer);
-        return at != primary_term_->replicas.end() && !at->second.log_matches;
-    });
+    if (!primary_term_->adopted_from ||
+        ticks_ - primary_term_->start_tick >= config_.adopted_log_ticks)
+        return false;
+    return std::any_of(set_.replicas.begin(), set_.replicas.end(),
+                       [&](const ReplicaRecord& replica) {
+                           const auto it = primary_term_->replicas.find(replica.peer);
+                           return it != primary_term_->replicas.end() && !it->second.log_matches;
+                       });
 }
 
-/// Somebody decided that another state is the shard's, and accepted what is lost by it.
+/// A forced promotion chose another state for the shard and accepted the loss of these writes.
 void Core::follow_forced_promotions() {
-    if (hard_state_.divergence && set_.forced_promotions > hard_state_.divergence->forced_promotions) clear_divergence_marker();
+    if (hard_state_.divergence &&
+        set_.forced_promotions > hard_state_.divergence->forced_promotions)
+        clear_divergence_marker();
 }
 
 void Core::merged(std::uint64_t ticket, std::vector<MergedEntry> entries) {
     dirty_ = true;
-    // As in resolved().
-    if (!primary_term_ || !primary_term_->resolving || primary_term_->waiting.front().ticket != ticket) return;
+    // The term may have ended meanwhile, in which case the operation already has its response.
+    if (!primary_term_ || !primary_term_->resolving ||
+        primary_term_->waiting.front().ticket != ticket)
+        return;
     primary_term_->resolving = false;
     const auto operation = std::move(primary_term_->waiting.front());
     primary_term_->waiting.pop_front();
     primary_term_->waiting_since.pop_front();
     if (degraded_) {
-        // The branch would be here alone once it is answered for.
+        // If a degraded primary acknowledged the merge, it would hold the only replica of those
+        // writes.
         respond({ticket, OpSeq(0), true, 0}, WriteStatus::kRejected);
         drain_waiting();
         return;
     }
     const auto before = latest_write_time_;
     for (auto& entry : entries) {
-        // The same operation may have been carried out on both sides.
+        // The same operation may have been executed on both sides of the partition.
         const auto id = log_.find_id(entry.id) ? OperationId() : entry.id;
-        const bool now = mutant(Mutant::kMergeAtPresentTime);
-        append_local(Entry{{}, id, std::move(entry.mutation), now ? now_ : entry.time});
+        const bool use_present_time = mutant(Mutant::kMergeAtPresentTime);
+        append_local(
+            Entry{{}, id, std::move(entry.mutation), use_present_time ? now_ : entry.time});
     }
     if (mutant(Mutant::kTimesForgetMerged)) latest_write_time_ = before;
     if (mutant(Mutant::kMergeAcknowledgedEarly)) {
         respond({ticket, log_.last().seq, true, 0}, WriteStatus::kDone);
     } else {
-        // A deposed primary decides on an old state, and never gets this entry confirmed.
+        // A deposed primary merges against stale state, but can never commit this entry.
         append_local(operation.id, nullptr);
         primary_term_->waiters.add({ticket, log_.last().seq, true, ticks_});
     }

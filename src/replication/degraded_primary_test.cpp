@@ -22,56 +22,57 @@ SetChange removal(std::uint64_t peer) {
     return change;
 }
 
-/// The copy of peer 2, which followed peer 1 up to 1/4, where 3 is confirmed.
-struct StandIn : testing::Test {
-    StandIn() : set(set_of({1, 2})), copy(2, set) {
-        copy.step(append(1, {}, {1, 1, 1, 1}, 3));
-        EXPECT_EQ(copy.applied(), OpSeq(3));
+/// The replica on peer 2, which has followed peer 1 up to 1/4 with entry 3 committed.
+struct DegradedPrimary : testing::Test {
+    DegradedPrimary() : set(set_of({1, 2})), node(2, set) {
+        node.step(append(1, {}, {1, 1, 1, 1}, 3));
+        EXPECT_EQ(node.applied(), OpSeq(3));
     }
     void become_degraded_primary() {
-        ASSERT_TRUE(copy.replica.become_degraded_primary(Epoch(kOwnEpoch)).ok());
-        copy.settle();
+        ASSERT_TRUE(node.replica.become_degraded_primary(Epoch(kOwnEpoch)).ok());
+        node.settle();
     }
 
     ReplicaSet set;
-    TestReplica copy;
+    TestReplica node;
 };
 
-TEST_F(StandIn, ConfirmsByItselfWhatItHadAndWhatComes) {
+TEST_F(DegradedPrimary, CommitsExistingAndNewEntriesAlone) {
     become_degraded_primary();
-    EXPECT_TRUE(copy.replica.degraded_mode());
-    EXPECT_EQ(copy.applied(), OpSeq(5));  // and the first entry of its own epoch
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    ASSERT_EQ(copy.responses.size(), 1U);
-    EXPECT_EQ(copy.responses[0], (WriteResponse{7, WriteStatus::kDone, OpSeq(6)}));
+    EXPECT_TRUE(node.replica.degraded_mode());
+    EXPECT_EQ(node.applied(), OpSeq(5));  // Includes the first entry of its own epoch.
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    ASSERT_EQ(node.responses.size(), 1U);
+    EXPECT_EQ(node.responses[0], (WriteResponse{7, WriteStatus::kDone, OpSeq(6)}));
 }
 
-TEST_F(StandIn, TheMarkIsInTheBatchOfTheFirstEntry) {
-    ASSERT_TRUE(copy.replica.become_degraded_primary(Epoch(kOwnEpoch)).ok());
-    const auto ready = copy.take();
+TEST_F(DegradedPrimary, WritesMarkerWithFirstEntry) {
+    ASSERT_TRUE(node.replica.become_degraded_primary(Epoch(kOwnEpoch)).ok());
+    const auto ready = node.take();
     ASSERT_TRUE(ready.write);
     ASSERT_TRUE(ready.write->hard_state && ready.write->hard_state->divergence);
     EXPECT_EQ(ready.write->hard_state->divergence->applied, OpSeq(3));
     EXPECT_EQ(ready.write->entries.back().position, at(kOwnEpoch, 5));
-    copy.replica.written();
-    copy.settle();
-    EXPECT_TRUE(copy.replica.report().divergence);
-    EXPECT_EQ(copy.replica.retain_log_from(), OpSeq(4));
+    node.replica.written();
+    node.settle();
+    EXPECT_TRUE(node.replica.report().divergence);
+    EXPECT_EQ(node.replica.retain_log_from(), OpSeq(4));
 }
 
-TEST_F(StandIn, OnlyAMemberThatDoesNotDoubtInAnEpochThatIsNew) {
-    EXPECT_EQ(copy.replica.become_degraded_primary(Epoch(1)).error().code, ErrorCode::kPreconditionFailed);
+TEST_F(DegradedPrimary, RequiresUnfencedInSyncReplicaAndNewEpoch) {
+    EXPECT_EQ(node.replica.become_degraded_primary(Epoch(1)).error().code,
+              ErrorCode::kPreconditionFailed);
     TestReplica outside(3, set_of({1, 2}, {3}));
     EXPECT_EQ(outside.replica.become_degraded_primary(Epoch(kOwnEpoch)).error().code,
               ErrorCode::kPreconditionFailed);
-    StartState may_have_lost_entries;
-    may_have_lost_entries.may_have_lost_entries = true;
-    TestReplica doubts(2, set, may_have_lost_entries);
-    EXPECT_EQ(doubts.replica.become_degraded_primary(Epoch(kOwnEpoch)).error().code,
+    StartState unclean;
+    unclean.may_have_lost_entries = true;
+    TestReplica fenced(2, set, unclean);
+    EXPECT_EQ(fenced.replica.become_degraded_primary(Epoch(kOwnEpoch)).error().code,
               ErrorCode::kPreconditionFailed);
 }
 
-TEST_F(StandIn, APrimaryWhoseFollowerIsLostGoesOnWithWhatWaits) {
+TEST_F(DegradedPrimary, CompletesPendingWriteAfterLosingFollower) {
     TestReplica primary(1, set);
     ASSERT_TRUE(primary.propose(1, "x", {5, 1}).ok());
     EXPECT_TRUE(primary.responses.empty());
@@ -79,198 +80,198 @@ TEST_F(StandIn, APrimaryWhoseFollowerIsLostGoesOnWithWhatWaits) {
     primary.settle();
     ASSERT_EQ(primary.responses.size(), 1U);
     EXPECT_EQ(primary.responses[0].kind, WriteStatus::kUnknown);
-    // The client's coordinator asks again, with the same id.
+    // The client's coordinator retries with the same id.
     const auto end = primary.replica.core().log().last().seq;
-    Operation again{2, {5, 1}, mutation("x"), true, OpSeq(2)};
-    ASSERT_TRUE(primary.replica.propose(again).ok());
+    Operation retry{2, {5, 1}, mutation("x"), true, OpSeq(2)};
+    ASSERT_TRUE(primary.replica.propose(retry).ok());
     primary.settle();
     EXPECT_EQ(primary.responses.back(), (WriteResponse{2, WriteStatus::kDone, OpSeq(2)}));
     EXPECT_EQ(primary.replica.core().log().last().seq, end);
 }
 
-TEST_F(StandIn, AnAdoptedCopyReignsAloneAndDropsTheMarkWithItsFirstEntry) {
+TEST_F(DegradedPrimary, AdoptionClearsMarkerWithFirstEntry) {
     become_degraded_primary();
-    ASSERT_TRUE(copy.propose(7, "x").ok());
+    ASSERT_TRUE(node.propose(7, "x").ok());
     const auto adopted = changed(set, adoption(2, 21, kOwnEpoch));
     EXPECT_EQ(adopted.epoch, Epoch(kOwnEpoch + 1));
     EXPECT_EQ(adopted.forced_promotions, 0U);
     EXPECT_EQ(adopted.in_sync_count(), 1U);
-    copy.replica.on_replica_set_changed(adopted);
-    const auto ready = copy.take();
+    node.replica.on_replica_set_changed(adopted);
+    const auto ready = node.take();
     ASSERT_TRUE(ready.write && ready.write->hard_state);
     EXPECT_FALSE(ready.write->hard_state->divergence);
     EXPECT_EQ(ready.write->entries.back().position, at(kOwnEpoch + 1, 7));
-    copy.replica.written();
-    copy.settle();
-    EXPECT_FALSE(copy.replica.degraded_mode());
-    EXPECT_EQ(copy.replica.role(), Role::kPrimary);
-    EXPECT_FALSE(copy.replica.report().divergence);
+    node.replica.written();
+    node.settle();
+    EXPECT_FALSE(node.replica.degraded_mode());
+    EXPECT_EQ(node.replica.role(), Role::kPrimary);
+    EXPECT_FALSE(node.replica.report().divergence);
 }
 
-TEST_F(StandIn, APlainPromotionDoesNotMakeItReignOverCopiesThatLackItsBranch) {
+TEST_F(DegradedPrimary, IgnoresOrdinaryPromotionWhileDiverged) {
     become_degraded_primary();
     SetChange promotion;
     promotion.kind = ChangeKind::kPromote;
     promotion.peer = PeerId(2);
     promotion.start = ProcessStart(21);
     promotion.epoch_floor = Epoch(kOwnEpoch);
-    copy.replica.on_replica_set_changed(changed(set, promotion));
-    copy.settle();
-    EXPECT_EQ(copy.replica.role(), Role::kFollower);
-    EXPECT_FALSE(copy.replica.begin_read_barrier());
+    node.replica.on_replica_set_changed(changed(set, promotion));
+    node.settle();
+    EXPECT_EQ(node.replica.role(), Role::kFollower);
+    EXPECT_FALSE(node.replica.begin_read_barrier());
 }
 
-TEST_F(StandIn, WhatItTookAloneIsMergedWhereAnotherLineWentOn) {
+TEST_F(DegradedPrimary, RequestsMergeIfShardContinuedElsewhere) {
     become_degraded_primary();
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    EXPECT_FALSE(copy.replica.divergence());
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    EXPECT_FALSE(node.replica.divergence());
     const auto without = changed(set, removal(2));
-    copy.replica.on_replica_set_changed(without);
-    copy.settle();
-    EXPECT_FALSE(copy.replica.begin_read_barrier());
-    ASSERT_TRUE(copy.replica.divergence());
-    EXPECT_EQ(*copy.replica.divergence(), (DivergentRange{OpSeq(3), OpSeq(6), PeerId(1)}));
-    // Until that is done it takes nothing of another line.
-    copy.sent.clear();
-    copy.step(append(kOwnEpoch + 1, at(1, 4), {kOwnEpoch + 1}, 5));
-    ASSERT_EQ(copy.sent.size(), 1U);
-    EXPECT_EQ(copy.sent[0].kind, MessageKind::kFailed);
+    node.replica.on_replica_set_changed(without);
+    node.settle();
+    EXPECT_FALSE(node.replica.begin_read_barrier());
+    ASSERT_TRUE(node.replica.divergence());
+    EXPECT_EQ(*node.replica.divergence(), (DivergentRange{OpSeq(3), OpSeq(6), PeerId(1)}));
+    // Until the merge is done, the replica accepts nothing from the other primary.
+    node.sent.clear();
+    node.step(append(kOwnEpoch + 1, at(1, 4), {kOwnEpoch + 1}, 5));
+    ASSERT_EQ(node.sent.size(), 1U);
+    EXPECT_EQ(node.sent[0].kind, MessageKind::kFailed);
     SnapshotPosition state;
     state.primary_term = Epoch(kOwnEpoch + 1);
     state.at = at(kOwnEpoch + 1, 9);
     state.history = {{Epoch(1), OpSeq(1)}, {Epoch(kOwnEpoch + 1), OpSeq(5)}};
-    EXPECT_EQ(copy.replica.begin_install(state).error().code, ErrorCode::kPreconditionFailed);
-    copy.replica.divergence_merged();
-    copy.settle();
-    EXPECT_FALSE(copy.replica.divergence());
-    EXPECT_FALSE(copy.durable.divergence);
+    EXPECT_EQ(node.replica.begin_install(state).error().code, ErrorCode::kPreconditionFailed);
+    node.replica.divergence_merged();
+    node.settle();
+    EXPECT_FALSE(node.replica.divergence());
+    EXPECT_FALSE(node.durable.divergence);
 }
 
-TEST_F(StandIn, IsAskedForItsBranchOnceAllOfItIsOnTheDisk) {
+TEST_F(DegradedPrimary, ReportsDivergenceOnlyOnceDurable) {
     become_degraded_primary();
-    ASSERT_TRUE(copy.replica.propose({7, {}, mutation("x")}).ok());
-    auto ready = copy.take();
+    ASSERT_TRUE(node.replica.propose({7, {}, mutation("x")}).ok());
+    auto ready = node.take();
     ASSERT_TRUE(ready.write);
-    ASSERT_TRUE(copy.replica.propose({8, {}, mutation("y")}).ok());
-    copy.replica.on_replica_set_changed(changed(set, removal(2)));
-    EXPECT_FALSE(copy.replica.divergence());
-    copy.replica.written();
-    EXPECT_FALSE(copy.replica.divergence());
-    copy.settle();
-    ASSERT_TRUE(copy.replica.divergence());
-    EXPECT_EQ(copy.replica.divergence()->last, OpSeq(7));
+    ASSERT_TRUE(node.replica.propose({8, {}, mutation("y")}).ok());
+    node.replica.on_replica_set_changed(changed(set, removal(2)));
+    EXPECT_FALSE(node.replica.divergence());
+    node.replica.written();
+    EXPECT_FALSE(node.replica.divergence());
+    node.settle();
+    ASSERT_TRUE(node.replica.divergence());
+    EXPECT_EQ(node.replica.divergence()->last, OpSeq(7));
 }
 
-TEST_F(StandIn, AForcedPromotionElsewhereGivesTheBranchUp) {
+TEST_F(DegradedPrimary, ForcedPromotionElsewhereDiscardsDivergence) {
     become_degraded_primary();
     auto forced = adoption(1, 11, 0);
-    copy.replica.on_replica_set_changed(changed(set, forced));
-    copy.settle();
-    EXPECT_FALSE(copy.durable.divergence);
+    node.replica.on_replica_set_changed(changed(set, forced));
+    node.settle();
+    EXPECT_FALSE(node.durable.divergence);
 }
 
-TEST_F(StandIn, TheMarkOutlivesARestart) {
+TEST_F(DegradedPrimary, MarkerSurvivesRestart) {
     become_degraded_primary();
     StartState state;
-    state.hard_state = copy.durable;
+    state.hard_state = node.durable;
     state.log_last = at(kOwnEpoch, 5);
     state.history = {{Epoch(1), OpSeq(1)}, {Epoch(kOwnEpoch), OpSeq(5)}};
     state.applied = OpSeq(5);
     Config other = eager();
     other.start = ProcessStart(22);
-    TestReplica again(2, set, state, other);
-    EXPECT_TRUE(again.replica.report().divergence);
-    EXPECT_FALSE(again.replica.begin_read_barrier());
-    ASSERT_TRUE(again.replica.become_degraded_primary(Epoch(2 * kOwnEpoch)).ok());
-    again.settle();
-    ASSERT_TRUE(again.durable.divergence);
-    EXPECT_EQ(again.durable.divergence->applied, OpSeq(3));
+    TestReplica restarted(2, set, state, other);
+    EXPECT_TRUE(restarted.replica.report().divergence);
+    EXPECT_FALSE(restarted.replica.begin_read_barrier());
+    ASSERT_TRUE(restarted.replica.become_degraded_primary(Epoch(2 * kOwnEpoch)).ok());
+    restarted.settle();
+    ASSERT_TRUE(restarted.durable.divergence);
+    EXPECT_EQ(restarted.durable.divergence->applied, OpSeq(3));
 }
 
-TEST_F(StandIn, ALaterEpochThatWasHeardOfEndsTheReignAndNotTheNeedForOne) {
+TEST_F(DegradedPrimary, ResumesAfterSteppingDownForLaterEpoch) {
     become_degraded_primary();
-    copy.step(append(3 * kOwnEpoch, at(1, 4), {}, 4));
-    EXPECT_EQ(copy.replica.role(), Role::kFollower);
-    ASSERT_TRUE(copy.replica.become_degraded_primary(Epoch(4 * kOwnEpoch)).ok());
-    copy.settle();
-    EXPECT_EQ(copy.replica.role(), Role::kPrimary);
-    EXPECT_EQ(copy.durable.divergence->applied, OpSeq(3));
+    node.step(append(3 * kOwnEpoch, at(1, 4), {}, 4));
+    EXPECT_EQ(node.replica.role(), Role::kFollower);
+    ASSERT_TRUE(node.replica.become_degraded_primary(Epoch(4 * kOwnEpoch)).ok());
+    node.settle();
+    EXPECT_EQ(node.replica.role(), Role::kPrimary);
+    EXPECT_EQ(node.durable.divergence->applied, OpSeq(3));
 }
 
-TEST(Adoption, DoesNotWaitForTheLeaseOfACopyThatHadLeftBefore) {
+TEST(Adoption, DoesNotWaitForLeaseOfReplicaRemovedEarlier) {
     auto set = set_of({1, 2}, {3});
     set.replicas[2].lease_ms = 2000;
     set.replicas[2].state = ReplicaState::kDead;
-    TestReplica copy(2, set);
-    copy.ticks(30);
-    ASSERT_TRUE(copy.replica.become_degraded_primary(Epoch(kOwnEpoch)).ok());
-    copy.settle();
-    copy.replica.on_replica_set_changed(changed(set, adoption(2, 21, kOwnEpoch)));
-    copy.settle();
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    ASSERT_EQ(copy.responses.size(), 1U);
-    EXPECT_EQ(copy.responses[0].kind, WriteStatus::kDone);
+    TestReplica node(2, set);
+    node.ticks(30);
+    ASSERT_TRUE(node.replica.become_degraded_primary(Epoch(kOwnEpoch)).ok());
+    node.settle();
+    node.replica.on_replica_set_changed(changed(set, adoption(2, 21, kOwnEpoch)));
+    node.settle();
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    ASSERT_EQ(node.responses.size(), 1U);
+    EXPECT_EQ(node.responses[0].kind, WriteStatus::kDone);
 }
 
-TEST_F(StandIn, WhatItTookAloneStaysInTheLogForTheOthersAfterItsAdoption) {
+TEST_F(DegradedPrimary, RetainsAdoptedWritesForOtherReplicas) {
     become_degraded_primary();
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    auto now = changed(set, adoption(2, 21, kOwnEpoch));
-    copy.replica.on_replica_set_changed(now);
-    copy.settle();
-    EXPECT_EQ(copy.replica.retain_log_from(), OpSeq(4));
-    SetChange feed;
-    feed.kind = ChangeKind::kSetState;
-    feed.peer = PeerId(1);
-    feed.state = ReplicaState::kCatchingUp;
-    copy.replica.on_replica_set_changed(changed(now, feed));
-    copy.settle();
-    EXPECT_EQ(copy.replica.retain_log_from(), OpSeq(4));
-    copy.step(copy.appended(1, 7));
-    EXPECT_EQ(copy.replica.retain_log_from(), OpSeq(7));
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    auto adopted = changed(set, adoption(2, 21, kOwnEpoch));
+    node.replica.on_replica_set_changed(adopted);
+    node.settle();
+    EXPECT_EQ(node.replica.retain_log_from(), OpSeq(4));
+    SetChange catch_up;
+    catch_up.kind = ChangeKind::kSetState;
+    catch_up.peer = PeerId(1);
+    catch_up.state = ReplicaState::kCatchingUp;
+    node.replica.on_replica_set_changed(changed(adopted, catch_up));
+    node.settle();
+    EXPECT_EQ(node.replica.retain_log_from(), OpSeq(4));
+    node.step(node.appended(1, 7));
+    EXPECT_EQ(node.replica.retain_log_from(), OpSeq(7));
 }
 
-TEST_F(StandIn, MergesNothingItself) {
+TEST_F(DegradedPrimary, RejectsMerges) {
     become_degraded_primary();
-    ASSERT_TRUE(copy.propose(5, nullptr, {9, 1}).ok());
-    const auto end = copy.replica.core().log().last().seq;
-    copy.replica.merged(5, {{mutation("m"), {8, 3}, WriteTime(400)}});
-    copy.settle();
-    EXPECT_EQ(copy.responses.back().kind, WriteStatus::kRejected);
-    EXPECT_EQ(copy.replica.core().log().last().seq, end);
+    ASSERT_TRUE(node.propose(5, nullptr, {9, 1}).ok());
+    const auto end = node.replica.core().log().last().seq;
+    node.replica.merged(5, {{mutation("m"), {8, 3}, WriteTime(400)}});
+    node.settle();
+    EXPECT_EQ(node.responses.back().kind, WriteStatus::kRejected);
+    EXPECT_EQ(node.replica.core().log().last().seq, end);
 }
 
-TEST(Merge, IsDecidedByTheAppliedStateAndAnsweredByAnEntryBehindIt) {
-    TestReplica copy(1, set_of({1, 2}));
-    copy.replica.set_cluster_time(WriteTime(1000));
-    copy.step(copy.appended(2, 1));
-    ASSERT_TRUE(copy.propose(5, nullptr, {9, 1}).ok());
-    // Copy::settle() takes what is to be resolved; the fixture's ticket is the only one.
-    copy.replica.merged(5, {{mutation("m"), {8, 3}, WriteTime(400)}});
-    copy.settle();
-    EXPECT_TRUE(copy.responses.empty());
-    const auto& log = copy.replica.core().log();
+TEST(Merge, CompletesOnceFollowingEntryIsApplied) {
+    TestReplica node(1, set_of({1, 2}));
+    node.replica.set_cluster_time(WriteTime(1000));
+    node.step(node.appended(2, 1));
+    ASSERT_TRUE(node.propose(5, nullptr, {9, 1}).ok());
+    // TestReplica::settle() discards Ready::resolve, but only ticket 5 can be pending.
+    node.replica.merged(5, {{mutation("m"), {8, 3}, WriteTime(400)}});
+    node.settle();
+    EXPECT_TRUE(node.responses.empty());
+    const auto& log = node.replica.core().log();
     EXPECT_EQ(log.last().seq, OpSeq(3));
-    copy.step(copy.appended(2, 3));
-    ASSERT_EQ(copy.responses.size(), 1U);
-    EXPECT_EQ(copy.responses[0], (WriteResponse{5, WriteStatus::kDone, OpSeq(3)}));
-    // Nothing to log: the answer still waits for an entry.
-    ASSERT_TRUE(copy.propose(6, nullptr, {9, 2}).ok());
-    copy.replica.merged(6, {});
-    copy.settle();
-    EXPECT_EQ(copy.responses.size(), 1U);
-    copy.step(copy.appended(2, 4));
-    EXPECT_EQ(copy.responses.size(), 2U);
+    node.step(node.appended(2, 3));
+    ASSERT_EQ(node.responses.size(), 1U);
+    EXPECT_EQ(node.responses[0], (WriteResponse{5, WriteStatus::kDone, OpSeq(3)}));
+    // Even with nothing to merge, the response waits for an entry to commit.
+    ASSERT_TRUE(node.propose(6, nullptr, {9, 2}).ok());
+    node.replica.merged(6, {});
+    node.settle();
+    EXPECT_EQ(node.responses.size(), 1U);
+    node.step(node.appended(2, 4));
+    EXPECT_EQ(node.responses.size(), 2U);
 }
 
-TEST(Merge, TimesGoOnBeyondThoseOfMergedWrites) {
-    TestReplica copy(1, set_of({1, 2}));
-    copy.replica.set_cluster_time(WriteTime(1000));
-    copy.step(copy.appended(2, 1));
-    ASSERT_TRUE(copy.propose(5, nullptr).ok());
-    copy.replica.merged(5, {{mutation("m"), {}, WriteTime(5000)}});
-    ASSERT_TRUE(copy.replica.propose({6, {}, mutation("x")}).ok());
-    const auto entries = copy.replica.core().log().copy(OpSeq(2), OpSeq(4), SIZE_MAX, SIZE_MAX);
+TEST(Merge, LaterWritesGetLaterTimesThanMergedOnes) {
+    TestReplica node(1, set_of({1, 2}));
+    node.replica.set_cluster_time(WriteTime(1000));
+    node.step(node.appended(2, 1));
+    ASSERT_TRUE(node.propose(5, nullptr).ok());
+    node.replica.merged(5, {{mutation("m"), {}, WriteTime(5000)}});
+    ASSERT_TRUE(node.replica.propose({6, {}, mutation("x")}).ok());
+    const auto entries = node.replica.core().log().copy(OpSeq(2), OpSeq(4), SIZE_MAX, SIZE_MAX);
     EXPECT_EQ(entries[0].time, WriteTime(5000));
     EXPECT_GT(entries[1].time, WriteTime(5000));
     EXPECT_GT(entries[2].time, entries[1].time);

@@ -65,19 +65,19 @@ std::string describe(const std::vector<EpochStart>& history) {
 }
 
 std::string describe(ReplicaState state) {
-    static constexpr std::array kNames = {"Active", "CatchingUp", "Dead", "Gone", "Listener"};
+    static constexpr std::array kNames = {"Active", "CatchingUp", "Dead", "Dropped", "Listener"};
     return name_of(state, kNames);
 }
 
 std::string describe(MessageKind kind) {
-    static constexpr std::array kNames = {"Append", "Logged", "Mismatch", "Failed",
-                                          "Stale",  "Closed", "Released", "ReleaseWanted"};
+    static constexpr std::array kNames = {"Append", "Appended", "Mismatch", "Failed",
+                                          "Stale",  "Closed",   "Released", "ReleaseRequest"};
     return name_of(kind, kNames);
 }
 
 std::string describe(WriteStatus kind) {
-    static constexpr std::array kNames = {"done",        "refused",    "unknown",
-                                          "no-majority", "cannot-log", "not-evaluated"};
+    static constexpr std::array kNames = {"done",      "rejected",   "unknown",
+                                          "no-quorum", "cannot-log", "nothing-to-log"};
     return name_of(kind, kNames);
 }
 
@@ -86,16 +86,17 @@ std::string describe(Role role) {
     return name_of(role, kNames);
 }
 
-std::string describe(const ReplicaRecord& copy) {
-    auto out = fmt::format("{}.{} {}", copy.peer.value, copy.incarnation.value,
-                           copy.in_sync ? "in-sync" : describe(copy.state));
-    if (copy.lease_ms != 0) out += fmt::format(" lease={}ms", copy.lease_ms);
-    if (copy.unfenced_start != ProcessStart{}) out += fmt::format(" cleared={}", copy.unfenced_start.value);
+std::string describe(const ReplicaRecord& replica) {
+    auto out = fmt::format("{}.{} {}", replica.peer.value, replica.incarnation.value,
+                           replica.in_sync ? "in-sync" : describe(replica.state));
+    if (replica.lease_ms != 0) out += fmt::format(" lease={}ms", replica.lease_ms);
+    if (replica.unfenced_start != ProcessStart{})
+        out += fmt::format(" unfenced={}", replica.unfenced_start.value);
     return out;
 }
 
 std::string describe(const ReplicaSet& set) {
-    auto out = fmt::format("epoch={} primary={} start={} version={} factor={} copies={}",
+    auto out = fmt::format("epoch={} primary={} start={} version={} factor={} replicas={}",
                            set.epoch.value, set.primary.value, set.primary_start.value,
                            set.version.value, set.write_consistency_factor, join(set.replicas));
     if (set.forced_promotions != 0) out += fmt::format(" forced={}", set.forced_promotions);
@@ -112,7 +113,8 @@ std::string describe(const SetChange& change) {
         out += " state=" + describe(change.state);
     if (change.start != ProcessStart{}) out += fmt::format(" start={}", change.start.value);
     if (change.removed != kNoPeer) out += fmt::format(" removed={}", change.removed.value);
-    if (change.epoch_floor != Epoch(0)) out += fmt::format(" above={}", change.epoch_floor.value);
+    if (change.epoch_floor != Epoch(0))
+        out += fmt::format(" epoch-floor={}", change.epoch_floor.value);
     if (change.lease_ms != 0) out += fmt::format(" lease={}ms", change.lease_ms);
     return out;
 }
@@ -122,7 +124,7 @@ std::string describe(const Message& message) {
                            describe(message.kind), message.epoch.value);
     switch (message.kind) {
         case MessageKind::kAppend:
-            out += fmt::format(" previous={} confirmed={}", describe(message.previous),
+            out += fmt::format(" previous={} committed={}", describe(message.previous),
                                message.committed.value);
             if (!message.entries.empty()) out += " entries=" + join(message.entries);
             if (message.fill_through.value != 0)
@@ -134,7 +136,7 @@ std::string describe(const Message& message) {
                                message.match.value);
             return message.last.value == 0 ? out : out + " read";
         case MessageKind::kMismatch:
-            return out + fmt::format(" incarnation={} refused={} last={} applied={} history={}",
+            return out + fmt::format(" incarnation={} rejected={} last={} applied={} history={}",
                                      message.incarnation.value, message.match.value,
                                      message.last.value, message.applied.value,
                                      describe(message.history));
@@ -150,14 +152,14 @@ std::string describe(const Message& message) {
 }
 
 std::string describe(const HardState& state) {
-    auto out = fmt::format("epoch={}{}", state.epoch.value, state.fenced ? " doubt" : "");
-    if (state.divergence) out += fmt::format(" branch-behind={}", state.divergence->applied.value);
+    auto out = fmt::format("epoch={}{}", state.epoch.value, state.fenced ? " fenced" : "");
+    if (state.divergence) out += fmt::format(" diverged-after={}", state.divergence->applied.value);
     return out;
 }
 
 std::string describe(const Write& write) {
     std::string out = "write";
-    if (write.truncate_after) out += fmt::format(" cut-after={}", write.truncate_after->value);
+    if (write.truncate_after) out += fmt::format(" truncate-after={}", write.truncate_after->value);
     if (!write.entries.empty()) out += " entries=" + join(write.entries);
     if (write.hard_state) out += " hard=(" + describe(*write.hard_state) + ")";
     if (write.apply_with_write) out += " and-apply";
@@ -168,41 +170,42 @@ std::string describe(const Apply& apply) {
     return fmt::format("apply {}..{}", apply.first.value, apply.last.value);
 }
 
-std::string describe(const WriteResponse& answer) {
-    auto out = fmt::format("answer {} {}", answer.ticket, describe(answer.kind));
-    if (answer.kind == WriteStatus::kDone) return out + fmt::format(" seq={}", answer.seq.value);
-    return out + fmt::format(" primary={}", answer.primary.value);
+std::string describe(const WriteResponse& response) {
+    auto out = fmt::format("response {} {}", response.ticket, describe(response.kind));
+    if (response.kind == WriteStatus::kDone)
+        return out + fmt::format(" seq={}", response.seq.value);
+    return out + fmt::format(" primary={}", response.primary.value);
 }
 
 std::string describe(const ReadResult& read) {
     return fmt::format("read {} {}", read.ticket, read.settled ? "settled" : "unsettled");
 }
 
-std::string describe(const ResyncRequest& need) {
-    return fmt::format("transfer to {}.{}{}", need.peer.value, need.incarnation.value,
-                       need.rebuild ? " rebuild" : "");
+std::string describe(const ResyncRequest& request) {
+    return fmt::format("transfer to {}.{}{}", request.peer.value, request.incarnation.value,
+                       request.rebuild ? " rebuild" : "");
 }
 
 std::string describe(const ReplicaReport& report) {
-    return fmt::format("start={} epoch={} logged={} applied={}{}{}{}{}{}", report.start.value,
+    return fmt::format("start={} epoch={} appended={} applied={}{}{}{}{}{}", report.start.value,
                        report.epoch.value, describe(report.appended), report.applied.value,
-                       report.fenced ? " doubt" : "", report.resigning ? " resigns" : "",
-                       report.full ? " full" : "", report.is_listener ? " listens" : "",
-                       report.divergence ? " branch" : "");
+                       report.fenced ? " fenced" : "", report.resigning ? " resigning" : "",
+                       report.full ? " full" : "", report.is_listener ? " listener" : "",
+                       report.divergence ? " diverged" : "");
 }
 
 std::string describe(const Replica& replica) {
     const auto& core = replica.core();
     const auto& log = core.log();
     auto out =
-        fmt::format("{} {} {} log={}..{} durable={} confirmed={} applied={} history={}",
+        fmt::format("{} {} {} log={}..{} durable={} committed={} applied={} history={}",
                     core.config().self.value, describe(replica.role()), describe(core.hard_state()),
                     log.first().value, describe(log.last()), log.durable().value,
                     core.committed().value, core.applied().value, describe(log.history().starts()));
-    for (const auto& fence : core.lease_waits()) {
-        if (fence.until > core.ticks())
-            out += fmt::format(" fence={} logged={} ticks={}", fence.peer.value, fence.appended.value,
-                               fence.until - core.ticks());
+    for (const auto& lease_wait : core.lease_waits()) {
+        if (lease_wait.until > core.ticks())
+            out += fmt::format(" lease-wait={} appended={} ticks={}", lease_wait.peer.value,
+                               lease_wait.appended.value, lease_wait.until - core.ticks());
     }
     if (core.installing()) out += " installing";
     if (!core.primary_term()) return out;

@@ -6,16 +6,16 @@
 namespace qdrantd::replication {
 namespace {
 
-struct Takeover : testing::Test {
-    Takeover() {
+struct Failover : testing::Test {
+    Failover() {
         set.primary = PeerId(1);
         set.primary_start = ProcessStart(1);
         for (std::uint64_t peer = 1; peer <= 3; ++peer) {
-            ReplicaRecord copy;
-            copy.peer = PeerId(peer);
-            copy.in_sync = true;
-            copy.state = ReplicaState::kActive;
-            set.replicas.push_back(copy);
+            ReplicaRecord record;
+            record.peer = PeerId(peer);
+            record.in_sync = true;
+            record.state = ReplicaState::kActive;
+            set.replicas.push_back(record);
             auto& view = views[PeerId(peer)];
             view.reported = true;
             view.report.start = ProcessStart(peer);
@@ -29,19 +29,19 @@ struct Takeover : testing::Test {
     PeerViews views;
 };
 
-TEST_F(Takeover, NothingToDoWhileAllAreWell) { EXPECT_FALSE(next()); }
+TEST_F(Failover, DoesNothingWhileAllAreHealthy) { EXPECT_FALSE(next()); }
 
-TEST_F(Takeover, SilentPrimaryIsReplacedAndRemovedInOneEntry) {
+TEST_F(Failover, UnresponsivePrimaryIsReplacedAndRemovedInOneEntry) {
     view(1).unresponsive_ms = 3000;
     const auto change = next();
     ASSERT_TRUE(change);
     EXPECT_EQ(change->kind, ChangeKind::kPromote);
-    EXPECT_EQ(change->peer, PeerId(3));  // the longest log
+    EXPECT_EQ(change->peer, PeerId(3));  // It has the longest log.
     EXPECT_EQ(change->start, ProcessStart(3));
     EXPECT_EQ(change->removed, PeerId(1));
 }
 
-TEST_F(Takeover, APrimaryWhoseProcessLivesWithoutTheShardIsReplaced) {
+TEST_F(Failover, ReplacesLivePrimaryWhoseShardIsNotOpen) {
     view(1).reported = false;
     view(1).absent_ms = 2999;
     EXPECT_FALSE(next());
@@ -51,12 +51,12 @@ TEST_F(Takeover, APrimaryWhoseProcessLivesWithoutTheShardIsReplaced) {
     EXPECT_EQ(change->kind, ChangeKind::kPromote);
     EXPECT_EQ(change->peer, PeerId(3));
     EXPECT_EQ(change->removed, kNoPeer);
-    // What it told last stands while nobody knows better.
+    // The last report remains valid until it is replaced.
     view(1).reported = true;
     EXPECT_FALSE(next());
 }
 
-TEST_F(Takeover, AMemberThatStoodInIsAdoptedBeforeAnythingElse) {
+TEST_F(Failover, AdoptsDegradedPrimaryFirst) {
     view(1).unresponsive_ms = 3000;
     view(2).report.divergence = true;
     view(2).report.epoch = Epoch(500);
@@ -68,15 +68,15 @@ TEST_F(Takeover, AMemberThatStoodInIsAdoptedBeforeAnythingElse) {
     ASSERT_TRUE(apply(set, *change));
     EXPECT_EQ(set.epoch, Epoch(501));
     EXPECT_FALSE(set.in_sync(PeerId(3)));
-    EXPECT_FALSE(next());  // it has not told yet that it dropped the mark
+    EXPECT_FALSE(next());  // The replica has not reported yet that its marker is cleared.
 }
 
-TEST_F(Takeover, OfSeveralThatStoodInTheLongestLogIsAdopted) {
+TEST_F(Failover, AdoptsDegradedPrimaryWithLongestLog) {
     view(1).report.divergence = view(2).report.divergence = true;
     EXPECT_EQ(next()->peer, PeerId(2));
 }
 
-TEST_F(Takeover, WhoStoodInOutsideTheSetIsNotAdopted) {
+TEST_F(Failover, DoesNotAdoptOutOfSyncDegradedPrimary) {
     view(3).report.divergence = true;
     set.find(PeerId(3))->in_sync = false;
     set.find(PeerId(3))->state = ReplicaState::kDead;
@@ -90,7 +90,7 @@ TEST_F(Takeover, WhoStoodInOutsideTheSetIsNotAdopted) {
     EXPECT_FALSE(apply(set, change));
 }
 
-TEST_F(Takeover, AHandingOverGoesToWhoIsThereInTheProcessThatAgreed) {
+TEST_F(Failover, LeadershipTransferRequiresSameResponsiveProcess) {
     SetChange change;
     change.kind = ChangeKind::kPromote;
     change.peer = PeerId(2);
@@ -103,13 +103,13 @@ TEST_F(Takeover, AHandingOverGoesToWhoIsThereInTheProcessThatAgreed) {
     EXPECT_FALSE(allows_proposal(set, views, {}, change));
 }
 
-TEST_F(Takeover, LaterEpochCountsBeforeLength) {
+TEST_F(Failover, LaterEpochCountsBeforeLength) {
     view(1).connection_refused = true;
     view(2).report.appended = {Epoch(2), OpSeq(5)};
     EXPECT_EQ(next()->peer, PeerId(2));
 }
 
-TEST_F(Takeover, RestartedPrimaryStaysInTheSet) {
+TEST_F(Failover, RestartedPrimaryStaysInTheSet) {
     view(1).report.start = ProcessStart(101);
     const auto change = next();
     ASSERT_TRUE(change);
@@ -117,7 +117,7 @@ TEST_F(Takeover, RestartedPrimaryStaysInTheSet) {
     EXPECT_EQ(change->peer, PeerId(3));
 }
 
-TEST_F(Takeover, OnlyMemberThatRestartedIsPromotedForItsNewStart) {
+TEST_F(Failover, OnlyMemberThatRestartedIsPromotedForItsNewStart) {
     set.replicas[1].in_sync = set.replicas[2].in_sync = false;
     view(1).report.start = ProcessStart(101);
     const auto change = next();
@@ -126,13 +126,13 @@ TEST_F(Takeover, OnlyMemberThatRestartedIsPromotedForItsNewStart) {
     EXPECT_EQ(change->start, ProcessStart(101));
 }
 
-TEST_F(Takeover, PrimaryThatCannotLogIsReplaced) {
+TEST_F(Failover, PrimaryThatCannotLogIsReplaced) {
     view(1).report.resigning = true;
     ASSERT_TRUE(next());
     EXPECT_EQ(next()->removed, kNoPeer);
 }
 
-TEST_F(Takeover, APrimaryWithoutRoomYieldsToOneThatHasIt) {
+TEST_F(Failover, PrimaryWithFullDiskYieldsToReplicaWithSpace) {
     view(1).report.full = view(3).report.full = true;
     const auto change = next();
     ASSERT_TRUE(change);
@@ -140,13 +140,13 @@ TEST_F(Takeover, APrimaryWithoutRoomYieldsToOneThatHasIt) {
     EXPECT_EQ(change->peer, PeerId(2)) << "although its log is shorter";
     EXPECT_EQ(change->removed, kNoPeer);
     view(2).report.full = true;
-    EXPECT_FALSE(next()) << "nobody does better";
+    EXPECT_FALSE(next()) << "every disk is full";
     view(1).connection_refused = true;
     ASSERT_TRUE(next());
     EXPECT_EQ(next()->peer, PeerId(3)) << "it serves reads and deletes";
 }
 
-TEST_F(Takeover, ListenersLeaveTheSetButTheLastWhoServes) {
+TEST_F(Failover, ListenersLeaveInSyncSetExceptLastOne) {
     view(1).report.is_listener = view(3).report.is_listener = true;
     const auto promote = next();
     ASSERT_TRUE(promote);
@@ -162,7 +162,7 @@ TEST_F(Takeover, ListenersLeaveTheSetButTheLastWhoServes) {
         EXPECT_FALSE(set.in_sync(PeerId(peer)));
     }
     EXPECT_FALSE(next());
-    // A restart as another kind of peer.
+    // Peers restart with different node types.
     view(2).report.is_listener = true;
     EXPECT_FALSE(next()) << "the last one stays";
     view(1).report.is_listener = false;
@@ -172,7 +172,7 @@ TEST_F(Takeover, ListenersLeaveTheSetButTheLastWhoServes) {
     EXPECT_EQ(set.find(PeerId(1))->state, ReplicaState::kCatchingUp);
 }
 
-TEST_F(Takeover, ACopyWithWritesOfItsOwnListensOnceTheyAreMerged) {
+TEST_F(Failover, DivergedReplicaBecomesListenerOnlyAfterMerge) {
     view(3).report.is_listener = true;
     ASSERT_TRUE(next());
     EXPECT_EQ(next()->state, ReplicaState::kListener);
@@ -181,7 +181,7 @@ TEST_F(Takeover, ACopyWithWritesOfItsOwnListensOnceTheyAreMerged) {
     EXPECT_TRUE(!change || change->state != ReplicaState::kListener);
 }
 
-TEST_F(Takeover, AListenerThatCaughtUpIsNotAdmitted) {
+TEST_F(Failover, AListenerThatCaughtUpIsNotAdmitted) {
     set.replicas[2].in_sync = false;
     set.replicas[2].state = ReplicaState::kCatchingUp;
     SetChange admit;
@@ -195,10 +195,10 @@ TEST_F(Takeover, AListenerThatCaughtUpIsNotAdmitted) {
     ASSERT_TRUE(apply(listening, adjust_admission(set, views, {}, admit)));
     EXPECT_EQ(listening.find(PeerId(3))->state, ReplicaState::kListener);
     view(1).report.is_listener = view(2).report.is_listener = true;
-    EXPECT_EQ(adjust_admission(set, views, {}, admit), admit) << "nobody else would serve";
+    EXPECT_EQ(adjust_admission(set, views, {}, admit), admit) << "no other replica could serve";
 }
 
-TEST_F(Takeover, AnEpochOfAnotherClusterIsGoneBeyond) {
+TEST_F(Failover, SkipsPastEpochOfAnotherCluster) {
     set.replicas[2].in_sync = false;
     set.replicas[2].state = ReplicaState::kDead;
     view(3).report.epoch = Epoch(700);
@@ -213,13 +213,13 @@ TEST_F(Takeover, AnEpochOfAnotherClusterIsGoneBeyond) {
     EXPECT_FALSE(next());
 }
 
-TEST_F(Takeover, NobodyOutsideTheSetIsPromoted) {
+TEST_F(Failover, NeverPromotesOutOfSyncReplica) {
     set.replicas[1].in_sync = set.replicas[2].in_sync = false;
     view(1).unresponsive_ms = 60'000;
     EXPECT_FALSE(next());
 }
 
-TEST_F(Takeover, SilentCopyIsRemovedAfterTenSeconds) {
+TEST_F(Failover, RemovesUnresponsiveReplicaAfterTenSeconds) {
     view(2).unresponsive_ms = 9'999;
     EXPECT_FALSE(next());
     view(2).unresponsive_ms = 10'000;
@@ -228,7 +228,7 @@ TEST_F(Takeover, SilentCopyIsRemovedAfterTenSeconds) {
     EXPECT_EQ(next()->peer, PeerId(2));
 }
 
-TEST_F(Takeover, WhoLeavesIsReplacedAndTakenOutInOneEntry) {
+TEST_F(Failover, PrimaryThatShutsDownIsReplacedAndRemovedInOneEntry) {
     view(1).shutting_down = true;
     const auto change = next();
     ASSERT_TRUE(change);
@@ -240,7 +240,7 @@ TEST_F(Takeover, WhoLeavesIsReplacedAndTakenOutInOneEntry) {
     EXPECT_FALSE(next());
 }
 
-TEST_F(Takeover, ACopyThatDoesNotReignLeavesWithItsPeer) {
+TEST_F(Failover, RemovesFollowerThatShutsDown) {
     view(2).shutting_down = true;
     const auto change = next();
     ASSERT_TRUE(change);
@@ -250,10 +250,10 @@ TEST_F(Takeover, ACopyThatDoesNotReignLeavesWithItsPeer) {
     back.kind = ChangeKind::kPromote;
     back.peer = PeerId(2);
     back.start = ProcessStart(2);
-    EXPECT_FALSE(allows_proposal(set, views, {}, back)) << "nothing is handed to who leaves";
+    EXPECT_FALSE(allows_proposal(set, views, {}, back)) << "a peer that shuts down is not promoted";
 }
 
-TEST_F(Takeover, WhoLeavesStaysWhileNobodyElseDoes) {
+TEST_F(Failover, KeepsReplicaThatShutsDownWithoutSuccessor) {
     view(1).shutting_down = view(2).shutting_down = view(3).shutting_down = true;
     EXPECT_FALSE(next());
     view(2).shutting_down = false;
@@ -264,7 +264,7 @@ TEST_F(Takeover, WhoLeavesStaysWhileNobodyElseDoes) {
     EXPECT_FALSE(next());
 }
 
-TEST_F(Takeover, DoubtIsClearedOnlyWhileAnotherMemberIsWell) {
+TEST_F(Failover, RemovesFencedReplicaOnlyIfAnotherIsHealthy) {
     SetChange remove;
     remove.kind = ChangeKind::kRemove;
     remove.peer = PeerId(1);
@@ -276,11 +276,11 @@ TEST_F(Takeover, DoubtIsClearedOnlyWhileAnotherMemberIsWell) {
     EXPECT_FALSE(allows_proposal(set, views, {}, remove));
 }
 
-TEST_F(Takeover, WhenAllDoubtTheLongestLogIsPromotedByForce) {
+TEST_F(Failover, ForcePromotesLongestLogWhenAllAreFenced) {
     for (std::uint64_t peer = 1; peer <= 3; ++peer)
         view(peer).report.fenced = true;
     view(3).unresponsive_ms = 5000;
-    EXPECT_FALSE(next());  // it may hold what the others lost
+    EXPECT_FALSE(next());  // Peer 3 may hold entries that the others lost.
     view(3).unresponsive_ms = 0;
     const auto change = next();
     ASSERT_TRUE(change);

@@ -6,11 +6,11 @@
 namespace qdrantd::replication {
 
 bool log_contains(const std::vector<EpochStart>& history, LogPosition position) {
-    // An epoch has one primary, so the place names the entry.
-    const auto behind =
+    // An epoch has one primary, so the position identifies the entry.
+    const auto after =
         std::upper_bound(history.begin(), history.end(), position.seq,
                          [](OpSeq seq, const EpochStart& start) { return seq < start.first; });
-    return behind != history.begin() && std::prev(behind)->epoch == position.epoch;
+    return after != history.begin() && std::prev(after)->epoch == position.epoch;
 }
 
 }  // namespace qdrantd::replication

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a primary sends, and to whom: entries to every copy that is not Dead, at the same time as to
-// its own disk, within the limits of what may be under way.
+// The primary's send path. Entries go to every replica that is not dead, in parallel with the local
+// write and within the in-flight limits.
 #include <algorithm>
 
 #include <qdrantd/base/assert.hpp>
@@ -10,23 +10,25 @@
 namespace qdrantd::replication {
 
 void Core::send_appends() {
-    // The epoch must outlive a crash before anyone hears of it from here.
+    // The epoch must be durable before this primary announces it.
     if (!primary_term_ || durable_hard_state_.epoch < primary_term_->epoch) return;
-    const bool beat = ticks_ - primary_term_->heartbeat >= config_.heartbeat_ticks;
-    if (beat) primary_term_->heartbeat = ticks_;
-    // Told once it is applied here, so that reads at the primary need not wait for that; with a
-    // sign of life in any case, since an application may fail for long.
-    expose(beat ? committed() : std::min(committed(), applied_));
+    const bool heartbeat_due = ticks_ - primary_term_->heartbeat >= config_.heartbeat_ticks;
+    if (heartbeat_due) primary_term_->heartbeat = ticks_;
+    // A commit is normally announced once it is applied here, so that reads on the primary need not
+    // wait. Heartbeats announce it regardless, because applying may keep failing for a long time.
+    expose(heartbeat_due ? committed() : std::min(committed(), applied_));
     for (auto& [peer, progress] : primary_term_->replicas) {
-        const auto* copy = set_.find(peer);
-        QD_ASSERT(copy != nullptr);
-        if (copy->state == ReplicaState::kDead || copy->state == ReplicaState::kDropped) continue;
-        if (beat) progress.probe_sent = false;
+        const auto* replica = set_.find(peer);
+        QD_ASSERT(replica != nullptr);
+        if (replica->state == ReplicaState::kDead || replica->state == ReplicaState::kDropped)
+            continue;
+        if (heartbeat_due) progress.probe_sent = false;
         bool sent = false;
         while (send_next(peer, progress))
             sent = true;
-        const bool tell = progress.commit_update_due && (progress.wants_commit_update || config_.eager);
-        if (!sent && (beat || tell)) {
+        const bool update_due =
+            progress.commit_update_due && (progress.wants_commit_update || config_.eager);
+        if (!sent && (heartbeat_due || update_due)) {
             send_empty(peer, progress);
             sent = true;
         }
@@ -34,7 +36,7 @@ void Core::send_appends() {
     }
 }
 
-/// True if entries, or a probe, were sent.
+/// Returns true if entries or a probe were sent.
 bool Core::send_next(PeerId peer, Progress& progress) {
     if (progress.state == ProgressState::kTransfer) return false;
     if (progress.next < log_.first()) {
@@ -51,10 +53,11 @@ bool Core::send_next(PeerId peer, Progress& progress) {
         message.entries = log_.copy(progress.next, log_.last().seq, config_.message_bytes_max,
                                     config_.message_entries_max);
     } else {
-        // From the disk. How much the driver can put in is not known here, so one at a time.
+        // The driver reads these entries from disk and may send fewer, so only one message is in
+        // flight.
         progress.state = ProgressState::kProbe;
-        const auto most = progress.next.value + config_.message_entries_max - 1;
-        message.fill_through = std::min(OpSeq(most), log_.durable());
+        const auto last_max = progress.next.value + config_.message_entries_max - 1;
+        message.fill_through = std::min(OpSeq(last_max), log_.durable());
     }
     if (progress.state == ProgressState::kStream) {
         progress.next = next(message.entries.back().position.seq);
@@ -66,16 +69,16 @@ bool Core::send_next(PeerId peer, Progress& progress) {
     return true;
 }
 
-/// A sign of life that carries the confirmed mark.
+/// Sends a heartbeat that carries the commit index.
 void Core::send_empty(PeerId peer, Progress& progress) {
-    auto at = previous(progress.next);
+    auto previous_seq = previous(progress.next);
     if (progress.state == ProgressState::kTransfer) {
-        // At the end of the log, so that the answer tells when the state has arrived.
-        at = log_.last().seq;
+        // Probe the end of the log, so that the response reveals when the snapshot is installed.
+        previous_seq = log_.last().seq;
         if (ticks_ - progress.resync_requested_tick >= config_.transfer_request_ticks)
             enter_transfer(peer, progress, progress.rebuild);
     }
-    auto message = make_append(peer, at);
+    auto message = make_append(peer, previous_seq);
     if (progress.state == ProgressState::kTransfer && progress.rebuild)
         message.history = log_.history().newest(config_.reported_epochs_max);
     messages_.push_back(std::move(message));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a primary knows of one other copy, and of its own reign. Thread safety: none; values, owned
-// by Core. Invariants: match counts only answers of this epoch and of this incarnation; a copy
-// whose admission was proposed is counted until the version of the set moves.
+// A primary's state for its term and for each of the other replicas. Core owns these values.
+// Invariants: `match` reflects only responses from this epoch and the current incarnation. A
+// replica whose admission was proposed counts for commits until the replica set's version advances.
 #pragma once
 
 #include <deque>
@@ -16,34 +16,35 @@
 namespace qdrantd::replication {
 
 enum class ProgressState : std::uint8_t {
-    kProbe,     // one message at a time, until the logs are known to agree
-    kStream,    // messages follow each other without waiting
-    kTransfer,  // the log does not reach back: waits for a whole state
+    kProbe,     // Sends one message at a time until the logs are known to match.
+    kStream,    // Pipelines messages without waiting for responses.
+    kTransfer,  // The log does not reach back far enough, so the replica awaits a snapshot.
 };
 
 struct Progress {
     Incarnation incarnation;
     ProgressState state = ProgressState::kProbe;
-    OpSeq match;                 // durable there
-    OpSeq next{1};               // to be sent
-    std::deque<OpSeq> inflight;  // kStream: last number of each message with entries
+    OpSeq match;                 // The last entry that is durable on the replica.
+    OpSeq next{1};               // The next entry to send.
+    std::deque<OpSeq> inflight;  // kStream: the last entry of each unacknowledged append.
     bool probe_sent = false;
-    bool commit_update_due = false;     // has not been told the newest Reign::exposed
-    bool wants_commit_update = false;  // it is read, so it is told at once
-    bool rebuild = false;      // kTransfer: it has applied entries of another line
-    bool log_matches = false;       // its log is known to follow this one
-    bool responded = false;     // in this epoch
-    bool closed = false;       // its files stay closed, and it lacks something
+    bool commit_update_due = false;    // It has not been sent the latest PrimaryTerm::exposed.
+    bool wants_commit_update = false;  // It serves reads and wants commit updates immediately.
+    bool rebuild = false;              // kTransfer: it has applied divergent entries.
+    bool log_matches = false;          // Its log is known to match this one.
+    bool responded = false;            // It has responded in this epoch.
+    bool closed = false;               // Its files stay closed, and it lacks entries.
     ProcessStart start;
-    std::uint64_t last_response_tick = 0;          // tick of the last good answer
-    std::uint32_t caught_up_responses = 0;  // in a row, since it had all and was told so
-    std::uint64_t resync_requested_tick = 0;  // tick
+    std::uint64_t last_response_tick = 0;  // Error responses do not count.
+    // Counts consecutive responses since it had all entries and the latest commit index.
+    std::uint32_t caught_up_responses = 0;
+    std::uint64_t resync_requested_tick = 0;
 };
 
-/// A set change of this primary that has no outcome yet.
+/// A replica set change from this primary that has no outcome yet.
 struct PendingChange {
     SetChange change;
-    std::uint64_t proposed = 0;  // tick
+    std::uint64_t proposed = 0;  // A tick.
 };
 
 struct LeadershipTransfer {
@@ -52,35 +53,36 @@ struct LeadershipTransfer {
     bool proposed = false;
 };
 
-/// Of a removed copy: until then, or until its peer tells that it has applied the removal, nothing
-/// is confirmed that it has not logged.
+/// The wait for a removed replica's lease. No entry that the replica lacks commits until the lease
+/// expires or its peer reports that it has applied the removal.
 struct LeaseWait {
     PeerId peer;
-    Incarnation incarnation;  // begun by the removal
-    std::uint64_t until = 0;  // tick
-    OpSeq appended;             // known to be in its log when it was removed
+    Incarnation incarnation;  // The incarnation that the removal began.
+    std::uint64_t until = 0;  // A tick.
+    OpSeq appended;           // The last entry that it was known to have when it was removed.
 };
 
 struct PrimaryTerm {
     Epoch epoch;
-    OpSeq first;  // the entry with which it began
-    /// The newest confirmed entry that a client was answered for, or another copy was told of: a
-    /// read must see it.
+    OpSeq first;  // The first entry of the term.
+    /// The latest committed entry that was acknowledged to a client or announced to another
+    /// replica. Every read must see it.
     OpSeq exposed;
     std::map<PeerId, Progress> replicas;
     std::vector<PendingChange> pending;
     Waiters waiters;
-    std::deque<Operation> waiting;            // behind a state-dependent one or a handing over
-    std::deque<std::uint64_t> waiting_since;  // ticks, beside `waiting`
-    bool resolving = false;                   // the first of them is being evaluated
-    std::optional<LeadershipTransfer> transfer_leadership;
+    // Operations queued behind a state-dependent one or a leadership transfer.
+    std::deque<Operation> waiting;
+    std::deque<std::uint64_t> waiting_since;  // The arrival tick of each waiting operation.
+    bool resolving = false;                   // The first waiting operation is being evaluated.
+    std::optional<LeadershipTransfer> leadership_transfer;
     std::map<PeerId, OpSeq> pins;
-    std::deque<std::size_t> uncommitted;  // bytes of the entries of this reign behind the mark
+    std::deque<std::size_t> uncommitted;  // The size of each uncommitted entry of this term.
     std::size_t uncommitted_bytes = 0;
-    std::uint64_t heartbeat = 0;  // tick of the last one
-    /// Of a copy that stood in: what the others lack begins here.
+    std::uint64_t heartbeat = 0;  // The tick of the last heartbeat.
+    /// For an adopted degraded primary: the first entry that the other replicas may lack.
     std::optional<OpSeq> adopted_from;
-    std::uint64_t start_tick = 0;  // tick
+    std::uint64_t start_tick = 0;
 };
 
 }  // namespace qdrantd::replication

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a copy rests, and that nothing is missed by it.
+// Tests when a replica quiesces, and that quiescence delays no required action.
 #include "replication/testing/test_replica.hpp"
 
 namespace qdrantd::replication {
 namespace {
 
-constexpr std::uint32_t kRest = 10;
+constexpr std::uint32_t kQuiescentTicks = 10;
 
-/// A primary whose other copy has all, and answers signs of life.
-struct Resting : TestReplica {
-    Resting() : TestReplica(1, set_of({1, 2}), {}, Config{}) { answer_beats(1, 5); }
-    /// Ticks one by one, each sign of life answered at once.
-    void answer_beats(std::uint64_t match, std::uint32_t count) {
+/// A primary whose follower is caught up and responds to heartbeats.
+struct QuiescentPrimary : TestReplica {
+    QuiescentPrimary() : TestReplica(1, set_of({1, 2}), {}, Config{}) {
+        acknowledge_heartbeats(1, 5);
+    }
+    /// Delivers single ticks and responds to each heartbeat immediately.
+    void acknowledge_heartbeats(std::uint64_t match, std::uint32_t count) {
         step(appended(2, match));
         for (std::uint32_t i = 0; i < count; ++i) {
             sent.clear();
@@ -19,7 +21,7 @@ struct Resting : TestReplica {
             if (!sent.empty()) step(appended(2, match));
         }
     }
-    /// What the driver does after a rest.
+    /// Delivers a batch of ticks, as the driver does for a quiescent replica.
     void ticks_at_once(std::uint32_t count) {
         sent.clear();
         for (std::uint32_t i = 0; i < count; ++i)
@@ -28,11 +30,11 @@ struct Resting : TestReplica {
     }
 };
 
-TEST(Rest, BeginsWhenTheOthersAnsweredWithTheLastMark) {
+TEST(Quiescence, BeginsOnceFollowersAcknowledgeLatestCommit) {
     TestReplica primary(1, set_of({1, 2}), {}, Config{});
     EXPECT_FALSE(primary.replica.is_quiescent());
     primary.step(primary.appended(2, 1));
-    EXPECT_FALSE(primary.replica.is_quiescent()) << "the mark was not told";
+    EXPECT_FALSE(primary.replica.is_quiescent()) << "the commit index was not announced";
     for (int i = 0; i < 2; ++i) {
         EXPECT_FALSE(primary.replica.is_quiescent());
         primary.ticks(2);
@@ -41,11 +43,11 @@ TEST(Rest, BeginsWhenTheOthersAnsweredWithTheLastMark) {
     EXPECT_TRUE(primary.replica.is_quiescent());
 }
 
-TEST(Rest, HasOneSignOfLifeForAllItsTicks) {
-    Resting primary;
+TEST(Quiescence, SendsOneHeartbeatPerBatchOfTicks) {
+    QuiescentPrimary primary;
     ASSERT_TRUE(primary.replica.is_quiescent());
     for (int i = 0; i < 20; ++i) {
-        primary.ticks_at_once(kRest);
+        primary.ticks_at_once(kQuiescentTicks);
         ASSERT_EQ(primary.sent.size(), 1U);
         EXPECT_TRUE(primary.proposals.empty());
         primary.step(primary.appended(2, 1));
@@ -53,23 +55,23 @@ TEST(Rest, HasOneSignOfLifeForAllItsTicks) {
     }
 }
 
-TEST(Rest, EndsWithAWriteAndBeginsAgainBehindIt) {
-    Resting primary;
+TEST(Quiescence, EndsWithWriteAndResumesAfterIt) {
+    QuiescentPrimary primary;
     ASSERT_TRUE(primary.propose(7, "x").ok());
     EXPECT_FALSE(primary.replica.is_quiescent());
     primary.step(primary.appended(2, 2));
     ASSERT_EQ(primary.responses.size(), 1U);
-    EXPECT_FALSE(primary.replica.is_quiescent()) << "the other copy does not know that it is confirmed";
-    primary.answer_beats(2, 5);
+    EXPECT_FALSE(primary.replica.is_quiescent()) << "the follower does not know of the commit yet";
+    primary.acknowledge_heartbeats(2, 5);
     EXPECT_TRUE(primary.replica.is_quiescent());
 }
 
-TEST(Rest, EndsWhereASignOfLifeIsNotAnsweredSoTheCopyIsRemovedInTime) {
-    Resting primary;
-    primary.ticks_at_once(kRest);
+TEST(Quiescence, EndsOnMissedHeartbeatSoRemovalIsTimely) {
+    QuiescentPrimary primary;
+    primary.ticks_at_once(kQuiescentTicks);
     ASSERT_EQ(primary.sent.size(), 1U);
     EXPECT_FALSE(primary.replica.is_quiescent());
-    primary.ticks(Config{}.unresponsive_ticks - kRest - 2);
+    primary.ticks(Config{}.unresponsive_ticks - kQuiescentTicks - 2);
     EXPECT_TRUE(primary.proposals.empty());
     primary.ticks(2);
     ASSERT_EQ(primary.proposals.size(), 1U);
@@ -77,11 +79,11 @@ TEST(Rest, EndsWhereASignOfLifeIsNotAnsweredSoTheCopyIsRemovedInTime) {
     EXPECT_EQ(primary.proposals[0].peer, PeerId(2));
 }
 
-TEST(Rest, ACopyThatAnsweredTheLastSignOfLifeCanTakeOver) {
-    Resting primary;
-    primary.ticks_at_once(kRest);
+TEST(Quiescence, FollowerThatAcknowledgedLastHeartbeatCanTakeOver) {
+    QuiescentPrimary primary;
+    primary.ticks_at_once(kQuiescentTicks);
     primary.step(primary.appended(2, 1));
-    for (std::uint32_t i = 1; i < kRest; ++i)
+    for (std::uint32_t i = 1; i < kQuiescentTicks; ++i)
         primary.replica.tick();
     ASSERT_TRUE(primary.replica.transfer_leadership(kNoPeer).ok());
     primary.settle();
@@ -90,7 +92,7 @@ TEST(Rest, ACopyThatAnsweredTheLastSignOfLifeCanTakeOver) {
     EXPECT_FALSE(primary.replica.is_quiescent());
 }
 
-TEST(Rest, AFollowerRestsOnceItHasAppliedAllItHas) {
+TEST(Quiescence, FollowerQuiescesOnceEverythingIsApplied) {
     TestReplica follower(2, set_of({1, 2}), {}, Config{});
     EXPECT_TRUE(follower.replica.is_quiescent());
     follower.step(append(1, {}, {1, 1}, 1));
@@ -101,7 +103,7 @@ TEST(Rest, AFollowerRestsOnceItHasAppliedAllItHas) {
     EXPECT_TRUE(follower.replica.is_quiescent());
 }
 
-TEST(Rest, ACopyThatCatchesUpKeepsThePrimaryAwake) {
+TEST(Quiescence, CatchingUpReplicaKeepsPrimaryActive) {
     TestReplica primary(1, set_of({1}, {2}), {}, Config{});
     primary.ticks(20);
     EXPECT_FALSE(primary.replica.is_quiescent());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads: note what may have been acknowledged, wait until it is applied (docs/replication.md,
-// reading).
+// Read barriers: record what may have been acknowledged, then wait until it is applied. See
+// docs/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"
@@ -15,38 +15,43 @@ std::optional<ReadBarrier> Core::begin_read_barrier() const {
     return ReadBarrier{acknowledged_through(), self->incarnation};
 }
 
-/// Nothing behind it was acknowledged, nor read anywhere: that takes the durable log of every copy
-/// that counts, and the word of the primary, who first confirms what earlier epochs left.
+/// No later entry can have been acknowledged or read anywhere. That would require it to be durable
+/// on every in-sync replica and exposed by the primary, which first commits the entries of earlier
+/// epochs.
 OpSeq Core::acknowledged_through() const {
     if (!primary_term_) return log_.durable();
-    return mutant(Mutant::kReadBelowEpochStart) ? primary_term_->exposed
-                                                : std::max(primary_term_->exposed, primary_term_->first);
+    return mutant(Mutant::kReadBelowEpochStart)
+               ? primary_term_->exposed
+               : std::max(primary_term_->exposed, primary_term_->first);
 }
 
-Status Core::await_read(std::uint64_t ticket, const ReadBarrier& note) {
+Status Core::await_read(std::uint64_t ticket, const ReadBarrier& barrier) {
     dirty_ = true;
     const auto* self = set_.find(config_.self);
-    if (self == nullptr || self->incarnation != note.incarnation)
-        return Error{ErrorCode::kUnavailable, "the copy left the set"};
-    const auto barrier_seq = std::min(note.barrier_seq, log_.last().seq);
+    if (self == nullptr || self->incarnation != barrier.incarnation)
+        return Error{ErrorCode::kUnavailable, "this replica has left the in-sync set"};
+    const auto barrier_seq = std::min(barrier.barrier_seq, log_.last().seq);
     if (barrier_seq <= applied_ || mutant(Mutant::kReadWithoutWaiting)) {
         read_results_.push_back({ticket, true});
         return {};
     }
     if (reads_.size() >= config_.waiting_reads_max)
-        return Error{ErrorCode::kUnavailable, "too many reads wait for the log to settle"};
-    const bool told = wants_commit_updates();
+        return Error{ErrorCode::kUnavailable,
+                     "too many reads are waiting for this replica to catch up"};
+    const bool already_requested = wants_commit_updates();
     reads_.push_back({ticket, barrier_seq, ticks_});
     last_read_wait_ = ticks_;
-    // Said again, as if the network had doubled it, but for the wish. Not where the disk fails: it
-    // would sound like life.
-    if (!told && !primary_term_ && !disk_failing_ && last_ack_ && last_ack_->epoch == hard_state_.epoch)
+    // Repeat the last acknowledgement, now with the request for commit updates. A replica with a
+    // failing disk must not, because the primary would take it for a healthy response.
+    if (!already_requested && !primary_term_ && !disk_failing_ && last_ack_ &&
+        last_ack_->epoch == hard_state_.epoch)
         send(*last_ack_);
     return {};
 }
 
 bool Core::wants_commit_updates() const {
-    return !reads_.empty() || (last_read_wait_ && ticks_ - *last_read_wait_ < config_.recent_read_ticks);
+    return !reads_.empty() ||
+           (last_read_wait_ && ticks_ - *last_read_wait_ < config_.recent_read_ticks);
 }
 
 void Core::complete_reads() {

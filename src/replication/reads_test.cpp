@@ -1,149 +1,150 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads of one copy on its own, and what is told and applied at once because of them.
+// Tests read barriers on a single replica, and the commit updates and applies that they trigger.
 #include "replication/testing/test_replica.hpp"
 
 namespace qdrantd::replication {
 namespace {
 
-TEST(Reads, WaitUntilWhatWasLoggedOnArrivalIsApplied) {
-    TestReplica copy(2, set_of({1, 2}));
-    copy.step(append(1, {}, {1, 1}, 1));
-    const auto note = copy.replica.begin_read_barrier();
-    ASSERT_TRUE(note);
-    ASSERT_TRUE(copy.replica.await_read(4, *note).ok());
-    copy.settle();
-    EXPECT_TRUE(copy.reads.empty());
-    copy.step(append(1, at(1, 2), {1}, 2));
-    ASSERT_EQ(copy.reads.size(), 1U);
-    EXPECT_TRUE(copy.reads[0].settled);
+TEST(Reads, WaitUntilEntriesPresentOnArrivalAreApplied) {
+    TestReplica node(2, set_of({1, 2}));
+    node.step(append(1, {}, {1, 1}, 1));
+    const auto barrier = node.replica.begin_read_barrier();
+    ASSERT_TRUE(barrier);
+    ASSERT_TRUE(node.replica.await_read(4, *barrier).ok());
+    node.settle();
+    EXPECT_TRUE(node.reads.empty());
+    node.step(append(1, at(1, 2), {1}, 2));
+    ASSERT_EQ(node.reads.size(), 1U);
+    EXPECT_TRUE(node.reads[0].settled);
 }
 
-TEST(Reads, DoNotWaitForWhatTheDiskDoesNotHaveYet) {
-    TestReplica copy(2, set_of({1, 2}));
-    copy.step(append(1, {}, {1}, 1));
-    ASSERT_TRUE(copy.replica.step(append(1, at(1, 1), {1}, 1)).ok());
-    ASSERT_TRUE(copy.take().write);
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
-    copy.replica.written();
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
+TEST(Reads, DoNotWaitForUnsyncedEntries) {
+    TestReplica node(2, set_of({1, 2}));
+    node.step(append(1, {}, {1}, 1));
+    ASSERT_TRUE(node.replica.step(append(1, at(1, 1), {1}, 1)).ok());
+    ASSERT_TRUE(node.take().write);
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
+    node.replica.written();
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
-TEST(Reads, DoNotWaitAtThePrimaryForWhatItHasNotConfirmed) {
-    TestReplica copy(1, set_of({1, 2}));
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1)) << "which confirms what was before it";
-    copy.step(copy.appended(2, 1));
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
-    copy.step(copy.appended(2, 2));
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
+TEST(Reads, DoNotWaitOnPrimaryForUncommittedEntries) {
+    TestReplica node(1, set_of({1, 2}));
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(1))
+        << "the term's first entry commits all earlier ones";
+    node.step(node.appended(2, 1));
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
+    node.step(node.appended(2, 2));
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
-TEST(Reads, DoNotWaitAtThePrimaryForWhatItHasToldNobody) {
-    TestReplica copy(1, set_of({1, 2}));
-    copy.step(copy.appended(2, 1));
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    ASSERT_TRUE(copy.replica.step(copy.appended(2, 2)).ok());
-    const auto ready = copy.take();
+TEST(Reads, DoNotWaitOnPrimaryForUnexposedEntries) {
+    TestReplica node(1, set_of({1, 2}));
+    node.step(node.appended(2, 1));
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    ASSERT_TRUE(node.replica.step(node.appended(2, 2)).ok());
+    const auto ready = node.take();
     ASSERT_TRUE(ready.apply);
-    EXPECT_EQ(copy.committed(), OpSeq(2));
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
-    copy.replica.applied(ready.apply->last);
-    copy.settle();
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
+    EXPECT_EQ(node.committed(), OpSeq(2));
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(1));
+    node.replica.applied(ready.apply->last);
+    node.settle();
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
-TEST(Reads, WaitAtThePrimaryForWhatItAnsweredBeforeItWasApplied) {
-    TestReplica copy(1, set_of({1, 2}));
-    copy.step(copy.appended(2, 1));
+TEST(Reads, WaitOnPrimaryForAcknowledgedUnappliedEntries) {
+    TestReplica node(1, set_of({1, 2}));
+    node.step(node.appended(2, 1));
     Operation operation;
     operation.ticket = 7;
     operation.mutation = mutation("x");
     operation.wait = false;
-    ASSERT_TRUE(copy.replica.propose(operation).ok());
-    copy.settle();
-    ASSERT_TRUE(copy.replica.step(copy.appended(2, 2)).ok());
-    const auto ready = copy.take();
+    ASSERT_TRUE(node.replica.propose(operation).ok());
+    node.settle();
+    ASSERT_TRUE(node.replica.step(node.appended(2, 2)).ok());
+    const auto ready = node.take();
     ASSERT_TRUE(ready.apply);
     ASSERT_EQ(ready.responses.size(), 1U);
-    EXPECT_EQ(copy.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
+    EXPECT_EQ(node.replica.begin_read_barrier()->barrier_seq, OpSeq(2));
 }
 
-TEST(Reads, DoNotSoundLikeLifeWhereTheDiskFails) {
-    TestReplica copy(2, set_of({1, 2}), {}, Config{});
-    copy.step(append(1, {}, {1, 1}, 1));
-    ASSERT_TRUE(copy.replica.step(append(1, at(1, 2), {1}, 1)).ok());
-    ASSERT_TRUE(copy.take().write);
-    copy.replica.on_write_failed();
-    copy.settle();
-    copy.sent.clear();
-    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.begin_read_barrier()).ok());
-    copy.settle();
-    EXPECT_TRUE(copy.sent.empty());
+TEST(Reads, SendNoAcknowledgementWhileDiskFails) {
+    TestReplica node(2, set_of({1, 2}), {}, Config{});
+    node.step(append(1, {}, {1, 1}, 1));
+    ASSERT_TRUE(node.replica.step(append(1, at(1, 2), {1}, 1)).ok());
+    ASSERT_TRUE(node.take().write);
+    node.replica.on_write_failed();
+    node.settle();
+    node.sent.clear();
+    ASSERT_TRUE(node.replica.await_read(4, *node.replica.begin_read_barrier()).ok());
+    node.settle();
+    EXPECT_TRUE(node.sent.empty());
 }
 
-TEST(Reads, AskForTheConfirmedMark) {
-    TestReplica copy(2, set_of({1, 2}), {}, Config{});
-    copy.step(append(1, {}, {1, 1}, 1));
-    ASSERT_EQ(copy.sent.size(), 1U);
-    EXPECT_EQ(copy.sent[0].last, OpSeq(0));
+TEST(Reads, RequestCommitUpdates) {
+    TestReplica node(2, set_of({1, 2}), {}, Config{});
+    node.step(append(1, {}, {1, 1}, 1));
+    ASSERT_EQ(node.sent.size(), 1U);
+    EXPECT_EQ(node.sent[0].last, OpSeq(0));
     for (const auto ticket : {4U, 5U}) {
-        ASSERT_TRUE(copy.replica.await_read(ticket, *copy.replica.begin_read_barrier()).ok());
-        copy.settle();
+        ASSERT_TRUE(node.replica.await_read(ticket, *node.replica.begin_read_barrier()).ok());
+        node.settle();
     }
-    ASSERT_EQ(copy.sent.size(), 2U);
-    EXPECT_EQ(copy.sent[1].match, OpSeq(2));
-    EXPECT_EQ(copy.sent[1].last, OpSeq(2));
-    copy.step(append(1, at(1, 2), {}, 2));
-    EXPECT_EQ(copy.reads.size(), 2U);
+    ASSERT_EQ(node.sent.size(), 2U);
+    EXPECT_EQ(node.sent[1].match, OpSeq(2));
+    EXPECT_EQ(node.sent[1].last, OpSeq(2));
+    node.step(append(1, at(1, 2), {}, 2));
+    EXPECT_EQ(node.reads.size(), 2U);
 }
 
-TEST(Reads, HaveWhatTheyWaitForAppliedAtOnceInLaterTicksToo) {
-    TestReplica copy(2, set_of({1, 2}), {}, Config{});
-    copy.step(append(1, {}, {1, 1, 1, 1}, 1));
-    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.begin_read_barrier()).ok());
-    copy.ticks(1);
-    copy.step(append(1, at(1, 4), {}, 3));
-    EXPECT_TRUE(copy.reads.empty());
-    copy.step(append(1, at(1, 4), {}, 4));
-    EXPECT_EQ(copy.reads.size(), 1U);
+TEST(Reads, KeepApplyImmediateAcrossTicks) {
+    TestReplica node(2, set_of({1, 2}), {}, Config{});
+    node.step(append(1, {}, {1, 1, 1, 1}, 1));
+    ASSERT_TRUE(node.replica.await_read(4, *node.replica.begin_read_barrier()).ok());
+    node.ticks(1);
+    node.step(append(1, at(1, 4), {}, 3));
+    EXPECT_TRUE(node.reads.empty());
+    node.step(append(1, at(1, 4), {}, 4));
+    EXPECT_EQ(node.reads.size(), 1U);
 }
 
-TEST(Primary, TellsTheConfirmedMarkAtOnceToACopyThatIsRead) {
-    TestReplica copy(1, set_of({1, 2}), {}, Config{});
-    copy.step(copy.appended(2, 1));
-    ASSERT_TRUE(copy.propose(7, "x").ok());
-    copy.sent.clear();
-    auto answer = copy.appended(2, 2);
-    copy.step(answer);
-    EXPECT_TRUE(copy.sent.empty());
-    answer.last = OpSeq(2);
-    copy.step(answer);
-    ASSERT_EQ(copy.sent.size(), 1U);
-    EXPECT_EQ(copy.sent[0].committed, OpSeq(2));
+TEST(Primary, SendsCommitUpdateImmediatelyToReplicaWithReads) {
+    TestReplica node(1, set_of({1, 2}), {}, Config{});
+    node.step(node.appended(2, 1));
+    ASSERT_TRUE(node.propose(7, "x").ok());
+    node.sent.clear();
+    auto response = node.appended(2, 2);
+    node.step(response);
+    EXPECT_TRUE(node.sent.empty());
+    response.last = OpSeq(2);
+    node.step(response);
+    ASSERT_EQ(node.sent.size(), 1U);
+    EXPECT_EQ(node.sent[0].committed, OpSeq(2));
 }
 
-TEST(Follower, AppliesOnceATickWhatNobodyReads) {
-    TestReplica copy(2, set_of({1, 2}), {}, Config{});
-    copy.step(append(1, {}, {1}, 1));
-    copy.step(append(1, at(1, 1), {1}, 2));
-    copy.step(append(1, at(1, 2), {1}, 3));
-    EXPECT_EQ(copy.applied(), OpSeq(1));
-    copy.ticks(1);
-    EXPECT_EQ(copy.applied(), OpSeq(3));
+TEST(Follower, AppliesOncePerTickWithoutReads) {
+    TestReplica node(2, set_of({1, 2}), {}, Config{});
+    node.step(append(1, {}, {1}, 1));
+    node.step(append(1, at(1, 1), {1}, 2));
+    node.step(append(1, at(1, 2), {1}, 3));
+    EXPECT_EQ(node.applied(), OpSeq(1));
+    node.ticks(1);
+    EXPECT_EQ(node.applied(), OpSeq(3));
 }
 
-TEST(Reads, GoElsewhereWhenTheLogDoesNotSettle) {
-    TestReplica copy(2, set_of({1, 2}));
-    copy.step(append(1, {}, {1}, 0));
-    ASSERT_TRUE(copy.replica.await_read(4, *copy.replica.begin_read_barrier()).ok());
-    copy.ticks(3);
-    ASSERT_EQ(copy.reads.size(), 1U);
-    EXPECT_FALSE(copy.reads[0].settled);
+TEST(Reads, FailWhenBarrierTimesOut) {
+    TestReplica node(2, set_of({1, 2}));
+    node.step(append(1, {}, {1}, 0));
+    ASSERT_TRUE(node.replica.await_read(4, *node.replica.begin_read_barrier()).ok());
+    node.ticks(3);
+    ASSERT_EQ(node.reads.size(), 1U);
+    EXPECT_FALSE(node.reads[0].settled);
 }
 
-TEST(Reads, NoneOutsideTheSet) {
-    TestReplica copy(2, set_of({1}, {2}));
-    EXPECT_FALSE(copy.replica.begin_read_barrier());
+TEST(Reads, AreUnavailableOnOutOfSyncReplica) {
+    TestReplica node(2, set_of({1}, {2}));
+    EXPECT_FALSE(node.replica.begin_read_barrier());
 }
 
 }  // namespace

@@ -8,51 +8,53 @@
 namespace qdrantd::replication {
 namespace {
 
-void remove_copy(ReplicaRecord& copy, std::uint32_t lease_ms) {
-    if (copy.in_sync) copy.lease_ms = lease_ms;
-    copy.in_sync = false;
-    copy.incarnation.value += 1;
-    copy.state = ReplicaState::kDead;
+void remove_replica(ReplicaRecord& replica, std::uint32_t lease_ms) {
+    if (replica.in_sync) replica.lease_ms = lease_ms;
+    replica.in_sync = false;
+    replica.incarnation.value += 1;
+    replica.state = ReplicaState::kDead;
 }
 
 bool admit(ReplicaSet& set, const SetChange& change) {
-    auto* copy = set.find(change.peer);
-    if (copy == nullptr || copy->in_sync || copy->incarnation != change.incarnation ||
-        copy->state != ReplicaState::kCatchingUp)
+    auto* replica = set.find(change.peer);
+    if (replica == nullptr || replica->in_sync || replica->incarnation != change.incarnation ||
+        replica->state != ReplicaState::kCatchingUp)
         return false;
-    copy->in_sync = true;
-    copy->lease_ms = 0;
+    replica->in_sync = true;
+    replica->lease_ms = 0;
     return true;
 }
 
 bool remove(ReplicaSet& set, const SetChange& change) {
-    auto* copy = set.find(change.peer);
-    const bool doubts = change.start != ProcessStart{};
-    if (copy == nullptr || (copy->in_sync && set.in_sync_count() == 1)) return false;
-    // A primary is replaced by a promotion, except by its own doubt: it does not reign then.
-    if (set.primary == change.peer && copy->in_sync && !doubts) return false;
-    if (!copy->in_sync && !doubts) return false;
-    if (copy->in_sync) {
-        remove_copy(*copy, change.lease_ms);
-        if (change.state == ReplicaState::kListener) copy->state = ReplicaState::kListener;
+    auto* replica = set.find(change.peer);
+    const bool fenced = change.start != ProcessStart{};
+    if (replica == nullptr || (replica->in_sync && set.in_sync_count() == 1)) return false;
+    // Only a promotion replaces a primary, unless it is fenced and therefore not acting as primary.
+    if (set.primary == change.peer && replica->in_sync && !fenced) return false;
+    if (!replica->in_sync && !fenced) return false;
+    if (replica->in_sync) {
+        remove_replica(*replica, change.lease_ms);
+        if (change.state == ReplicaState::kListener) replica->state = ReplicaState::kListener;
     } else {
-        copy->incarnation.value += 1;
+        replica->incarnation.value += 1;
     }
-    if (doubts) copy->unfenced_start = change.start;
+    if (fenced) replica->unfenced_start = change.start;
     return true;
 }
 
 bool promote(ReplicaSet& set, const SetChange& change) {
-    auto* copy = set.find(change.peer);
-    const bool member = copy != nullptr && (copy->in_sync || mutant(Mutant::kPromoteLongestLog));
+    auto* replica = set.find(change.peer);
+    const bool member =
+        replica != nullptr && (replica->in_sync || mutant(Mutant::kPromoteLongestLog));
     if (!member || change.removed == change.peer) return false;
     if (auto* old = set.find(change.removed); old != nullptr && old->in_sync)
-        remove_copy(*old, change.lease_ms);
-    copy->in_sync = true;
-    copy->state = ReplicaState::kActive;
-    // A line of another cluster may go on, and must not come to the same number.
-    constexpr std::uint64_t kFar = std::uint64_t{1} << 31U;
-    set.epoch.value = change.epoch_floor > set.epoch ? change.epoch_floor.value + kFar : set.epoch.value + 1;
+        remove_replica(*old, change.lease_ms);
+    replica->in_sync = true;
+    replica->state = ReplicaState::kActive;
+    // A cluster that split off may keep issuing epochs, so leave a gap that it will not reach.
+    constexpr std::uint64_t kEpochGap = std::uint64_t{1} << 31U;
+    set.epoch.value =
+        change.epoch_floor > set.epoch ? change.epoch_floor.value + kEpochGap : set.epoch.value + 1;
     set.primary = change.peer;
     set.primary_start = change.start;
     return true;
@@ -62,12 +64,12 @@ bool force_promote(ReplicaSet& set, const SetChange& change) {
     auto* chosen = set.find(change.peer);
     if (chosen == nullptr || chosen->state == ReplicaState::kDropped) return false;
     const bool adopts = change.epoch_floor != Epoch(0);
-    // Another line went on without it: what it took alone is merged into that one.
+    // The shard continued without this replica, so its degraded writes must be merged instead.
     if (adopts && !chosen->in_sync && !mutant(Mutant::kOutsiderAdopted)) return false;
-    for (auto& copy : set.replicas) {
-        if (copy.peer == change.peer || copy.state == ReplicaState::kDropped) continue;
+    for (auto& replica : set.replicas) {
+        if (replica.peer == change.peer || replica.state == ReplicaState::kDropped) continue;
         if (adopts && mutant(Mutant::kAdoptionKeepsOthers)) continue;
-        remove_copy(copy, change.lease_ms);
+        remove_replica(replica, change.lease_ms);
     }
     chosen->incarnation.value += 1;
     chosen->in_sync = true;
@@ -82,36 +84,37 @@ bool force_promote(ReplicaSet& set, const SetChange& change) {
 }
 
 bool set_state(ReplicaSet& set, const SetChange& change) {
-    auto* copy = set.find(change.peer);
+    auto* replica = set.find(change.peer);
     if (change.state == ReplicaState::kActive) {
-        if (copy == nullptr || !copy->in_sync || copy->state == ReplicaState::kActive) return false;
-        copy->state = ReplicaState::kActive;
+        if (replica == nullptr || !replica->in_sync || replica->state == ReplicaState::kActive)
+            return false;
+        replica->state = ReplicaState::kActive;
         return true;
     }
-    if (copy == nullptr) {
+    if (replica == nullptr) {
         if (change.state == ReplicaState::kDropped || change.peer == kNoPeer) return false;
-        ReplicaRecord fresh;
-        fresh.peer = change.peer;
-        fresh.state = change.state;
+        ReplicaRecord added;
+        added.peer = change.peer;
+        added.state = change.state;
         const auto at = std::lower_bound(
             set.replicas.begin(), set.replicas.end(), change.peer,
             [](const ReplicaRecord& record, PeerId peer) { return record.peer < peer; });
-        set.replicas.insert(at, fresh);
+        set.replicas.insert(at, added);
         return true;
     }
-    if (copy->in_sync || copy->state == change.state) return false;
-    // Leaving or entering the list begins another life: answers of the former one are void.
-    if (copy->state == ReplicaState::kDropped || change.state == ReplicaState::kDropped)
-        copy->incarnation.value += 1;
-    copy->state = change.state;
+    if (replica->in_sync || replica->state == change.state) return false;
+    // Dropping or re-adding a replica starts a new incarnation, which voids earlier responses.
+    if (replica->state == ReplicaState::kDropped || change.state == ReplicaState::kDropped)
+        replica->incarnation.value += 1;
+    replica->state = change.state;
     return true;
 }
 
 }  // namespace
 
 const ReplicaRecord* ReplicaSet::find(PeerId peer) const {
-    for (const auto& copy : replicas) {
-        if (copy.peer == peer) return &copy;
+    for (const auto& replica : replicas) {
+        if (replica.peer == peer) return &replica;
     }
     return nullptr;
 }
@@ -121,22 +124,24 @@ ReplicaRecord* ReplicaSet::find(PeerId peer) {
 }
 
 bool ReplicaSet::in_sync(PeerId peer) const {
-    const auto* copy = find(peer);
-    return copy != nullptr && copy->in_sync;
+    const auto* replica = find(peer);
+    return replica != nullptr && replica->in_sync;
 }
 
 std::size_t ReplicaSet::in_sync_count() const {
-    return static_cast<std::size_t>(std::count_if(
-        replicas.begin(), replicas.end(), [](const ReplicaRecord& copy) { return copy.in_sync; }));
+    return static_cast<std::size_t>(
+        std::count_if(replicas.begin(), replicas.end(),
+                      [](const ReplicaRecord& replica) { return replica.in_sync; }));
 }
 
 std::vector<PeerId> removed_by(const ReplicaSet& set, const SetChange& change) {
     std::vector<PeerId> peers;
-    for (const auto& copy : set.replicas) {
-        const bool named = (change.kind == ChangeKind::kRemove && copy.peer == change.peer) ||
-                           (change.kind == ChangeKind::kPromote && copy.peer == change.removed) ||
-                           (change.kind == ChangeKind::kForcePromote && copy.peer != change.peer);
-        if (named && copy.in_sync) peers.push_back(copy.peer);
+    for (const auto& replica : set.replicas) {
+        const bool named =
+            (change.kind == ChangeKind::kRemove && replica.peer == change.peer) ||
+            (change.kind == ChangeKind::kPromote && replica.peer == change.removed) ||
+            (change.kind == ChangeKind::kForcePromote && replica.peer != change.peer);
+        if (named && replica.in_sync) peers.push_back(replica.peer);
     }
     return peers;
 }
@@ -144,26 +149,26 @@ std::vector<PeerId> removed_by(const ReplicaSet& set, const SetChange& change) {
 bool apply(ReplicaSet& set, const SetChange& change) {
     if (change.epoch != set.epoch && !mutant(Mutant::kEpochIgnored)) return false;
     if (change.version != set.version && !mutant(Mutant::kVersionIgnored)) return false;
-    bool done = false;
+    bool changed = false;
     switch (change.kind) {
         case ChangeKind::kAdmit:
-            done = admit(set, change);
+            changed = admit(set, change);
             break;
         case ChangeKind::kRemove:
-            done = remove(set, change);
+            changed = remove(set, change);
             break;
         case ChangeKind::kPromote:
-            done = promote(set, change);
+            changed = promote(set, change);
             break;
         case ChangeKind::kForcePromote:
-            done = force_promote(set, change);
+            changed = force_promote(set, change);
             break;
         case ChangeKind::kSetState:
-            done = set_state(set, change);
+            changed = set_state(set, change);
             break;
     }
-    if (done) set.version.value += 1;
-    return done;
+    if (changed) set.version.value += 1;
+    return changed;
 }
 
 }  // namespace qdrantd::replication

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Two independent 64-bit chains over the words of a state, for the explicit-state model: 128 bits,
-// so that two states of some millions are not mistaken for one. Thread safety: none.
+// Hashes a state for the model checker. Two independent 64-bit chains give 128 bits, so that
+// collisions among millions of states are negligible.
+// Thread safety: none.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +24,8 @@ class StateHash {
     [[nodiscard]] std::uint64_t high() const { return high_; }
 
   private:
-    static std::uint64_t mix(std::uint64_t x, std::uint64_t by) {
-        x = (x ^ (x >> 30)) * by;
+    static std::uint64_t mix(std::uint64_t x, std::uint64_t multiplier) {
+        x = (x ^ (x >> 30)) * multiplier;
         return (x ^ (x >> 27)) + 0x9E3779B97F4A7C15ULL;
     }
     std::uint64_t low_ = 1;

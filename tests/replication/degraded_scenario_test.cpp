@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies that take writes without a majority, in the cases that are known: each story runs through
-// the simulated world (tests/sim/stand_in_world.hpp) without faults but its own. World::settle()
-// itself checks that every acknowledged write is there, that only a copy that stood in is filled
-// anew, and that all become equal members. A turn is 50 ms.
+// Known scenarios of writes without quorum. Each runs in the simulated world
+// (tests/sim/degraded_world.hpp) with only its own faults. World::settle() checks that every
+// acknowledged write survives, that only a former degraded primary is rebuilt, and that all
+// replicas converge. A turn is 50 ms.
 #include <gtest/gtest.h>
 
 #include "replication/mutant.hpp"
-#include "tests/sim/replication_disk.hpp"
 #include "tests/sim/degraded_world.hpp"
+#include "tests/sim/replication_disk.hpp"
 
 namespace qdrantd::replication::sim::degraded {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t kSecond = 20;
 constexpr std::uint64_t kUntilHealed = 1'000'000;
 
-TEST(StandInStory, OneOfTwoIsLostAndTheOtherOneIsAdopted) {
+TEST(DegradedScenario, OneOfTwoIsLostAndTheOtherOneIsAdopted) {
     auto plan = Plan::calm(2);
     plan.read = 1;
     plan.reads_miss_nothing = true;
@@ -38,12 +38,12 @@ TEST(StandInStory, OneOfTwoIsLostAndTheOtherOneIsAdopted) {
     EXPECT_EQ(world.set().forced_promotions, 0U);
 }
 
-TEST(StandInStory, BothOfTwoWriteAndTheLaterWriteToAPointWins) {
+TEST(DegradedScenario, BothOfTwoWriteAndTheLaterWriteToAPointWins) {
     for (const double clock_skew_s : {0.0, 3600.0}) {
         auto plan = Plan::calm(2);
         plan.clock_skew_s = clock_skew_s;
         World world(plan, 2);
-        // They hear each other's time before the link fails.
+        // The peers exchange their times before the link fails.
         world.run_turns(5 * kSecond);
         world.partition_peers({1}, kUntilHealed);
         world.run_turns(11 * kSecond);
@@ -65,7 +65,7 @@ TEST(StandInStory, BothOfTwoWriteAndTheLaterWriteToAPointWins) {
     }
 }
 
-TEST(StandInStory, TheMajorityReturnsWithoutTheSurvivorAndWritesToo) {
+TEST(DegradedScenario, TheMajorityReturnsWithoutTheSurvivorAndWritesToo) {
     World world(Plan::calm(3), 3);
     world.run_turns(2 * kSecond);
     world.kill_peer(1, 10 * kSecond);
@@ -76,16 +76,16 @@ TEST(StandInStory, TheMajorityReturnsWithoutTheSurvivorAndWritesToo) {
     EXPECT_TRUE(world.acknowledged(degraded));
     world.kill_peer(2, 30 * kSecond);
     world.run_turns(10 * kSecond);
-    const auto without = world.write(1, " sb sc");
+    const auto majority_write = world.write(1, " sb sc");
     world.run_turns(10 * kSecond);
-    EXPECT_TRUE(world.acknowledged(without));
+    EXPECT_TRUE(world.acknowledged(majority_write));
     world.settle();
     EXPECT_EQ(world.holds(3, 'a'), degraded);
-    EXPECT_EQ(world.holds(3, 'b'), without);
-    EXPECT_EQ(world.holds(2, 'c'), without);
+    EXPECT_EQ(world.holds(3, 'b'), majority_write);
+    EXPECT_EQ(world.holds(2, 'c'), majority_write);
 }
 
-TEST(StandInStory, TheSurvivorRestartsWhileItIsAlone) {
+TEST(DegradedScenario, SurvivorRestartsInDegradedMode) {
     World world(Plan::calm(2), 4);
     world.run_turns(2 * kSecond);
     world.kill_peer(1, kUntilHealed);
@@ -103,7 +103,7 @@ TEST(StandInStory, TheSurvivorRestartsWhileItIsAlone) {
     EXPECT_EQ(world.resync_count(), 0U);
 }
 
-TEST(StandInStory, AnyPeerIsKilledAtAnyStepOfAnAdoptionOrAMerge) {
+TEST(DegradedScenario, AnyPeerIsKilledAtAnyStepOfAnAdoptionOrAMerge) {
     for (std::uint64_t step = 0; step < 8 * kSecond; step += 5) {
         for (const auto victim : {1UL, 2UL}) {
             for (const bool both_wrote : {false, true}) {
@@ -123,7 +123,7 @@ TEST(StandInStory, AnyPeerIsKilledAtAnyStepOfAnAdoptionOrAMerge) {
     }
 }
 
-TEST(StandInStory, ThePrimaryChangesDuringAMerge) {
+TEST(DegradedScenario, ThePrimaryChangesDuringAMerge) {
     for (std::uint64_t step = 0; step < 4 * kSecond; step += 5) {
         World world(Plan::calm(3), 6 + step);
         world.run_turns(2 * kSecond);
@@ -140,7 +140,7 @@ TEST(StandInStory, ThePrimaryChangesDuringAMerge) {
     }
 }
 
-TEST(StandInStory, ThreeBranchesBecomeOneInAnyOrder) {
+TEST(DegradedScenario, ThreeDivergentLogsMergeInAnyOrder) {
     for (const auto last : {1UL, 2UL, 3UL}) {
         World world(Plan::calm(3), 7);
         world.run_turns(2 * kSecond);
@@ -161,7 +161,7 @@ TEST(StandInStory, ThreeBranchesBecomeOneInAnyOrder) {
     }
 }
 
-TEST(StandInStory, APointIsRemovedOnOneSideAndChangedOnTheOther) {
+TEST(DegradedScenario, APointIsRemovedOnOneSideAndChangedOnTheOther) {
     World world(Plan::calm(2), 8);
     world.run_turns(2 * kSecond);
     world.write(1, " sa sb");
@@ -175,13 +175,13 @@ TEST(StandInStory, APointIsRemovedOnOneSideAndChangedOnTheOther) {
     world.write(1, " cb");
     world.run_turns(kSecond);
     world.settle();
-    // Removed later; and a change of what is not there is dropped, or overrules the removal where
-    // its own side's log is the one that goes on.
+    // Point a was deleted last. The update of point b is dropped, or it wins over the deletion if
+    // its side's log is adopted.
     EXPECT_EQ(world.holds(1, 'a'), 0U);
     EXPECT_EQ(world.holds(1, 'b'), world.holds(2, 'b'));
 }
 
-TEST(StandInStory, AnOperationIsRepeatedOnTheOtherSide) {
+TEST(DegradedScenario, AnOperationIsRepeatedOnTheOtherSide) {
     World world(Plan::calm(2), 9);
     world.run_turns(2 * kSecond);
     world.partition_peers({1}, kUntilHealed);
@@ -195,10 +195,10 @@ TEST(StandInStory, AnOperationIsRepeatedOnTheOtherSide) {
     EXPECT_EQ(world.holds(2, 'a'), once);
 }
 
-/// Two of three peers return, a leader hears that nobody stands in, and the link to the third one
-/// fails some turns after their return, for less time than that one is to wait. True where reads
-/// elsewhere missed what it took.
-bool reads_miss_what_was_taken(std::uint64_t seed, std::uint64_t moment) {
+/// Two of three peers return, and the new leader learns that no replica is degraded. `moment` turns
+/// after their return, the third peer is partitioned for less time than it must wait before going
+/// degraded. Returns true if reads elsewhere missed a write that it accepted.
+bool reads_miss_degraded_write(std::uint64_t seed, std::uint64_t moment) {
     auto plan = Plan::calm(3);
     plan.read = 3;
     plan.reads_miss_nothing = true;
@@ -218,29 +218,29 @@ bool reads_miss_what_was_taken(std::uint64_t seed, std::uint64_t moment) {
     return false;
 }
 
-TEST(StandInStory, WhoToldALeaderThatItDoesNotStandInWaitsBeforeItDoes) {
-    // By then it has told so, and has no lease yet.
+TEST(DegradedScenario, ReplicaWaitsAfterReportBeforeGoingDegraded) {
+    // By this turn, the peer has reported but has no lease yet.
     constexpr std::uint64_t kMoment = 3;
     for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-        EXPECT_FALSE(reads_miss_what_was_taken(seed, kMoment)) << seed;
+        EXPECT_FALSE(reads_miss_degraded_write(seed, kMoment)) << seed;
         active_mutant = Mutant::kDegradedRightAfterReport;
-        EXPECT_TRUE(reads_miss_what_was_taken(seed, kMoment)) << "the planted bug is not told";
+        EXPECT_TRUE(reads_miss_degraded_write(seed, kMoment)) << "the mutant was not detected";
         active_mutant = Mutant::kNone;
     }
 }
 
-TEST(StandInStory, WithTwoCopiesOnThreePeersOneAloneRefuses) {
+TEST(DegradedScenario, IsolatedReplicaRejectsWritesWithTwoReplicasOnThreePeers) {
     auto plan = Plan::calm(3);
     plan.replicas = 2;
     World world(plan, 10);
     world.run_turns(2 * kSecond);
     world.partition_peers({2}, kUntilHealed);
     world.run_turns(15 * kSecond);
-    const auto refused = world.write(2, " sa");
+    const auto rejected = world.write(2, " sa");
     world.run_turns(5 * kSecond);
-    EXPECT_FALSE(world.acknowledged(refused));
+    EXPECT_FALSE(world.acknowledged(rejected));
     EXPECT_FALSE(world.set().in_sync(PeerId(2)));
 }
 
 }  // namespace
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

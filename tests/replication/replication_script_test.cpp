@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs tests/replication/scripts/*.txt: once as the product works, and once for each planted bug
-// that a line "# planted bug: name" names, with which the output must be another one.
+// Runs tests/replication/scripts/*.txt: once with the product's behaviour, and once for each mutant
+// named in a line "# mutant: name", which must change the output.
 #include "tests/raft/script_check.hpp"
 #include "tests/replication/script_replicas.hpp"
 #include "tests/sim/replication_mutant_names.hpp"
@@ -16,19 +16,19 @@ std::string path_of(const std::string& name) {
 
 class ReplicationScript : public testing::TestWithParam<std::string> {};
 
-TEST_P(ReplicationScript, OutputIsAsWritten) {
+TEST_P(ReplicationScript, MatchesExpectedOutput) {
     raft::check_script<ScriptReplicas>(path_of(GetParam()));
 }
 
-TEST_P(ReplicationScript, TellsThePlantedBug) {
+TEST_P(ReplicationScript, DetectsItsMutants) {
     auto script = Script::load(path_of(GetParam()));
     ASSERT_TRUE(script.ok()) << script.error().message;
-    const std::string mark = "# planted bug: ";
-    std::size_t planted = 0;
+    const std::string prefix = "# mutant: ";
+    std::size_t mutants = 0;
     for (const auto& comment : script->blocks.at(0).comments) {
-        if (comment.rfind(mark, 0) != 0) continue;
-        ++planted;
-        active_mutant = sim::mutant_by_name(comment.substr(mark.size()));
+        if (comment.rfind(prefix, 0) != 0) continue;
+        ++mutants;
+        active_mutant = sim::mutant_by_name(comment.substr(prefix.size()));
         ASSERT_NE(active_mutant, Mutant::kNone) << comment;
         bool differs = false;
         ScriptReplicas replicas;
@@ -37,9 +37,9 @@ TEST_P(ReplicationScript, TellsThePlantedBug) {
             if (differs) break;
         }
         active_mutant = Mutant::kNone;
-        EXPECT_TRUE(differs) << GetParam() << " does not notice " << comment;
+        EXPECT_TRUE(differs) << GetParam() << " does not detect " << comment;
     }
-    EXPECT_GE(planted, 1U) << "a script names the planted bug that it tells";
+    EXPECT_GE(mutants, 1U) << "every script must name a mutant that it detects";
 }
 
 TEST(ReplicationScripts, ThereIsOneForEachCase) {

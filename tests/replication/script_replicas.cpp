@@ -25,7 +25,7 @@ std::uint64_t to_number(const std::string& text) {
     return std::strtoull(text.c_str(), nullptr, 10);
 }
 
-bool lists(const Message& message, const std::string& name, const std::string& value) {
+bool matches_filter(const Message& message, const std::string& name, const std::string& value) {
     if (name == "from") return message.from == PeerId(to_number(value));
     if (name == "to") return message.to == PeerId(to_number(value));
     if (name == "kind") return describe(message.kind) == value;
@@ -40,9 +40,9 @@ std::uint64_t ScriptReplicas::Arguments::number(std::size_t at) const {
 }
 
 std::uint64_t ScriptReplicas::Arguments::named_number(const std::string& name,
-                                                    std::uint64_t otherwise) const {
+                                                      std::uint64_t fallback) const {
     const auto at = named.find(name);
-    return at == named.end() ? otherwise : to_number(at->second);
+    return at == named.end() ? fallback : to_number(at->second);
 }
 
 ScriptReplicas::Arguments ScriptReplicas::parse(const std::string& line) {
@@ -65,8 +65,8 @@ std::string ScriptReplicas::run(const std::string& line) {
     const auto command = arguments.words.at(0);
     arguments.words.erase(arguments.words.begin());
     try {
-        if (!setup(command, arguments) && !make_request(command, arguments) && !move(command, arguments) &&
-            !show(command, arguments))
+        if (!setup(command, arguments) && !dispatch_request(command, arguments) &&
+            !move(command, arguments) && !show(command, arguments))
             return "unknown command\n";
         pump_all();
     } catch (const sim::Violation& violation) {
@@ -83,59 +83,59 @@ void ScriptReplicas::add_replicas(const Arguments& arguments) {
                              ? split(arguments.named.at("members"), ',')
                              : arguments.words;
     for (const auto& word : arguments.words) {
-        ReplicaRecord copy;
-        copy.peer = PeerId(to_number(word));
-        copy.in_sync = std::find(members.begin(), members.end(), word) != members.end();
-        copy.state = copy.in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
-        set.replicas.push_back(copy);
-        replicas_[copy.peer.value];
+        ReplicaRecord record;
+        record.peer = PeerId(to_number(word));
+        record.in_sync = std::find(members.begin(), members.end(), word) != members.end();
+        record.state = record.in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(record);
+        replicas_[record.peer.value];
     }
     set.primary = set.replicas.front().peer;
     set.primary_start = ProcessStart(set.primary.value * 10 + 1);
     set.write_consistency_factor = static_cast<std::uint32_t>(arguments.named_number("factor", 1));
     message_entries_ = arguments.named_number("entries", message_entries_);
     sets_.push_back(set);
-    for (auto& [id, copy] : replicas_)
+    for (auto& [id, node] : replicas_)
         start(id, false);
 }
 
 void ScriptReplicas::start(std::uint64_t id, bool may_have_lost_entries) {
-    auto& copy = replicas_.at(id);
+    auto& node = replicas_.at(id);
     Config config;
     config.self = PeerId(id);
-    config.start = ProcessStart(id * 10 + ++copy.starts);
+    config.start = ProcessStart(id * 10 + ++node.starts);
     config.message_entries_max = message_entries_;
     config.eager = true;
     StartState state;
-    state.hard_state = copy.disk.hard;
-    state.log_first = copy.disk.first;
-    state.log_last = copy.disk.last();
-    state.history = copy.disk.history.starts();
-    state.applied = copy.disk.applied;
-    state.set = sets_.at(copy.index);
+    state.hard_state = node.disk.hard;
+    state.log_first = node.disk.first;
+    state.log_last = node.disk.last();
+    state.history = node.disk.history.starts();
+    state.applied = node.disk.applied;
+    state.set = sets_.at(node.index);
     state.may_have_lost_entries = may_have_lost_entries;
-    copy.replica.emplace(config, state);
-    copy.write.reset();
+    node.replica.emplace(config, state);
+    node.write.reset();
 }
 
 bool ScriptReplicas::setup(const std::string& command, const Arguments& arguments) {
-    if (command == "copies") {
+    if (command == "replicas") {
         add_replicas(arguments);
     } else if (command == "log-level") {
         quiet_ = arguments.words.at(0) == "quiet";
     } else if (command == "crash") {
-        auto& copy = replicas_.at(arguments.number(0));
-        copy.replica.reset();
-        copy.write.reset();
-        // What the machine had not synced is gone.
+        auto& node = replicas_.at(arguments.number(0));
+        node.replica.reset();
+        node.write.reset();
+        // Drop the entries that the machine had not synced.
         if (arguments.named.contains("keep")) {
             Write cut;
             cut.truncate_after = OpSeq(arguments.named_number("keep", 0));
-            copy.disk.write(cut);
+            node.disk.write(cut);
         }
     } else if (command == "start") {
         start(arguments.number(0),
-              arguments.words.size() > 1 && arguments.words.at(1) == "doubtful");
+              arguments.words.size() > 1 && arguments.words.at(1) == "unclean");
     } else if (command == "slow-disk" || command == "fast-disk") {
         replicas_.at(arguments.number(0)).slow = command == "slow-disk";
     } else if (command == "full-disk" || command == "free-disk") {
@@ -156,20 +156,22 @@ void ScriptReplicas::change(const Arguments& arguments) {
         {"force-promote", ChangeKind::kForcePromote},
         {"set-state", ChangeKind::kSetState}};
     const auto& newest = sets_.back();
-    SetChange made;
-    made.kind = kinds.at(arguments.words.at(0));
-    made.peer = PeerId(arguments.number(1));
-    made.epoch = Epoch(arguments.named_number("epoch", newest.epoch.value));
-    made.version = SetVersion(arguments.named_number("version", newest.version.value));
-    if (const auto* copy = newest.find(made.peer)) made.incarnation = copy->incarnation;
-    if (made.kind == ChangeKind::kPromote || made.kind == ChangeKind::kForcePromote)
-        made.start = ProcessStart(made.peer.value * 10 + replicas_.at(made.peer.value).starts);
-    made.removed = PeerId(arguments.named_number("removed", 0));
-    made.lease_ms = static_cast<std::uint32_t>(arguments.named_number("lease", 0));
+    SetChange set_change;
+    set_change.kind = kinds.at(arguments.words.at(0));
+    set_change.peer = PeerId(arguments.number(1));
+    set_change.epoch = Epoch(arguments.named_number("epoch", newest.epoch.value));
+    set_change.version = SetVersion(arguments.named_number("version", newest.version.value));
+    if (const auto* record = newest.find(set_change.peer))
+        set_change.incarnation = record->incarnation;
+    if (set_change.kind == ChangeKind::kPromote || set_change.kind == ChangeKind::kForcePromote)
+        set_change.start =
+            ProcessStart(set_change.peer.value * 10 + replicas_.at(set_change.peer.value).starts);
+    set_change.removed = PeerId(arguments.named_number("removed", 0));
+    set_change.lease_ms = static_cast<std::uint32_t>(arguments.named_number("lease", 0));
     if (arguments.named.contains("state"))
-        made.state =
+        set_change.state =
             arguments.named.at("state") == "dead" ? ReplicaState::kDead : ReplicaState::kCatchingUp;
-    commit(made);
+    commit(set_change);
 }
 
 void ScriptReplicas::commit(const SetChange& change) {
@@ -179,7 +181,7 @@ void ScriptReplicas::commit(const SetChange& change) {
     sets_.push_back(set);
 }
 
-bool ScriptReplicas::make_request(const std::string& command, const Arguments& arguments) {
+bool ScriptReplicas::dispatch_request(const std::string& command, const Arguments& arguments) {
     if (command == "change") {
         change(arguments);
     } else if (command == "commit-proposal") {
@@ -191,60 +193,60 @@ bool ScriptReplicas::make_request(const std::string& command, const Arguments& a
         propose(arguments);
     } else if (command == "read") {
         read(arguments);
-    } else if (command == "hand-over") {
-        const auto status =
-            replicas_.at(arguments.number(0)).replica->transfer_leadership(PeerId(arguments.number(1)));
+    } else if (command == "transfer-leadership") {
+        const auto status = replicas_.at(arguments.number(0))
+                                .replica->transfer_leadership(PeerId(arguments.number(1)));
         if (!status.ok()) print(describe(status.error()));
-    } else if (command == "take-state") {
-        take_state(arguments);
-    } else if (command == "install-state") {
-        install_state(arguments.number(0));
+    } else if (command == "take-snapshot") {
+        take_snapshot(arguments);
+    } else if (command == "install-snapshot") {
+        install_snapshot(arguments.number(0));
     } else {
         return lease(command, arguments);
     }
     return true;
 }
 
-void ScriptReplicas::take_state(const Arguments& arguments) {
+void ScriptReplicas::take_snapshot(const Arguments& arguments) {
     auto& source = replicas_.at(arguments.number(0));
     auto& target = replicas_.at(arguments.number(1));
     target.source = arguments.number(0);
-    target.mark = source.replica->pin(PeerId(arguments.number(1)));
+    target.position = source.replica->pin(PeerId(arguments.number(1)));
     target.state = source.disk.content;
     target.ids = source.disk.ids;
-    print(target.mark ? "state at " + describe(target.mark->at) : "no state");
+    print(target.position ? "snapshot at " + describe(target.position->at) : "no snapshot");
 }
 
-void ScriptReplicas::install_state(std::uint64_t id) {
+void ScriptReplicas::install_snapshot(std::uint64_t id) {
     auto& target = replicas_.at(id);
-    // The planted bug: records read earlier are taken for the state at the end of the stream.
+    // This mutant takes records that were read earlier for the state at the end of the stream.
     if (mutant(Mutant::kStateFromEnd))
-        target.mark = replicas_.at(target.source).replica->pin(PeerId(id));
-    const auto status = target.replica->begin_install(target.mark.value());
+        target.position = replicas_.at(target.source).replica->pin(PeerId(id));
+    const auto status = target.replica->begin_install(target.position.value());
     if (!status.ok()) {
         print(describe(status.error()));
         return;
     }
-    target.disk.install(*target.mark, target.state, target.ids);
+    target.disk.install(*target.position, target.state, target.ids);
     target.replica->end_install(true);
 }
 
 bool ScriptReplicas::lease(const std::string& command, const Arguments& arguments) {
-    if (command != "ask-lease" && command != "grant-lease" && command != "lease") return false;
-    auto& copy = replicas_.at(arguments.number(0));
+    if (command != "request-lease" && command != "grant-lease" && command != "lease") return false;
+    auto& node = replicas_.at(arguments.number(0));
     const auto now = TimePoint(std::chrono::milliseconds(arguments.named_number("at", 0) + 10'000));
-    if (command == "ask-lease") {
-        copy.asked = copy.lease.make_request(PeerId(arguments.number(0)), now, copy.index);
+    if (command == "request-lease") {
+        node.lease_request = node.lease.make_request(PeerId(arguments.number(0)), now, node.index);
     } else if (command == "grant-lease") {
-        copy.lease.on_grant({copy.asked.number, arguments.named_number("commit", 0)}, now);
+        node.lease.on_grant({node.lease_request.number, arguments.named_number("commit", 0)}, now);
     } else {
-        print(copy.lease.valid(now, copy.index) ? "valid" : "not valid");
+        print(node.lease.valid(now, node.index) ? "valid" : "not valid");
     }
     return true;
 }
 
 void ScriptReplicas::propose(const Arguments& arguments) {
-    auto& copy = replicas_.at(arguments.number(0));
+    auto& node = replicas_.at(arguments.number(0));
     Operation operation;
     operation.ticket = arguments.number(1);
     operation.id = {9, arguments.named_number("id", operation.ticket)};
@@ -255,31 +257,32 @@ void ScriptReplicas::propose(const Arguments& arguments) {
     } else {
         operation.mutation = mutation;
     }
-    if (const auto existing_seq = copy.disk.ids.find(operation.id); existing_seq != copy.disk.ids.end())
-        operation.existing_seq = existing_seq->second;
-    const auto status = copy.replica->propose(operation);
+    if (const auto existing = node.disk.ids.find(operation.id); existing != node.disk.ids.end())
+        operation.existing_seq = existing->second;
+    const auto status = node.replica->propose(operation);
     if (!status.ok()) print(describe(status.error()));
 }
 
 void ScriptReplicas::read(const Arguments& arguments) {
-    auto& copy = replicas_.at(arguments.number(0));
-    const auto note = copy.replica->begin_read_barrier();
-    if (!note) {
-        print("not in the set");
+    auto& node = replicas_.at(arguments.number(0));
+    const auto barrier = node.replica->begin_read_barrier();
+    if (!barrier) {
+        print("not in sync");
         return;
     }
-    print(fmt::format("noted {}", note->barrier_seq.value));
-    const auto status = copy.replica->await_read(arguments.number(1), *note);
+    print(fmt::format("barrier {}", barrier->barrier_seq.value));
+    const auto status = node.replica->await_read(arguments.number(1), *barrier);
     if (!status.ok()) print(describe(status.error()));
 }
 
 void ScriptReplicas::apply_set(std::uint64_t id, std::size_t through) {
-    auto& copy = replicas_.at(id);
-    while (copy.index < through) {
-        ++copy.index;
-        if (!copy.replica) continue;
-        copy.replica->on_replica_set_changed(sets_.at(copy.index));
-        for (auto& message : release_messages(sets_.at(copy.index - 1), sets_.at(copy.index), PeerId(id))) {
+    auto& node = replicas_.at(id);
+    while (node.index < through) {
+        ++node.index;
+        if (!node.replica) continue;
+        node.replica->on_replica_set_changed(sets_.at(node.index));
+        for (auto& message :
+             release_messages(sets_.at(node.index - 1), sets_.at(node.index), PeerId(id))) {
             if (!quiet_) print("  " + describe(message));
             in_flight_.push_back(std::move(message));
         }
@@ -288,81 +291,81 @@ void ScriptReplicas::apply_set(std::uint64_t id, std::size_t through) {
 }
 
 void ScriptReplicas::finish_write(std::uint64_t id) {
-    auto& copy = replicas_.at(id);
-    if (!copy.write) return;
-    const auto write = *std::exchange(copy.write, std::nullopt);
-    if (copy.full) {
-        copy.replica->on_write_failed();
+    auto& node = replicas_.at(id);
+    if (!node.write) return;
+    const auto write = *std::exchange(node.write, std::nullopt);
+    if (node.full) {
+        node.replica->on_write_failed();
     } else {
-        copy.disk.write(write);
-        if (write.apply_with_write) copy.disk.apply_through(write.entries.back().position.seq);
-        copy.replica->written();
+        node.disk.write(write);
+        if (write.apply_with_write) node.disk.apply_through(write.entries.back().position.seq);
+        node.replica->written();
     }
     pump(id);
 }
 
 void ScriptReplicas::pump(std::uint64_t id) {
-    auto& copy = replicas_.at(id);
-    while (copy.replica && copy.replica->has_ready()) {
-        auto ready = copy.replica->ready();
+    auto& node = replicas_.at(id);
+    while (node.replica && node.replica->has_ready()) {
+        auto ready = node.replica->ready();
         for (auto& message : ready.messages) {
             for (auto seq = next(message.previous.seq); seq <= message.fill_through;
                  seq = next(seq))
-                message.entries.push_back(copy.disk.at(seq));
+                message.entries.push_back(node.disk.at(seq));
             message.fill_through = OpSeq(0);
             if (!quiet_) print("  " + describe(message));
             in_flight_.push_back(message);
         }
-        const auto tell = [&](const std::string& line) {
+        const auto trace = [&](const std::string& line) {
             if (!quiet_) print(fmt::format("  {} {}", id, line));
         };
         for (const auto& change : ready.proposals) {
-            tell("proposes " + describe(change));
+            trace("proposes " + describe(change));
             proposals_.push_back(change);
         }
-        for (const auto& answer : ready.responses)
-            print(fmt::format("  {} {}", id, describe(answer)));
-        for (const auto& need : ready.transfers)
-            tell(describe(need));
+        for (const auto& response : ready.responses)
+            print(fmt::format("  {} {}", id, describe(response)));
+        for (const auto& resync : ready.transfers)
+            trace(describe(resync));
         if (ready.apply) {
-            tell(describe(*ready.apply));
-            copy.disk.apply_through(ready.apply->last);
-            copy.replica->applied(ready.apply->last);
+            trace(describe(*ready.apply));
+            node.disk.apply_through(ready.apply->last);
+            node.replica->applied(ready.apply->last);
         }
         for (const auto& done : ready.reads)
-            print(fmt::format("  {} {} at {}", id, describe(done), copy.disk.applied.value));
-        if (ready.resolve) copy.replica->resolved(*ready.resolve, mutations_[*ready.resolve]);
+            print(fmt::format("  {} {} at {}", id, describe(done), node.disk.applied.value));
+        if (ready.resolve) node.replica->resolved(*ready.resolve, mutations_[*ready.resolve]);
         if (!ready.write) continue;
-        tell(describe(*ready.write));
-        copy.write = ready.write;
-        if (!copy.slow) finish_write(id);
+        trace(describe(*ready.write));
+        node.write = ready.write;
+        if (!node.slow) finish_write(id);
     }
 }
 
 void ScriptReplicas::pump_all() {
-    for (auto& [id, copy] : replicas_)
+    for (auto& [id, node] : replicas_)
         pump(id);
 }
 
 bool ScriptReplicas::matches(const Message& message, const Arguments& arguments) const {
     for (const auto& [name, value] : arguments.named) {
-        if (!lists(message, name, value)) return false;
+        if (!matches_filter(message, name, value)) return false;
     }
     return true;
 }
 
 bool ScriptReplicas::deliver(const Arguments& arguments) {
-    const auto bag = std::exchange(in_flight_, {});
+    const auto messages = std::exchange(in_flight_, {});
     bool any = false;
-    for (const auto& message : bag) {
+    for (const auto& message : messages) {
         if (!matches(message, arguments)) {
             in_flight_.push_back(message);
             continue;
         }
         any = true;
-        auto& copy = replicas_.at(message.to.value);
-        if (!copy.replica) continue;
-        const auto status = copy.replica->step(message);
+        auto& node = replicas_.at(message.to.value);
+        if (!node.replica) continue;
+        const auto status = node.replica->step(message);
         if (!status.ok()) print(describe(status.error()));
         pump(message.to.value);
     }
@@ -375,13 +378,13 @@ void ScriptReplicas::stabilize(const Arguments& arguments) {
         pump_all();
 }
 
-/// An append that no primary of today would send: entries of the given epochs behind `previous`.
+/// Injects an append that no real primary would send: entries of the given epochs after `previous`.
 void ScriptReplicas::inject(const Arguments& arguments) {
     Message message;
     message.from = PeerId(arguments.named_number("from", 0));
     message.to = PeerId(arguments.number(0));
     message.epoch = Epoch(arguments.named_number("epoch", 1));
-    message.committed = OpSeq(arguments.named_number("confirmed", 0));
+    message.committed = OpSeq(arguments.named_number("committed", 0));
     const auto previous_entry = split(arguments.named.at("previous"), '/');
     message.previous = {Epoch(to_number(previous_entry.at(0))),
                         OpSeq(to_number(previous_entry.at(1)))};
@@ -400,8 +403,8 @@ bool ScriptReplicas::move(const std::string& command, const Arguments& arguments
     } else if (command == "stabilize") {
         stabilize(arguments);
     } else if (command == "drop" || command == "hold") {
-        auto bag = std::exchange(in_flight_, {});
-        for (auto& message : bag) {
+        auto messages = std::exchange(in_flight_, {});
+        for (auto& message : messages) {
             const bool hit = matches(message, arguments);
             if (!hit) in_flight_.push_back(message);
             if (hit && command == "hold") held_.push_back(message);
@@ -412,9 +415,9 @@ bool ScriptReplicas::move(const std::string& command, const Arguments& arguments
         in_flight_.insert(in_flight_.end(), held_.begin(), held_.end());
         if (arguments.words.empty() || arguments.words[0] != "copy") held_.clear();
     } else if (command == "tick") {
-        auto& copy = replicas_.at(arguments.number(0));
+        auto& node = replicas_.at(arguments.number(0));
         for (std::uint64_t i = 0; i < arguments.number(1); ++i) {
-            copy.replica->tick();
+            node.replica->tick();
             pump(arguments.number(0));
         }
     } else if (command == "apply-set") {
@@ -429,8 +432,8 @@ bool ScriptReplicas::move(const std::string& command, const Arguments& arguments
 bool ScriptReplicas::show(const std::string& command, const Arguments& arguments) {
     if (command == "status") {
         for (std::size_t i = 0; i < arguments.words.size(); ++i) {
-            const auto& copy = replicas_.at(arguments.number(i));
-            print(copy.replica ? describe(*copy.replica) : "down");
+            const auto& node = replicas_.at(arguments.number(i));
+            print(node.replica ? describe(*node.replica) : "down");
         }
     } else if (command == "set") {
         print(describe(sets_.back()));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The copies a replication script plays with: disks in memory, messages that move only when told
-// to, and one consensus log that each peer applies when told to. Use: run("command arguments")
-// gives the output of one block; tests/replication/README.md lists the commands. Thread safety:
-// none.
+// The replicas that a replication script drives: in-memory disks, messages that move only on
+// command, and one consensus log that each peer applies on command. run() executes one block and
+// returns its output. tests/replication/README.md lists the commands.
+// Thread safety: none.
 #pragma once
 
 #include <map>
@@ -26,29 +26,29 @@ class ScriptReplicas {
         sim::Disk disk;
         std::optional<Replica> replica;
         std::uint64_t starts = 0;
-        std::size_t index = 0;  // consensus entries applied
-        bool slow = false;      // its disk finishes when told to
+        std::size_t index = 0;  // The number of consensus entries applied.
+        bool slow = false;      // Writes complete only on the `write` command.
         bool full = false;
         std::optional<Write> write;
-        sim::Content state;  // taken for a transfer
-        std::optional<SnapshotPosition> mark;
+        sim::Content state;  // The snapshot taken for a transfer to this node.
+        std::optional<SnapshotPosition> position;
         std::map<OperationId, OpSeq> ids;
         std::uint64_t source = 0;
         LeaseHolder lease;
-        LeaseRequest asked;
+        LeaseRequest lease_request;
     };
     struct Arguments {
         std::vector<std::string> words;
         std::map<std::string, std::string> named;
         [[nodiscard]] std::uint64_t number(std::size_t at) const;
         [[nodiscard]] std::uint64_t named_number(const std::string& name,
-                                                 std::uint64_t otherwise) const;
+                                                 std::uint64_t fallback) const;
     };
     static Arguments parse(const std::string& line);
     void print(const std::string& line) { out_ += line + "\n"; }
 
     bool setup(const std::string& command, const Arguments& arguments);
-    bool make_request(const std::string& command, const Arguments& arguments);
+    bool dispatch_request(const std::string& command, const Arguments& arguments);
     bool move(const std::string& command, const Arguments& arguments);
     bool show(const std::string& command, const Arguments& arguments);
 
@@ -59,8 +59,8 @@ class ScriptReplicas {
     void propose(const Arguments& arguments);
     void read(const Arguments& arguments);
     bool lease(const std::string& command, const Arguments& arguments);
-    void take_state(const Arguments& arguments);
-    void install_state(std::uint64_t id);
+    void take_snapshot(const Arguments& arguments);
+    void install_snapshot(std::uint64_t id);
     void apply_set(std::uint64_t id, std::size_t through);
     void pump(std::uint64_t id);
     void pump_all();
@@ -75,7 +75,7 @@ class ScriptReplicas {
     std::vector<SetChange> proposals_;
     std::vector<Message> in_flight_;
     std::vector<Message> held_;
-    std::map<std::uint64_t, Mutation> mutations_;  // of state-dependent operations, by ticket
+    std::map<std::uint64_t, Mutation> mutations_;  // For state-dependent operations, by ticket.
     std::string out_;
     bool quiet_ = false;
     std::size_t message_entries_ = 1024;

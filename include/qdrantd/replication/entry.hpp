@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the log of a shard's replica holds, and the numbers of the protocol.
-// How to use: values; an effect is opaque bytes, shared so that an entry is copied for nothing.
-// Thread safety: values; effects are immutable. Units: sequence numbers and epochs count from 1, 0
-// means none. Source: docs/replication.md.
+// Entries of a shard replica's log, and the identifiers of the replication protocol (see
+// docs/replication.md).
+// Ownership: values. A mutation is an opaque, immutable, shared buffer, so entries are cheap to
+// copy.
+// Units: sequence numbers and epochs start at 1; 0 means none.
 #pragma once
 
 #include <cstddef>
@@ -15,15 +16,16 @@
 
 namespace qdrantd::replication {
 
-/// Number of a replica's life in the set: a removal ends it, and answers name it.
+/// Numbers a replica's memberships in the replica set. A removal ends an incarnation, and every
+/// response carries the sender's incarnation.
 using Incarnation = StrongId<struct IncarnationTag, std::uint64_t>;
-/// Random number of a process start; 0 names none.
+/// A random number that identifies one run of a process; 0 means none.
 using ProcessStart = StrongId<struct ProcessStartTag, std::uint64_t>;
 /// Counts the changes of a replica set.
 using SetVersion = StrongId<struct SetVersionTag, std::uint64_t>;
 inline constexpr PeerId kNoPeer{};
-/// When a write was logged, in microseconds of the peers' common time; 0: before all others. In one
-/// log they only grow, but for entries that were merged into it, which keep theirs.
+/// The time at which a write was appended, in microseconds of cluster time; 0 precedes all other
+/// times. Times increase along a log, except that merged entries keep their original times.
 using WriteTime = StrongId<struct WriteTimeTag, std::uint64_t>;
 
 using Mutation = std::shared_ptr<const std::string>;
@@ -43,12 +45,13 @@ struct EpochStart {
 
 struct Entry {
     LogPosition position;
-    OperationId id;  // origin 0: the first entry of an epoch, or a part of an operation
-    Mutation mutation;   // null: changes nothing
+    // Origin 0 marks the first entry of an epoch or a non-final part of an operation.
+    OperationId id;
+    Mutation mutation;  // Null for a no-op.
     WriteTime time = {};
 };
 
-/// What an entry weighs in every limit of Config.
+/// The fixed size that each entry adds towards the byte limits in Config.
 inline constexpr std::size_t kEntryOverheadBytes = 48;
 inline std::size_t entry_bytes(const Entry& entry) {
     return (entry.mutation ? entry.mutation->size() : 0) + kEntryOverheadBytes;

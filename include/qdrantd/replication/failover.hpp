@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the controller on the consensus leader does for one shard's set: who is promoted, which
-// silent copies are removed, and which proposals of others are let through. How to use: feed it
-// what peers report; propose what plan_failover() says; pass proposals of replicas through allows_proposal(). Thread
-// safety: pure functions. Errors: none. Invariants: only members of the set are promoted, unless
-// all members doubt; a member that answers and does not doubt remains, unless it leaves. Source:
-// docs/replication.md
-//.
+// Failover decisions for one shard, made by the controller on the consensus leader: which replica
+// to promote, which unresponsive replicas to remove, and which proposals to accept. Collect the
+// peers' reports, propose the result of plan_failover(), and filter the replicas' own proposals
+// through allows_proposal(). See docs/replication.md.
+// Thread safety: pure functions.
+// Invariants: only in-sync replicas are promoted, and a fenced one only if all are fenced. A
+// responsive replica that is not fenced stays in the set unless its peer is shutting down.
 #pragma once
 
 #include <cstdint>
@@ -18,11 +18,13 @@ namespace qdrantd::replication {
 
 struct PeerView {
     ReplicaReport report;
-    std::uint32_t unresponsive_ms = 0;  // since it was last heard, by the leader's clock
-    bool connection_refused = false;         // its port refuses connections: the process is gone
-    bool reported = false;        // since this leader was elected
-    bool shutting_down = false;          // its process is about to end, as it says
-    /// So long the process is heard and tells nothing of its copy: the shard could not be opened.
+    std::uint32_t unresponsive_ms = 0;  // Time since the last contact, by the leader's clock.
+    // The peer's port refuses connections, so its process has exited.
+    bool connection_refused = false;
+    bool reported = false;       // The peer has reported since this leader was elected.
+    bool shutting_down = false;  // The peer has announced a graceful shutdown.
+    /// How long the peer has been responsive without reporting this replica, which means that it
+    /// could not open the shard.
     std::uint32_t absent_ms = 0;
 };
 using PeerViews = std::map<PeerId, PeerView>;
@@ -32,17 +34,17 @@ struct FailoverLimits {
     std::uint32_t replica_timeout_ms = 10'000;
 };
 
-/// The next change this set needs, if any.
+/// Returns the next change that the replica set needs, if any.
 std::optional<SetChange> plan_failover(const ReplicaSet& set, const PeerViews& views,
-                              const FailoverLimits& limits);
+                                       const FailoverLimits& limits);
 
-/// The admission of a copy, as it is to be appended: one whose peer listens becomes a listener
-/// instead, where another member is there that does not.
-SetChange adjust_admission(const ReplicaSet& set, const PeerViews& views, const FailoverLimits& limits,
-                       const SetChange& change);
+/// Returns the admission as it should be appended. A replica on a listener peer becomes a listener
+/// instead, provided that another in-sync replica can serve.
+SetChange adjust_admission(const ReplicaSet& set, const PeerViews& views,
+                           const FailoverLimits& limits, const SetChange& change);
 
-/// Whether a proposal of a replica may be appended now.
+/// Returns whether a replica's proposal may be appended to the consensus log now.
 bool allows_proposal(const ReplicaSet& set, const PeerViews& views, const FailoverLimits& limits,
-            const SetChange& change);
+                     const SetChange& change);
 
 }  // namespace qdrantd::replication

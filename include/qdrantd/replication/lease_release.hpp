@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer tells once its copy has left the set as applied here: that no read which begins from
-// now on is answered by the life that ended. Its members then need not wait for the lease that it
-// may still hold. How to use: hand every new set to the copy here first, if one is open; then send
-// what release_messages() gives, over any way, with any loss. Thread safety: pure. Errors: none.
+// Early release of a serving lease. Once a peer has applied the removal of its replica, it
+// announces that the ended incarnation serves no further reads, so the in-sync replicas need not
+// wait for the lease to expire. Pass each new replica set to the local replica first (if it is
+// open), then send the result of release_messages(). Delivery is best effort.
+// Thread safety: pure functions.
 #pragma once
 
 #include <optional>
@@ -13,9 +14,12 @@
 
 namespace qdrantd::replication {
 
-/// `before`: the set that was known here so far, empty at the start of a process.
-std::vector<Message> release_messages(const ReplicaSet& before, const ReplicaSet& now, PeerId self);
-/// The same for one that asks: a copy that began later. Nothing where the copy here may serve.
-std::optional<Message> release_message_for(PeerId asking, const ReplicaSet& now, PeerId self);
+/// `before` is the previously known replica set, which is empty after a restart.
+std::vector<Message> release_messages(const ReplicaSet& before, const ReplicaSet& current,
+                                      PeerId self);
+/// Returns the release for a replica that started later and requests it, or nullopt if the local
+/// replica may still serve.
+std::optional<Message> release_message_for(PeerId requester, const ReplicaSet& current,
+                                           PeerId self);
 
 }  // namespace qdrantd::replication

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The rule by which a primary merges writes that another replica acknowledged without quorum: last
-// write wins, per point, and the winner supplies the whole point. How to use, with everything
-// logged applied: skip the entries that are log_contains(), keep the points whose write last_write_wins(), and log
-// them with their original times. Repeating a merge changes nothing. Thread safety: pure.
-// Errors: none. Source: docs/consistency.md.
+// write wins, per point, and the winner supplies the whole point. With the whole log applied, skip
+// the entries for which log_contains() is true, keep the points for which last_write_wins() is
+// true, and append them with their original times. Merging is idempotent. See
+// docs/operations/consistency.md.
+// Thread safety: pure functions.
 #pragma once
 
 #include <optional>
@@ -18,14 +19,14 @@ namespace qdrantd::replication {
 /// are random. The value is part of the wire format.
 inline constexpr std::uint64_t kMigrationOrigin = 0x6D69'6772'6174'696FULL;
 
-/// Whether the log with this history holds, or held, that very entry. REQUIRES: it is the log of a
-/// copy that reigns, and the history reaches back to its beginning.
+/// Returns whether the log with this history contains, or once contained, that exact entry.
+/// REQUIRES: the log is a primary's, and the history reaches back to its beginning.
 bool log_contains(const std::vector<EpochStart>& history, LogPosition position);
 
-/// `here`: of the last write to the point, also of one that removed it; nothing where the point was
-/// never there, or its removal is forgotten.
-constexpr bool last_write_wins(WriteTime there, std::optional<WriteTime> here) {
-    return !here || there > *here;
+/// `local` is the time of the last local write to the point, including a deletion. It is nullopt if
+/// the point never existed here or its tombstone has expired.
+constexpr bool last_write_wins(WriteTime remote, std::optional<WriteTime> local) {
+    return !local || remote > *local;
 }
 
 }  // namespace qdrantd::replication

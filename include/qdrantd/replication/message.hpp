@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the replicas of one shard say to each other.
-// How to use: the driver carries Message values between peers in any order, with any loss or
-// repetition; where fill_through is set it reads the entries from its own log before sending.
-// Thread safety: values.
+// The messages between the replicas of one shard. The transport may reorder, drop and duplicate
+// them. If fill_through is set, the driver reads the entries from its log before sending.
 #pragma once
 
 #include <cstdint>
@@ -12,49 +10,50 @@
 
 namespace qdrantd::replication {
 
-/// Written to the wire: do not renumber.
+/// These values are sent on the wire. Do not renumber them.
 enum class MessageKind : std::uint8_t {
-    kAppend = 0,    // primary: entries, mark, sign of life
-    kAppended = 1,    // replica: everything up to `match` is durable
-    kMismatch = 2,  // replica: the previous entry is not in the log; `history`, `last`, `applied`
-    kFailed = 3,    // replica: it cannot write (disk full)
-    kStale = 4,     // anyone: the sender of an append is of an older epoch than `epoch`
-    /// The driver of a copy whose files stay closed (recovery mode), in answer to an append and
-    /// with its epoch: the copy has what it had, and takes nothing.
+    kAppend = 0,    // From the primary: entries and the commit index; also the heartbeat.
+    kAppended = 1,  // From a follower: everything up to `match` is durable.
+    kMismatch = 2,  // From a follower: its log lacks the previous entry.
+    kFailed = 3,    // From a follower: it cannot write, for example on a full disk.
+    kStale = 4,     // From any replica: the append came from an epoch older than `epoch`.
+    /// The driver's response to an append, with the append's epoch, if the replica's files stay
+    /// closed (recovery mode). The replica keeps its data but accepts no entries.
     kClosed = 5,
-    /// The peer of a removed copy (release.hpp): it has applied the removal that began
-    /// `incarnation`, and the life before answers no read any more.
+    /// From the peer of a removed replica (lease_release.hpp): it has applied the removal that
+    /// began `incarnation`, and the previous incarnation serves no more reads.
     kReleased = 6,
-    /// The driver of a copy that begins, to the peer of a removed one: it was not there to hear
-    /// kReleased, and asks for it. The other driver answers.
+    /// From the driver of a starting replica, which may have missed kReleased, to the peer of a
+    /// removed replica. That peer's driver responds.
     kReleaseRequest = 7,
 };
 
-/// One flat record for all kinds; the fields a kind does not name are zero.
+/// One flat record for all message kinds. Fields that a kind does not use are zero.
 struct Message {
     MessageKind kind = MessageKind::kAppend;
     PeerId from;
     PeerId to;
-    Epoch epoch;  // of the sender: what it knows to be the newest
+    Epoch epoch;  // The latest epoch that the sender knows.
 
     // kAppend
-    LogPosition previous;        // entry in front of the first one sent
-    std::vector<Entry> entries;  // without gaps
-    /// Not 0: `entries` is empty, and the driver puts in the records behind `previous` up to this
-    /// one, or a beginning of them, or drops the message if it cannot.
+    LogPosition previous;        // The entry that precedes the first one sent.
+    std::vector<Entry> entries;  // Contiguous.
+    /// If non-zero, `entries` is empty. The driver fills in the entries after `previous` up to this
+    /// one, or a prefix of them, and drops the message if it cannot.
     OpSeq fill_through;
     OpSeq committed;
 
     // kAppended, kMismatch, kFailed
-    Incarnation incarnation;  // of the sender, as it has applied it
-    ProcessStart start;       // of the sender
-    OpSeq match;              // kAppended: last sequence of the message that is answered
-    /// kMismatch: end of the log. kAppended: 0, or that too, from a copy that is read: it wants to
-    /// be told each confirmed mark at once.
+    Incarnation incarnation;  // The sender's incarnation, as the sender has applied it.
+    ProcessStart start;       // The sender's process start.
+    OpSeq match;              // kAppended: the last sequence number of the acknowledged append.
+    /// kMismatch: the end of the sender's log.
+    /// kAppended: the same if the replica serves reads and wants immediate commit updates, else 0.
     OpSeq last;
     OpSeq applied;  // kMismatch
-    /// kMismatch: newest epochs of the sender's log. kAppend: of the primary's, when it asks a
-    /// replica that applied entries of another line to be rebuilt.
+    /// kMismatch: the latest epochs of the sender's log.
+    /// kAppend: the latest epochs of the primary's log, when it asks a replica that has applied
+    /// divergent entries to be rebuilt.
     std::vector<EpochStart> history;
 };
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the driver must do next. How to use, for each Ready taken from Replica::ready():
-//   - send `messages`, at once, in any order, with any loss;
-//   - carry `write` out as ONE atomic, durable batch, then call Replica::written(), or
-//     on_write_failed() if nothing of it was done. No second write comes before that;
-//   - carry `apply` out in order, then call Replica::applied(). No second one comes before that;
-//   - hand `proposals` to consensus (the leader screens them, see takeover.hpp), tell `responses`,
-//     `reads` and `transfers` to whom they concern, and evaluate `resolve`.
-// Everything may happen at the same time, and other inputs may be given meanwhile.
-// Thread safety: value.
+// The work that the driver must do next. For each Ready from Replica::ready():
+// - Send `messages` immediately. They may be reordered or lost.
+// - Persist `write` as one atomic, durable batch. Then call Replica::written(), or
+//   on_write_failed() if none of it was written. No further write is issued until then.
+// - Apply `apply` in order, then call Replica::applied(). No further one is issued until then.
+// - Submit `proposals` to consensus, where the leader filters them (failover.hpp).
+// - Deliver `responses`, `reads` and `transfers`, and evaluate `resolve`.
+//
+// These steps may run concurrently, and the driver may pass further inputs meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -20,67 +20,69 @@
 
 namespace qdrantd::replication {
 
-/// There from the first write that a copy took alone until consensus has that copy's log for the
-/// shard's line, or another copy has merged what is behind the mark.
+/// Exists from a degraded primary's first write until consensus adopts that replica's log for the
+/// shard, or another primary has merged the entries after the marker.
 struct DivergenceMarker {
-    OpSeq applied;                        // then: what lies behind may be nowhere else
-    std::uint64_t forced_promotions = 0;  // of the set then; more of them give the branch up
+    OpSeq applied;  // The applied position at that time. Later entries may exist only here.
+    // The replica set's count at that time. A further forced promotion discards the divergent log.
+    std::uint64_t forced_promotions = 0;
     bool operator==(const DivergenceMarker&) const = default;
 };
 
-/// Must be durable before anything that rests on it is done or said.
+/// State that must be durable before any action or message that depends on it.
 struct HardState {
-    Epoch epoch;         // highest epoch known
-    bool fenced = false;  // this copy may have lost what it had acknowledged
+    Epoch epoch;          // The highest known epoch.
+    bool fenced = false;  // This replica may have lost entries that it acknowledged.
     std::optional<DivergenceMarker> divergence = std::nullopt;
     bool operator==(const HardState&) const = default;
 };
 
-/// Steps in this order, in one batch.
+/// One atomic batch, whose steps apply in this order.
 struct Write {
-    std::optional<OpSeq> truncate_after;  // cuts what was logged behind it, and forgets those ids
-    std::vector<Entry> entries;      // follow without a gap
+    std::optional<OpSeq> truncate_after;  // Removes all later entries and their operation ids.
+    std::vector<Entry> entries;           // Continue the log without a gap.
     std::optional<HardState> hard_state;
-    /// The only copy: the same batch also applies everything up to the last entry. written() tells
-    /// both, and no Apply follows for it.
+    /// Set only for a sole replica: the batch also applies everything up to its last entry.
+    /// written() confirms both steps, and no Apply follows.
     bool apply_with_write = false;
 };
 
 struct Apply {
     OpSeq first;
     OpSeq last;
-    /// A suffix of [first, last], those still in memory; the driver reads the others from its log.
+    /// The suffix of [first, last] that is still in memory. The driver reads the rest from its log.
     std::vector<Entry> entries;
 };
 
 enum class WriteStatus : std::uint8_t {
-    kDone,          // applied here (wait) or confirmed (no wait)
-    kRejected,       // not logged here now: not the primary, or a full queue
-    kUnknown,       // reign lost with the operation unconfirmed: ask the new primary, same id
-    kNoMajority,    // as kUnknown; the set cannot change since a majority of peers is away
-    kCannotLog,     // not logged here: the disk does not take it
-    kNothingToLog,  // Replica::resolved() said that there is nothing to log
+    kDone,          // Applied on this replica (wait) or committed (no wait).
+    kRejected,      // Not appended: this replica is not the primary, or a queue is full.
+    kUnknown,       // The primary stepped down before the commit. Retry with the same id.
+    kNoMajority,    // Like kUnknown, but the replica set cannot change without a quorum.
+    kCannotLog,     // Not appended: the disk rejects writes.
+    kNothingToLog,  // Replica::resolved() reported that there is nothing to append.
 };
 
-/// Each accepted Replica::propose() gets exactly one, under its ticket.
+/// Every accepted Replica::propose() produces exactly one response with its ticket.
 struct WriteResponse {
     std::uint64_t ticket = 0;
     WriteStatus kind = WriteStatus::kDone;
-    OpSeq seq;                 // kDone
-    PeerId primary = kNoPeer;  // otherwise: who reigns, as far as is known
+    OpSeq seq;                 // Set for kDone.
+    PeerId primary = kNoPeer;  // Otherwise: the current primary, if known.
     bool operator==(const WriteResponse&) const = default;
 };
 
-/// `settled`: the applied state, now or later, is a linearizable answer. Otherwise the log did not
-/// settle in time, or the replica left the set: go elsewhere, or answer from what is there.
+/// If `settled` is true, reading the applied state now or later is linearizable. Otherwise the read
+/// barrier timed out or the replica left the in-sync set, and the caller must use another replica
+/// or accept a stale read.
 struct ReadResult {
     std::uint64_t ticket = 0;
     bool settled = true;
     bool operator==(const ReadResult&) const = default;
 };
 
-/// A copy whose log ends where the primary's does not reach back to, or that applied entries of
-/// another line (`rebuild`).
+/// Requests a snapshot transfer to a replica whose log ends before the primary's log begins, or
+/// that has applied divergent entries (`rebuild`).
 struct ResyncRequest {
     PeerId peer;
     Incarnation incarnation;
@@ -96,7 +98,8 @@ struct Ready {
     std::vector<WriteResponse> responses;
     std::vector<ReadResult> reads;
     std::vector<ResyncRequest> transfers;
-    /// Evaluate this state-dependent operation against the applied state: Replica::resolved().
+    /// The ticket of a state-dependent operation. Evaluate it against the applied state and call
+    /// Replica::resolved().
     std::optional<std::uint64_t> resolve;
 };
 

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// One shard's copy on this peer as a state machine: primary, follower or catching up. Inputs go in,
-// Ready values come out, nothing else happens. How to use: construct with what the disk and the
-// metadata hold; then for ever: tick() by the clock, step() for each message, on_replica_set_changed() for
-// each metadata entry, propose() and reads; whenever has_ready(), take ready() and do what
-// ready.hpp says. Thread safety: none; one caller at a time. Ownership: a value; copies are
-// independent. Errors: kUnavailable (full queue, not in the set), kBadInput (a malformed message),
-// kInternal (a message that contradicts what is confirmed here). Units: ticks, bytes.
-// Deterministic: same inputs, same outputs. Invariants: applied <= confirmed <= logged; nothing at
-// or below applied is cut; only confirmed entries are applied. Source: docs/replication.md.
+// The replication state machine of one shard replica: primary, follower or catching up. It turns
+// inputs into Ready values deterministically and performs no I/O. See docs/replication.md.
+//
+// Construct it from the state on disk and in the metadata. Then call tick() periodically, step()
+// for each message, on_replica_set_changed() for each metadata change, and propose() for each
+// write. Whenever has_ready() is true, call ready() and process the result as ready.hpp describes.
+// Thread safety: none.
+// Ownership: a value; a copied object is independent of the original.
+// Errors: kUnavailable for a full queue or a replica that is not in sync, kBadInput for a malformed
+// message, and kInternal for a message that contradicts the committed state.
+// Invariants: applied <= committed <= appended. Applied entries are never truncated.
 #pragma once
 
 #include <memory>
@@ -23,78 +25,82 @@ namespace qdrantd::replication {
 
 class Core;
 
-/// What the disk and the metadata hold when the process starts.
+/// The contents of the disk and the metadata when the process starts.
 struct StartState {
     HardState hard_state;
-    OpSeq log_first{1};  // first record that is kept; last + 1 when there is none
+    OpSeq log_first{1};  // The first retained entry, or the last + 1 if the log is empty.
     LogPosition log_last;
-    std::vector<EpochStart> history;  // outlives the cutting of the log
+    std::vector<EpochStart> history;  // Survives log compaction.
     OpSeq applied;
     ReplicaSet set;
-    /// The log may have lost what was acknowledged: an unclean stop of the machine under durability
-    /// `interval` or `os` (another boot id), or damage.
+    /// The log may have lost acknowledged entries, through corruption or through an unclean machine
+    /// restart (a different boot id) under durability `interval` or `os`.
     bool may_have_lost_entries = false;
-    WriteTime latest = {};  // of all entries that this copy ever had
+    WriteTime latest = {};  // The latest time of any entry that this replica ever held.
 };
 
-/// A client's write on its way to the log.
+/// A client write that has not been appended yet.
 struct Operation {
-    std::uint64_t ticket = 0;  // unique in this process start
-    OperationId id;            // the same in every retry; origin 0: none
-    Mutation mutation;             // null: depends on the state, Ready::resolve asks for it
-    bool wait = true;          // answer when applied, not when confirmed
-    /// Where the driver's table of ids, rebuilt from the log, has the id.
+    std::uint64_t ticket = 0;  // Unique within this run of the process.
+    OperationId id;            // The same in every retry; origin 0 means none.
+    Mutation mutation;         // Null if state-dependent; Ready::resolve then requests it.
+    bool wait = true;          // Respond once applied instead of once committed.
+    /// The entry that already has this id according to the driver's table, which is rebuilt from
+    /// the log.
     std::optional<OpSeq> existing_seq;
-    std::vector<Mutation> before = {};  // logged in front of `mutation`, as entries without an id
+    std::vector<Mutation> before = {};  // Appended before `mutation`, as entries without an id.
 };
 
-/// What of another copy's branch is new here. It is logged with its own time, and its own id.
+/// A write from another replica's divergent log that is new to this primary. It is appended with
+/// its original time and id.
 struct MergedEntry {
     Mutation mutation;
     OperationId id;
     WriteTime time;
 };
 
-/// Entries that were logged by this copy alone, while another line of the shard went on.
+/// Entries that only this replica appended, while the shard continued under another primary.
 struct DivergentRange {
-    OpSeq after;  // they are behind it
+    OpSeq after;  // The range starts after this entry.
     OpSeq last;
-    PeerId primary;  // who decides on them
+    PeerId primary;  // The primary that merges the range.
     bool operator==(const DivergentRange&) const = default;
 };
 
-/// A whole state at one position, from a snapshot or from records that were all read at it.
+/// The log position at which a snapshot, or a stream of records, captures the shard's state.
 struct SnapshotPosition {
-    Epoch primary_term;  // epoch in which the source gave it
+    Epoch primary_term;  // The epoch in which the source provided the snapshot.
     LogPosition at;
-    std::vector<EpochStart> history;  // of the source's log, up to `at`
-    WriteTime latest = {};            // of what it holds
+    std::vector<EpochStart> history;  // The epochs of the source's log up to `at`.
+    WriteTime latest = {};            // The latest write time in the snapshot.
 };
 
 enum class Role : std::uint8_t { kFollower, kPrimary };
 
-/// For the controller on the consensus leader, which chooses primaries by it.
+/// The input from which the failover controller on the consensus leader chooses primaries.
 struct ReplicaReport {
     ProcessStart start;
     Epoch epoch;
     LogPosition appended;
     OpSeq applied;
     bool fenced = false;
-    bool resigning = false;  // the primary cannot log
-    bool filling = false;  // a whole state is on its way to this copy
-    bool is_listener = false;  // its peer is to take updates and to serve nothing
-    bool full = false;     // its disk has no room for writes that add data
-    bool divergence = false;   // it stood in, and what it took is neither adopted nor merged
-    /// Vectors that no graph links yet; told while the index of some copy in the set catches up.
+    bool resigning = false;    // The primary cannot write to its log.
+    bool filling = false;      // A snapshot transfer to this replica is in progress.
+    bool is_listener = false;  // The peer receives updates but serves no requests.
+    bool full = false;         // The disk has no space for writes that add data.
+    // The replica has degraded writes that are neither adopted nor merged.
+    bool divergence = false;
+    /// The number of vectors that are not indexed yet. It is reported only while the index of some
+    /// in-sync replica is catching up.
     std::optional<std::uint64_t> unindexed_vectors = std::nullopt;
     bool operator==(const ReplicaReport&) const = default;
 };
 
-/// A copy that takes what it lacks from the log of this one.
+/// The progress of a replica that is catching up from this primary's log.
 struct CatchUpProgress {
     PeerId peer;
-    OpSeq match;  // up to here it has all
-    OpSeq last;   // of the log
+    OpSeq match;  // The replica has every entry up to this one.
+    OpSeq last;   // The end of the primary's log.
 };
 
 struct ReadBarrier {
@@ -104,7 +110,7 @@ struct ReadBarrier {
 
 class Replica {
   public:
-    /// REQUIRES: config validates.
+    /// REQUIRES: `config` is valid.
     Replica(const Config& config, const StartState& state);
     Replica(const Replica& other);
     Replica& operator=(const Replica& other);
@@ -113,63 +119,66 @@ class Replica {
     ~Replica();
 
     void tick();
-    /// A message from another peer. After an error nothing has changed.
+    /// Handles a message from another peer. An error leaves the state unchanged.
     Status step(const Message& message);
-    /// The metadata as applied here; older states than the known one are ignored.
+    /// Passes the replica set from the locally applied metadata. Older versions are ignored.
     void on_replica_set_changed(const ReplicaSet& set);
-    /// Whether a leader that a majority follows is known. Writes that wait for a change fail
-    /// earlier without one.
-    void set_quorum_available(bool seen);
-    /// The common time of the peers, which what is logged from now on gets. Never told: it has
-    /// none.
+    /// Reports whether a consensus leader with a quorum is known. Without one, writes that wait for
+    /// a replica set change fail early.
+    void set_quorum_available(bool available);
+    /// Sets the cluster time for new entries. Until it is first called, entries have no time.
     void set_cluster_time(WriteTime now);
 
     void written();
     void on_write_failed();
-    /// Everything up to `seq` is in the shard's state.
+    /// Reports that the shard has applied everything up to `seq`.
     void applied(OpSeq seq);
-    /// Records in front of `first` are gone. REQUIRES: first <= retain_log_from().
+    /// Reports that the entries before `first` were deleted. REQUIRES: first <= retain_log_from().
     void on_log_compacted(OpSeq first);
 
-    /// kUnavailable, or kInsufficientStorage where the disk does not take it: nothing was kept, and
-    /// no answer follows.
+    /// Fails with kUnavailable, or with kInsufficientStorage if the disk rejects writes. A failed
+    /// operation is dropped and gets no response.
     Status propose(Operation operation);
-    /// The effect of the operation that Ready::resolve named; null: nothing to log. `more`: it is
-    /// logged without an id, and once it is applied Ready::resolve names the operation again.
+    /// Supplies the mutation for the operation in Ready::resolve; null means nothing to append. If
+    /// `more` is set, the mutation is appended without an id, and Ready::resolve names the
+    /// operation again once that mutation is applied.
     void resolved(std::uint64_t ticket, Mutation mutation, bool more = false);
-    /// Stops taking writes, brings `target` level, and has it promoted. kNoPeer: the member that
-    /// answers and lacks least; kUnavailable, and writes go on, where there is none.
+    /// Holds back writes, lets `target` catch up, and proposes its promotion. kNoPeer selects the
+    /// most up-to-date responsive in-sync replica; if there is none, the call returns kUnavailable
+    /// and writes continue.
     Status transfer_leadership(PeerId target);
-    /// The decision on a merge that Ready::resolve named, made by the state that is applied: all of
-    /// it is logged, and the operation is answered when an entry behind it is applied, even if
-    /// there was nothing to log. Refused by a copy that stands in.
+    /// Supplies the result of a merge in Ready::resolve, computed from the applied state. The
+    /// entries are appended, and the operation completes once a further entry after them is
+    /// applied, even if `entries` is empty. A degraded primary rejects the merge.
     void merged(std::uint64_t ticket, std::vector<MergedEntry> entries);
 
-    /// Reigns alone, without consensus, until the set changes. `epoch`: above all that are known
-    /// here, and never of another reign. kPreconditionFailed: this copy is not in the set as
-    /// applied here, doubts, or the epoch is not new. When this may be asked for:
-    /// docs/replication.md.
+    /// Makes this replica the sole primary, without consensus, until the replica set changes.
+    /// `epoch` must exceed every epoch known here and must never be used by another primary.
+    /// Returns kPreconditionFailed if this replica is not in sync, is fenced, or the epoch is not
+    /// new. docs/replication.md says when this call is allowed.
     Status become_degraded_primary(Epoch epoch);
     [[nodiscard]] bool degraded_mode() const;
-    /// What the shard's primary is to be asked to merge, now that this copy is out of the set.
+    /// Returns the entries that the shard's primary must merge, once this replica is out of sync.
     [[nodiscard]] std::optional<DivergentRange> divergence() const;
-    /// The primary has answered for all of it. The copy is filled anew then.
+    /// Reports that the primary has acknowledged the whole merge. A full resync follows.
     void divergence_merged();
 
-    /// Notes how far anything may have been acknowledged. The serving lease must be found valid
-    /// AFTER this call and before await_read(): a process that was stopped between the two would
-    /// serve what is old. Nothing if this copy is not in the set as applied here, or doubts.
+    /// Records the position up to which writes may have been acknowledged. The caller must check
+    /// the serving lease AFTER this call and before await_read(); otherwise a process that was
+    /// paused in between could serve stale data. Returns nullopt if this replica is not in sync or
+    /// is fenced.
     std::optional<ReadBarrier> begin_read_barrier() const;
-    Status await_read(std::uint64_t ticket, const ReadBarrier& note);
+    Status await_read(std::uint64_t ticket, const ReadBarrier& barrier);
 
-    /// Freezes the log for the installing of a state. Refused (kPreconditionFailed) where it would
-    /// bring nothing or undo something; kUnavailable while a write or an application is out.
-    Status begin_install(const SnapshotPosition& mark);
-    /// The state is durable, the whole log in front of it dropped; or it was given up.
+    /// Freezes the log for a snapshot installation. Returns kPreconditionFailed if the snapshot
+    /// would add nothing or undo entries, and kUnavailable while a Write or Apply is outstanding.
+    Status begin_install(const SnapshotPosition& position);
+    /// Ends the installation. `done` means that the snapshot is durable and the old log is dropped;
+    /// otherwise the installation was aborted.
     void end_install(bool done);
-    /// The position and line of what is applied here, to be read as one state. The log is kept from
-    /// there until the target follows it, does not catch up any more, or unpin(). Only a primary
-    /// gives one.
+    /// Returns the applied position and epoch history for a snapshot; nullopt unless this is the
+    /// primary. The log is retained from that position until the target replicates from it, stops
+    /// catching up, or unpin() is called.
     std::optional<SnapshotPosition> pin(PeerId target);
     void unpin(PeerId target);
 
@@ -179,14 +188,14 @@ class Replica {
     [[nodiscard]] Role role() const;
     [[nodiscard]] const ReplicaSet& set() const;
     [[nodiscard]] ReplicaReport report() const;
-    /// Nothing waits for a tick but signs of life, which may be seldom then: several ticks may come
-    /// at once, if those that are due come in front of any other input.
+    /// Returns true if only heartbeats depend on ticks. The driver may then deliver ticks in
+    /// batches, provided that all due ticks precede any other input.
     [[nodiscard]] bool is_quiescent() const;
-    /// Those that are not in the set yet; none unless this is the primary.
+    /// Returns the replicas that are not in sync yet. The list is empty on a follower.
     [[nodiscard]] std::vector<CatchUpProgress> catching_up_replicas() const;
-    /// The log may be cut in front of this number.
+    /// Returns the first entry that log compaction must keep.
     [[nodiscard]] OpSeq retain_log_from() const;
-    /// For tests of the core itself.
+    /// Exposes the core to tests.
     [[nodiscard]] const Core& core() const { return *core_; }
 
   private:

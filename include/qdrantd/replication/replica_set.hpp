@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The replicas of one shard as the consensus metadata holds them, and the one rule by which an
-// entry changes them. How to use: keep a ReplicaSet in the metadata; apply() committed SetChanges
-// in log order on every peer; hand the result to each Replica. Thread safety: values. Errors: none;
-// a change that is void changes nothing. Invariants: an epoch has one primary; apply() never
-// empties the set; every change moves the version or the epoch, so that changes made for an older
-// one are void; an incarnation never comes back. Source: docs/replication.md.
+// The replicas of one shard as the consensus metadata stores them, and the rule that changes them.
+// Every peer calls apply() for the committed SetChanges in log order and passes the result to its
+// Replica. See docs/replication.md.
+// Errors: none; a void change has no effect.
+// Invariants: an epoch has one primary, and the in-sync set never becomes empty. Every change
+// advances the version or the epoch, which voids changes made for older ones. An incarnation is
+// never reused.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +15,15 @@
 
 namespace qdrantd::replication {
 
-/// Written to disk and wire: do not renumber.
+/// These values are stored on disk and sent on the wire. Do not renumber them.
 enum class ReplicaState : std::uint8_t {
-    kActive = 0,  // in the in-sync set, and as quick as others
-    /// Fed by a listed transfer, or being built. In the in-sync set: it has everything, and goes on
-    /// until its index has caught up.
+    kActive = 0,  // In sync and fully indexed.
+    /// Receiving a listed transfer or being built. If it is in sync, the replica has all data and
+    /// stays in this state until its index has caught up.
     kCatchingUp = 1,
-    kDead = 2,      // receives nothing
-    kDropped = 3,      // dropped; kept for its incarnation and its lease
-    kListener = 4,  // fed without end, never in the set: nobody waits for it
+    kDead = 2,      // Receives nothing.
+    kDropped = 3,   // Deleted; the record remains for its incarnation and its lease.
+    kListener = 4,  // Receives all updates but is never in sync, so no write waits for it.
 };
 
 struct ReplicaRecord {
@@ -30,12 +31,12 @@ struct ReplicaRecord {
     Incarnation incarnation{1};
     bool in_sync = false;
     ReplicaState state = ReplicaState::kCatchingUp;
-    /// Of a copy that was removed from the set: how long its lease could still run at that time.
+    /// For a replica removed from the in-sync set: the most time that its lease had left then.
     std::uint32_t lease_ms = 0;
-    /// The start of a doubting process whose removal was committed: that process doubts no longer.
+    /// The process start whose self-removal was committed. That process is no longer fenced.
     ProcessStart unfenced_start;
 
-    /// Outside the set, and sent the log or a whole state.
+    /// Returns whether the replica is out of sync but receives the log or a snapshot.
     [[nodiscard]] bool is_catching_up() const {
         return !in_sync && (state == ReplicaState::kCatchingUp || state == ReplicaState::kListener);
     }
@@ -45,11 +46,11 @@ struct ReplicaRecord {
 struct ReplicaSet {
     Epoch epoch{1};
     PeerId primary;
-    ProcessStart primary_start;  // the start of the process the promotion is for
+    ProcessStart primary_start;  // The process start for which the promotion is valid.
     SetVersion version{1};
     std::uint32_t write_consistency_factor = 1;
-    std::uint64_t forced_promotions = 0;  // each may have lost acknowledged operations
-    std::vector<ReplicaRecord> replicas;       // sorted by peer
+    std::uint64_t forced_promotions = 0;  // Each one may have lost acknowledged writes.
+    std::vector<ReplicaRecord> replicas;  // Sorted by peer.
 
     [[nodiscard]] const ReplicaRecord* find(PeerId peer) const;
     [[nodiscard]] ReplicaRecord* find(PeerId peer);
@@ -58,20 +59,23 @@ struct ReplicaSet {
     bool operator==(const ReplicaSet&) const = default;
 };
 
-/// Written to disk and wire: do not renumber.
+/// These values are stored on disk and sent on the wire. Do not renumber them.
 enum class ChangeKind : std::uint8_t {
-    kAdmit = 0,    // peer, incarnation
-    kRemove = 1,   // peer; start: of a doubting process that removes itself; state: kListener,
-                   // or it is dead then
-    kPromote = 2,  // peer, start; removed: the silent primary, if that is the reason
-    /// peer, start: the set becomes this peer alone. With `epoch_floor` it is the adoption of a member
-    /// that stood in: nothing acknowledged is lost by it, and it is not counted as forced.
+    kAdmit = 0,  // Uses peer and incarnation.
+    // Uses peer, and start if a fenced process removes itself. The replica becomes dead, unless
+    // state is kListener.
+    kRemove = 1,
+    // Uses peer and start, and removed if the old primary leaves the in-sync set.
+    kPromote = 2,
+    /// Uses peer and start; this peer becomes the only in-sync replica. With epoch_floor, it adopts
+    /// a degraded primary, which loses no acknowledged write and does not count as forced.
     kForcePromote = 3,
-    /// peer, state: of a copy outside the set; adds it when there is none. kActive: of a member.
+    /// Uses peer and state. Sets the state of an out-of-sync replica, adding it if necessary.
+    /// kActive applies only to an in-sync replica.
     kSetState = 4,
 };
 
-/// Made for (epoch, version); void if either has moved.
+/// A change made for (epoch, version). It is void if either has advanced.
 struct SetChange {
     ChangeKind kind = ChangeKind::kAdmit;
     Epoch epoch;
@@ -80,20 +84,19 @@ struct SetChange {
     Incarnation incarnation;
     ProcessStart start;
     PeerId removed = kNoPeer;
-    /// kPromote, kForcePromote: the new epoch is above this one, too. 0: nothing is known of a
-    /// later one.
+    /// kPromote, kForcePromote: the new epoch must also exceed this one. 0 if no later epoch is
+    /// known.
     Epoch epoch_floor{0};
-    /// Filled where the entry is appended to the consensus log (LeaseGrantor::on_removal), again
-    /// each time it is.
+    /// Set from LeaseGrantor::on_removal() each time the change is appended to the consensus log.
     std::uint32_t lease_ms = 0;
     ReplicaState state = ReplicaState::kCatchingUp;
     bool operator==(const SetChange&) const = default;
 };
 
-/// The peers whose serving lease a change ends.
+/// Returns the peers whose serving lease the change ends.
 std::vector<PeerId> removed_by(const ReplicaSet& set, const SetChange& change);
 
-/// False when the change is void.
+/// Returns false if the change is void.
 [[nodiscard]] bool apply(ReplicaSet& set, const SetChange& change);
 
 }  // namespace qdrantd::replication

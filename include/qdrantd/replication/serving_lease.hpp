@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The serving lease: one per peer, asked of the consensus leader, without which a replica does not
-// know that it still counts. How to use: a peer owns a LeaseHolder, the leader a LeaseGrantor made
-// anew at each election. Ask every kLeaseRenewalInterval. Thread safety: none. Errors: none. Units: times of
-// the own monotonic clock, which for a holder runs on in suspend; clocks need not agree, their
-// rates must within a fifth. Invariants: a lease runs kLeaseDuration by the peer's clock from when
-// it was asked for; after a removal nothing is granted until the peer has applied it. Source:
-// docs/replication.md; Gray and Cheriton, "Leases" (1989).
+// The serving lease, which each peer requests from the consensus leader every
+// kLeaseRenewalInterval. Without it, a replica cannot know that it is still in sync. Each peer owns
+// a LeaseHolder, and each newly elected leader creates a LeaseGrantor.
+// Thread safety: none.
+// Units: the local monotonic clock, which for a holder must keep running during suspend. Clocks
+// need not agree, but their rates must be within 20 % of each other.
+// Invariants: a lease lasts kLeaseDuration on the holder's clock from the time of the request.
+// After a removal, a peer is granted nothing until it has applied that removal.
+// Source: docs/replication.md; Gray and Cheriton, "Leases" (1989).
 #pragma once
 
 #include <cstdint>
@@ -19,17 +21,18 @@
 namespace qdrantd::replication {
 
 inline constexpr Duration kLeaseDuration = std::chrono::seconds(1);
-inline constexpr Duration kLeaseDurationWithDrift = std::chrono::milliseconds(1200);  // by any other clock
+// The longest that a lease can last on any other peer's clock.
+inline constexpr Duration kLeaseDurationWithDrift = std::chrono::milliseconds(1200);
 inline constexpr Duration kLeaseRenewalInterval = std::chrono::milliseconds(250);
 
 struct LeaseRequest {
     PeerId peer;
-    std::uint64_t number = 0;   // of this process start
-    std::uint64_t applied = 0;  // consensus index applied at the peer
+    std::uint64_t number = 0;   // Unique within this run of the process.
+    std::uint64_t applied = 0;  // The consensus index that the peer has applied.
 };
 struct LeaseGrant {
-    std::uint64_t number = 0;  // of the request
-    std::uint64_t commit = 0;  // consensus index that must be applied before the lease counts
+    std::uint64_t number = 0;  // The number of the request.
+    std::uint64_t commit = 0;  // The lease is valid only once this consensus index is applied.
 };
 
 class LeaseHolder {
@@ -46,31 +49,32 @@ class LeaseHolder {
         TimePoint until;
         std::uint64_t commit = 0;
     };
-    /// All that may still run: while the metadata changes all the time, a newer one asks for more
-    /// than is applied here yet, and an older one holds.
+    /// All grants that may be unexpired. Under constant metadata changes, the latest grant may
+    /// require an index that is not applied yet, while an older grant is still valid.
     std::vector<Granted> granted_;
 };
 
 class LeaseGrantor {
   public:
-    /// `own_index`: the first entry of this leader's term.
-    LeaseGrantor(TimePoint elected, std::uint64_t own_index)
-        : elected_(elected), term_start_index_(own_index) {}
+    /// `term_start_index` is the first entry of this leader's term.
+    LeaseGrantor(TimePoint elected, std::uint64_t term_start_index)
+        : elected_(elected), term_start_index_(term_start_index) {}
 
-    /// Call after a heartbeat round that a majority answered and that began after the request came.
+    /// Call this after a majority has acknowledged a heartbeat round that began after the request
+    /// arrived.
     std::optional<LeaseGrant> on_request(const LeaseRequest& request, TimePoint now,
                                          std::uint64_t commit, std::uint64_t applied);
-    /// An entry that takes `peer` out of a set is about to be appended: how long its lease may
-    /// still run. It is granted nothing from now on, until on_removal_resolved() and it has applied
-    /// that.
+    /// Call this before appending an entry that removes `peer` from an in-sync set. Returns how
+    /// long its lease may still last. The peer is granted nothing until on_removal_resolved() is
+    /// called and the peer has applied the entry.
     std::uint32_t on_removal(PeerId peer, TimePoint now);
-    /// The entry stands at `index` of the log, or (nothing) will never be there.
+    /// Reports the log index of the removal, or nullopt if it will never be in the log.
     void on_removal_resolved(PeerId peer, std::optional<std::uint64_t> index);
 
   private:
     struct Barrier {
-        std::uint32_t pending = 0;  // removals of unknown outcome
-        std::uint64_t index = 0;    // must be applied by the peer
+        std::uint32_t pending = 0;  // The number of removals whose outcome is unknown.
+        std::uint64_t index = 0;    // The index that the peer must have applied.
     };
     TimePoint elected_;
     std::uint64_t term_start_index_;

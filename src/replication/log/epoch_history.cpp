@@ -27,10 +27,10 @@ void EpochHistory::truncate_after(OpSeq seq) {
 }
 
 const EpochStart* EpochHistory::at(OpSeq seq) const {
-    const auto behind = std::upper_bound(
+    const auto after = std::upper_bound(
         starts_.begin(), starts_.end(), seq,
         [](OpSeq number, const EpochStart& start) { return number < start.first; });
-    return behind == starts_.begin() ? nullptr : &*std::prev(behind);
+    return after == starts_.begin() ? nullptr : &*std::prev(after);
 }
 
 std::optional<Epoch> EpochHistory::epoch_at(OpSeq seq) const {
@@ -50,16 +50,16 @@ std::vector<EpochStart> EpochHistory::newest(std::size_t count) const {
     return {starts_.begin() + static_cast<std::ptrdiff_t>(skip), starts_.end()};
 }
 
-std::optional<OpSeq> last_common_seq(const EpochHistory& one, OpSeq one_last, const EpochHistory& other,
-                               OpSeq other_last) {
-    auto seq = std::min(one_last, other_last);
+std::optional<OpSeq> last_common_seq(const EpochHistory& left, OpSeq left_last,
+                                     const EpochHistory& right, OpSeq right_last) {
+    auto seq = std::min(left_last, right_last);
     while (seq.value > 0) {
-        const auto a = one.epoch_at(seq);
-        const auto b = other.epoch_at(seq);
+        const auto a = left.epoch_at(seq);
+        const auto b = right.epoch_at(seq);
         if (!a || !b) return std::nullopt;
         if (*a == *b) return seq;
-        // Epochs only grow along a log, so the later one's whole stretch is not in the other log.
-        seq = previous(*a > *b ? one.start_of(seq) : other.start_of(seq));
+        // Epochs increase along a log, so the other log has no entry of the later epoch up to here.
+        seq = previous(*a > *b ? left.start_of(seq) : right.start_of(seq));
     }
     return seq;
 }

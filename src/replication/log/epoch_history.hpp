@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// For each epoch its first sequence number: the epoch of every entry without reading the log, and
-// where two logs part. Outlives the cutting of the log. Thread safety: none. Invariants: epochs and
-// first numbers both grow. Source: docs/replication.md; the same idea is Kafka's KIP-101.
+// Maps each epoch to its first sequence number. This gives the epoch of any entry without reading
+// the log, and the point at which two logs diverge. The history survives log compaction.
+// Thread safety: none.
+// Invariants: epochs and first sequence numbers both increase.
+// Source: docs/replication.md; Kafka's KIP-101 uses the same idea.
 #pragma once
 
 #include <optional>
@@ -14,15 +16,15 @@ namespace qdrantd::replication {
 class EpochHistory {
   public:
     EpochHistory() = default;
-    /// Drops what breaks the order, since it may come from a message.
+    /// Drops out-of-order elements, because `starts` may come from a message.
     explicit EpochHistory(const std::vector<EpochStart>& starts);
 
-    /// An entry of `epoch` stands at `seq`, behind all others.
+    /// Records an entry appended at the end of the log.
     void add(LogPosition position);
     void truncate_after(OpSeq seq);
-    /// Epoch(0) for seq 0; nothing for a number in front of what is known.
+    /// Returns Epoch(0) for seq 0, and nullopt if `seq` precedes the known history.
     [[nodiscard]] std::optional<Epoch> epoch_at(OpSeq seq) const;
-    /// First number of the epoch that `seq` is in. REQUIRES: epoch_at(seq) is a value, seq not 0.
+    /// Returns the first entry of the epoch of `seq`. REQUIRES: seq != 0 and its epoch is known.
     [[nodiscard]] OpSeq start_of(OpSeq seq) const;
     [[nodiscard]] std::vector<EpochStart> newest(std::size_t count) const;
     [[nodiscard]] const std::vector<EpochStart>& starts() const { return starts_; }
@@ -32,9 +34,9 @@ class EpochHistory {
     std::vector<EpochStart> starts_;
 };
 
-/// The highest number at which both logs hold the same entry, 0 if none; nothing if one of the
-/// histories does not reach back far enough to tell.
-std::optional<OpSeq> last_common_seq(const EpochHistory& one, OpSeq one_last, const EpochHistory& other,
-                               OpSeq other_last);
+/// Returns the highest sequence number at which both logs hold the same entry, or 0 if there is
+/// none. Returns nullopt if a history does not reach back far enough to tell.
+std::optional<OpSeq> last_common_seq(const EpochHistory& left, OpSeq left_last,
+                                     const EpochHistory& right, OpSeq right_last);
 
 }  // namespace qdrantd::replication

@@ -82,7 +82,9 @@ void LogWindow::written() {
 void LogWindow::on_write_failed() {
     QD_ASSERT(outstanding_);
     if (outstanding_->truncate_after)
-        pending_truncation_ = pending_truncation_ ? std::min(*pending_truncation_, *outstanding_->truncate_after) : *outstanding_->truncate_after;
+        pending_truncation_ = pending_truncation_
+                                  ? std::min(*pending_truncation_, *outstanding_->truncate_after)
+                                  : *outstanding_->truncate_after;
     if (pending_truncation_ && *pending_truncation_ >= disk_last_) pending_truncation_.reset();
     outstanding_.reset();
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The log as this replica means it to be, and how far the disk has come with it. Entries stay in
-// memory until they are both durable and applied. At most one write is out. How to use: append()
-// and truncate_after() at once; take_write() when needs_write(), then written() or on_write_failed().
-// Thread safety: none. Ownership: a value. Invariants: durable() <= last(); everything up to
-// durable() is on the disk and is not going to be cut by a write that is pending or out.
+// The logical state of a replica's log, and how much of it is durable. Entries stay in memory until
+// they are both durable and applied. append() and truncate_after() take effect immediately. When
+// needs_write() is true, call take_write() and later written() or on_write_failed(); at most one
+// write is outstanding.
+// Thread safety: none.
+// Invariants: durable() <= last(). Everything up to durable() is on disk, and no pending or
+// outstanding write will truncate it.
 #pragma once
 
 #include <deque>
@@ -22,13 +24,13 @@ class LogWindow {
     LogWindow(OpSeq first, LogPosition last, EpochHistory history);
 
     void append(Entry entry);
-    /// REQUIRES: seq is not in front of what is kept, nor behind the end.
+    /// REQUIRES: `seq` lies within the retained log.
     void truncate_after(OpSeq seq);
-    /// The records in front of it are gone from the disk.
+    /// Records that the entries before `first` were deleted from the disk.
     void set_first(OpSeq first) { first_ = first; }
-    /// Everything is replaced by a state at `last`. REQUIRES: nothing is out.
+    /// Replaces the log with a snapshot at `last`. REQUIRES: no write is outstanding.
     void reset(LogPosition last, EpochHistory history);
-    /// Memory of entries that are durable and not behind `applied` is given back.
+    /// Frees the entries that are durable and at or below `applied`.
     void release(OpSeq applied);
 
     [[nodiscard]] bool needs_write() const;
@@ -42,13 +44,13 @@ class LogWindow {
     [[nodiscard]] OpSeq durable() const { return durable_; }
     [[nodiscard]] const EpochHistory& history() const { return history_; }
     [[nodiscard]] bool holds(LogPosition position) const;
-    /// The entry, if it is in memory.
+    /// Returns the entry if it is in memory, or null.
     [[nodiscard]] const Entry* find(OpSeq seq) const;
-    /// First number in memory; last + 1 when there is none.
+    /// Returns the first sequence number in memory, or the last + 1 if there is none.
     [[nodiscard]] OpSeq memory_first() const;
     [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
     [[nodiscard]] std::optional<OpSeq> find_id(OperationId id) const { return ids_.find(id); }
-    /// Copies entries from `low` to `high` as far as the limits go; one is always allowed.
+    /// Copies the entries in [low, high] up to the limits, but at least one.
     /// REQUIRES: low >= memory_first().
     [[nodiscard]] std::vector<Entry> copy(OpSeq low, OpSeq high, std::size_t bytes_max,
                                           std::size_t entries_max) const;
@@ -58,17 +60,17 @@ class LogWindow {
   private:
     struct InflightWrite {
         std::optional<OpSeq> truncate_after;
-        OpSeq last;   // end of the disk's log when it is done
-        OpSeq valid;  // of that, what is still meant to be there
+        OpSeq last;   // The end of the log on disk once the write completes.
+        OpSeq valid;  // The last of those entries that has not been truncated since.
     };
     OpSeq first_;
     LogPosition last_;
     EpochHistory history_;
-    std::deque<Entry> memory_;  // up to last_
+    std::deque<Entry> memory_;  // Ends at last_.
     std::size_t memory_bytes_ = 0;
-    OperationIds ids_;  // of the entries in memory
+    OperationIds ids_;  // The ids of the entries in memory.
     OpSeq durable_;
-    OpSeq disk_last_;  // end of the disk's log, which may hold more than is meant to be there
+    OpSeq disk_last_;  // The end of the log on disk, which may include truncated entries.
     std::optional<OpSeq> pending_truncation_;
     std::optional<InflightWrite> outstanding_;
 };

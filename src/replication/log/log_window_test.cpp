@@ -19,14 +19,14 @@ TEST(LogWindow, IsDurableUpToWhatWasWritten) {
     ASSERT_TRUE(log.needs_write());
     EXPECT_EQ(log.take_write().entries.size(), 2U);
     log.append(entry(1, 3));
-    EXPECT_FALSE(log.needs_write());  // one at a time
+    EXPECT_FALSE(log.needs_write());  // Only one write may be outstanding.
     EXPECT_EQ(log.durable(), OpSeq(0));
     log.written();
     EXPECT_EQ(log.durable(), OpSeq(2));
     EXPECT_TRUE(log.needs_write());
 }
 
-TEST(LogWindow, CutWhileTheWriteIsOutIsNotDurable) {
+TEST(LogWindow, EntryTruncatedDuringWriteIsNotDurable) {
     auto log = empty();
     log.append(entry(1, 1));
     log.append(entry(1, 2));
@@ -43,7 +43,7 @@ TEST(LogWindow, CutWhileTheWriteIsOutIsNotDurable) {
     EXPECT_EQ(log.durable(), OpSeq(2));
 }
 
-TEST(LogWindow, FailedCutIsCutAgain) {
+TEST(LogWindow, RetriesFailedTruncation) {
     LogWindow log(OpSeq(1), {Epoch(1), OpSeq(5)}, EpochHistory({{Epoch(1), OpSeq(1)}}));
     log.truncate_after(OpSeq(2));
     EXPECT_EQ(log.take_write().truncate_after, OpSeq(2));
@@ -55,7 +55,7 @@ TEST(LogWindow, FailedCutIsCutAgain) {
     EXPECT_EQ(write.entries.size(), 1U);
 }
 
-TEST(LogWindow, IdsOfCutEntriesAreForgotten) {
+TEST(LogWindow, DropsIdsOfTruncatedEntries) {
     auto log = empty();
     log.append(entry(1, 1));
     EXPECT_EQ(log.find_id({1, 101}), OpSeq(1));
@@ -64,7 +64,7 @@ TEST(LogWindow, IdsOfCutEntriesAreForgotten) {
     EXPECT_EQ(log.memory_bytes(), 0U);
 }
 
-TEST(LogWindow, MemoryIsGivenBackWhenDurableAndApplied) {
+TEST(LogWindow, FreesEntriesOnceDurableAndApplied) {
     auto log = empty();
     for (std::uint64_t seq = 1; seq <= 4; ++seq)
         log.append(entry(1, seq));

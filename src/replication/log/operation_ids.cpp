@@ -10,20 +10,20 @@ void OperationIds::add(OperationId id, OpSeq seq) {
 }
 
 void OperationIds::remove(OperationId id, OpSeq seq) {
-    const auto at = seqs_.find(id);
-    if (at != seqs_.end() && at->second == seq) seqs_.erase(at);
+    const auto it = seqs_.find(id);
+    if (it != seqs_.end() && it->second == seq) seqs_.erase(it);
 }
 
 std::optional<OpSeq> OperationIds::find(OperationId id) const {
-    const auto at = seqs_.find(id);
-    return at == seqs_.end() ? std::nullopt : std::optional(at->second);
+    const auto it = seqs_.find(id);
+    return it == seqs_.end() ? std::nullopt : std::optional(it->second);
 }
 
 void Waiters::add(Waiter waiter) {
-    auto at = waiters_.end();
-    while (at != waiters_.begin() && std::prev(at)->seq > waiter.seq)
-        --at;
-    waiters_.insert(at, waiter);
+    auto it = waiters_.end();
+    while (it != waiters_.begin() && std::prev(it)->seq > waiter.seq)
+        --it;
+    waiters_.insert(it, waiter);
 }
 
 template <typename Match>
@@ -37,7 +37,7 @@ std::vector<Waiter> Waiters::take(Match match) {
 }
 
 std::vector<Waiter> Waiters::take_done(OpSeq committed, OpSeq applied) {
-    // They are sorted: nothing is done if the first one is not even confirmed.
+    // The waiters are sorted, so none is complete if the first one is not even committed.
     if (waiters_.empty() || waiters_.front().seq > committed) return {};
     return take(
         [&](const Waiter& waiter) { return waiter.seq <= (waiter.wait ? applied : committed); });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Ids of the operations whose entries are in memory, and the clients that wait for an entry. The
-// ids of durable entries are the driver's table. Thread safety: none. Ownership: values.
+// The operation ids of the entries in memory, and the clients that wait for an entry. The driver
+// keeps its own table for the ids of durable entries.
+// Thread safety: none.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace qdrantd::replication {
 class OperationIds {
   public:
     void add(OperationId id, OpSeq seq);
-    /// Forgets the id if it names this entry.
+    /// Removes the id if it refers to this entry.
     void remove(OperationId id, OpSeq seq);
     [[nodiscard]] std::optional<OpSeq> find(OperationId id) const;
 
@@ -28,14 +29,14 @@ struct Waiter {
     std::uint64_t ticket = 0;
     OpSeq seq;
     bool wait = true;
-    std::uint64_t since = 0;  // tick
+    std::uint64_t since = 0;  // A tick.
 };
 
-/// Waiters by sequence number; those of one number in the order they came.
+/// Waiters ordered by sequence number, then by arrival.
 class Waiters {
   public:
     void add(Waiter waiter);
-    /// Those that are answered once everything up to these marks is confirmed and applied.
+    /// Removes and returns the waiters that these committed and applied positions complete.
     std::vector<Waiter> take_done(OpSeq committed, OpSeq applied);
     std::vector<Waiter> take_since(std::uint64_t tick);
     std::vector<Waiter> take_all();

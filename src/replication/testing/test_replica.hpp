@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// For tests: one copy whose disk and application finish at once, and what others would send it.
+// Test helpers: a replica with an instantaneous disk, and the messages that others would send it.
 // Thread safety: none.
 #pragma once
 
@@ -20,11 +20,11 @@ inline ReplicaSet set_of(const std::vector<std::uint64_t>& members,
     set.primary = PeerId(1);
     set.primary_start = ProcessStart(11);
     const auto add = [&](std::uint64_t peer, bool in_sync) {
-        ReplicaRecord copy;
-        copy.peer = PeerId(peer);
-        copy.in_sync = in_sync;
-        copy.state = in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
-        set.replicas.push_back(copy);
+        ReplicaRecord record;
+        record.peer = PeerId(peer);
+        record.in_sync = in_sync;
+        record.state = in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(record);
     };
     for (const auto peer : members)
         add(peer, true);
@@ -39,9 +39,11 @@ inline Config eager() {
     return options;
 }
 
-/// A copy whose disk and application finish at once unless told otherwise.
+/// A replica whose writes and applies complete immediately, unless a test uses take() instead of
+/// settle().
 struct TestReplica {
-    TestReplica(std::uint64_t self, const ReplicaSet& set, StartState state = {}, Config options = eager())
+    TestReplica(std::uint64_t self, const ReplicaSet& set, StartState state = {},
+                Config options = eager())
         : replica(configure(options, self), with_set(std::move(state), set)) {
         settle();
     }
@@ -60,12 +62,12 @@ struct TestReplica {
             sent.push_back(message);
         for (const auto& change : ready.proposals)
             proposals.push_back(change);
-        for (const auto& one : ready.responses)
-            responses.push_back(one);
-        for (const auto& one : ready.reads)
-            reads.push_back(one);
-        for (const auto& one : ready.transfers)
-            transfers.push_back(one);
+        for (const auto& item : ready.responses)
+            responses.push_back(item);
+        for (const auto& item : ready.reads)
+            reads.push_back(item);
+        for (const auto& item : ready.transfers)
+            transfers.push_back(item);
         return ready;
     }
     void settle() {
@@ -130,9 +132,10 @@ inline Message append(std::uint64_t epoch, LogPosition previous,
     message.epoch = Epoch(epoch);
     message.previous = previous;
     message.committed = OpSeq(committed);
-    for (const auto one : epochs) {
+    for (const auto entry_epoch : epochs) {
         const auto seq = message.previous.seq.value + message.entries.size() + 1;
-        message.entries.push_back({{Epoch(one), OpSeq(seq)}, {1, one * 100 + seq}, mutation("x")});
+        message.entries.push_back(
+            {{Epoch(entry_epoch), OpSeq(seq)}, {1, entry_epoch * 100 + seq}, mutation("x")});
     }
     return message;
 }
