@@ -13,14 +13,14 @@ namespace qdrantd::meta {
 
 namespace {
 
-// Version 1 had placements as lists of peers, version 2 no stages.
+// Version 1 stores placements as lists of peers, and version 2 has no shard stages.
 constexpr std::uint8_t kVersion = 3;
 constexpr std::uint8_t kBeforeStages = 2;
 constexpr std::uint8_t kOldestVersion = 1;
 
-// On disk and on the wire: do not renumber.
+// These values are stored on disk and sent on the wire. Do not renumber them.
 enum class Kind : std::uint8_t {
-    kNothing = 0,
+    kNoOp = 0,
     kPutPeer = 1,
     kRemovePeer = 2,
     kCreateCollection = 3,
@@ -39,8 +39,8 @@ enum class Kind : std::uint8_t {
     kRestartTransfer = 16,
     kDropReplica = 17,
     kSetShardStage = 18,
-    kFillTransfer = 19,
-    kRaiseLevel = 20,
+    kMarkTransferFilled = 19,
+    kRaiseFeatureVersion = 20,
     kStartResharding = 30,
     kStepResharding = 31,
     kAbortResharding = 32,
@@ -53,7 +53,7 @@ struct Encoder {
 
     void kind(Kind value) const { out.u8(static_cast<std::uint8_t>(value)); }
 
-    void operator()(const NoOp&) const { kind(Kind::kNothing); }
+    void operator()(const NoOp&) const { kind(Kind::kNoOp); }
     void operator()(const PutPeer& change) const {
         kind(Kind::kPutPeer);
         out.u64(change.peer.value);
@@ -125,60 +125,60 @@ struct Encoder {
         kind(Kind::kChangeReplicas);
         out.varint(change.lease_term);
         out.varint(change.changes.size());
-        for (const auto& one : change.changes) {
-            out.str(one.collection);
-            out.u64(one.incarnation);
-            out.varint(one.shard.value);
-            write_set_change(out, one.change);
+        for (const auto& item : change.changes) {
+            out.str(item.collection);
+            out.u64(item.incarnation);
+            out.varint(item.shard.value);
+            write_set_change(out, item.change);
         }
     }
     void operator()(const CreateShardKey& change) const {
-        of_collection(Kind::kCreateShardKey, change);
+        collection_header(Kind::kCreateShardKey, change);
         write_shard_key(out, change.key);
         write_shards(out, change.shards);
     }
     void operator()(const RemoveShardKey& change) const {
-        of_collection(Kind::kRemoveShardKey, change);
+        collection_header(Kind::kRemoveShardKey, change);
         write_shard_key(out, change.key);
     }
     void operator()(const StartTransfer& change) const {
-        of_collection(Kind::kStartTransfer, change);
+        collection_header(Kind::kStartTransfer, change);
         write_transfer(out, change.transfer);
     }
     void operator()(const AbortTransfer& change) const {
-        of_collection(Kind::kAbortTransfer, change);
+        collection_header(Kind::kAbortTransfer, change);
         write_transfer_key(out, change.key);
     }
     void operator()(const RestartTransfer& change) const {
-        of_collection(Kind::kRestartTransfer, change);
+        collection_header(Kind::kRestartTransfer, change);
         write_transfer_key(out, change.key);
         out.u8(static_cast<std::uint8_t>(change.method));
     }
     void operator()(const DropReplica& change) const {
-        of_collection(Kind::kDropReplica, change);
+        collection_header(Kind::kDropReplica, change);
         out.varint(change.shard.value);
         out.u64(change.peer.value);
     }
     void operator()(const SetShardStage& change) const {
-        of_collection(Kind::kSetShardStage, change);
+        collection_header(Kind::kSetShardStage, change);
         write_transfer_key(out, change.key);
         out.u8(static_cast<std::uint8_t>(change.before));
         out.u8(static_cast<std::uint8_t>(change.stage));
         out.varint(change.min_keys_version);
     }
     void operator()(const MarkTransferFilled& change) const {
-        of_collection(Kind::kFillTransfer, change);
+        collection_header(Kind::kMarkTransferFilled, change);
         write_transfer_key(out, change.key);
     }
     void operator()(const RaiseFeatureVersion& change) const {
-        kind(Kind::kRaiseLevel);
+        kind(Kind::kRaiseFeatureVersion);
         out.varint(change.feature_version);
         out.varint(change.peers.size());
         for (const auto peer : change.peers)
             out.u64(peer.value);
     }
     void operator()(const StartResharding& change) const {
-        of_collection(Kind::kStartResharding, change);
+        collection_header(Kind::kStartResharding, change);
         write_shard_key(out, change.key);
         out.u64(change.peer.value);
         out.str(change.uuid);
@@ -186,13 +186,13 @@ struct Encoder {
                      change.placed ? std::vector{*change.placed} : std::vector<ShardPlacement>());
     }
     void operator()(const StepResharding& change) const {
-        of_collection(Kind::kStepResharding, change);
+        collection_header(Kind::kStepResharding, change);
         out.varint(change.expected_version);
         out.u8(static_cast<std::uint8_t>(change.stage));
         out.u64(change.owner_token);
     }
     void operator()(const AbortResharding& change) const {
-        of_collection(Kind::kAbortResharding, change);
+        collection_header(Kind::kAbortResharding, change);
     }
     void operator()(const FinishRestore& change) const {
         kind(Kind::kFinishRestore);
@@ -205,8 +205,8 @@ struct Encoder {
     }
 
   private:
-    template <typename Named>
-    void of_collection(Kind value, const Named& change) const {
+    template <typename CollectionChange>
+    void collection_header(Kind value, const CollectionChange& change) const {
         kind(value);
         out.str(change.collection);
         out.u64(change.incarnation);
@@ -250,7 +250,7 @@ Result<SetFieldIndex> read_field_index(ByteReader& in) {
 
 Result<ChangeAliases> read_aliases(ByteReader& in) {
     ChangeAliases change;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         const auto kind = in.u8();
         auto first = std::string(in.str());
         auto second = std::string(in.str());
@@ -275,20 +275,20 @@ Result<ChangeAliases> read_aliases(ByteReader& in) {
 Result<ChangeReplicas> read_change_replicas(ByteReader& in) {
     ChangeReplicas change;
     change.lease_term = in.varint();
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        ReplicaChange one;
-        one.collection = in.str();
-        one.incarnation = in.u64();
-        one.shard = ShardId(static_cast<std::uint32_t>(in.varint()));
-        QD_ASSIGN(one.change, read_set_change(in));
-        change.changes.push_back(std::move(one));
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
+        ReplicaChange item;
+        item.collection = in.str();
+        item.incarnation = in.u64();
+        item.shard = ShardId(static_cast<std::uint32_t>(in.varint()));
+        QD_ASSIGN(item.change, read_set_change(in));
+        change.changes.push_back(std::move(item));
     }
     return change;
 }
 
-/// A change of one life of a collection; `read_rest` reads what follows the names.
+/// Reads a command for one incarnation of a collection. `read_rest` reads the remaining fields.
 template <typename T, typename ReadRest>
-Result<Change> read_named(ByteReader& in, ReadRest read_rest) {
+Result<Change> read_collection_change(ByteReader& in, ReadRest read_rest) {
     T change;
     change.collection = in.str();
     change.incarnation = in.u64();
@@ -299,47 +299,54 @@ Result<Change> read_named(ByteReader& in, ReadRest read_rest) {
 Result<Change> read_shard_change(Kind kind, ByteReader& in, bool staged) {
     switch (kind) {
         case Kind::kCreateShardKey:
-            return read_named<CreateShardKey>(in, [&in, staged](CreateShardKey& change) -> Status {
-                QD_ASSIGN(change.key, read_shard_key(in));
-                QD_ASSIGN(change.shards, read_shards(in, staged));
-                return {};
-            });
+            return read_collection_change<CreateShardKey>(
+                in, [&in, staged](CreateShardKey& change) -> Status {
+                    QD_ASSIGN(change.key, read_shard_key(in));
+                    QD_ASSIGN(change.shards, read_shards(in, staged));
+                    return {};
+                });
         case Kind::kRemoveShardKey:
-            return read_named<RemoveShardKey>(in, [&in](RemoveShardKey& change) -> Status {
-                QD_ASSIGN(change.key, read_shard_key(in));
-                return {};
-            });
+            return read_collection_change<RemoveShardKey>(
+                in, [&in](RemoveShardKey& change) -> Status {
+                    QD_ASSIGN(change.key, read_shard_key(in));
+                    return {};
+                });
         case Kind::kStartTransfer:
-            return read_named<StartTransfer>(in, [&in, staged](StartTransfer& change) -> Status {
-                QD_ASSIGN(change.transfer, read_transfer(in, staged));
-                return {};
-            });
+            return read_collection_change<StartTransfer>(
+                in, [&in, staged](StartTransfer& change) -> Status {
+                    QD_ASSIGN(change.transfer, read_transfer(in, staged));
+                    return {};
+                });
         case Kind::kAbortTransfer:
-            return read_named<AbortTransfer>(in, [&in](AbortTransfer& change) -> Status {
-                change.key = read_transfer_key(in);
-                return {};
-            });
+            return read_collection_change<AbortTransfer>(in,
+                                                         [&in](AbortTransfer& change) -> Status {
+                                                             change.key = read_transfer_key(in);
+                                                             return {};
+                                                         });
         case Kind::kRestartTransfer:
-            return read_named<RestartTransfer>(in, [&in](RestartTransfer& change) -> Status {
-                change.key = read_transfer_key(in);
-                QD_ASSIGN(change.method, read_transfer_method(in));
-                return {};
-            });
+            return read_collection_change<RestartTransfer>(
+                in, [&in](RestartTransfer& change) -> Status {
+                    change.key = read_transfer_key(in);
+                    QD_ASSIGN(change.method, read_transfer_method(in));
+                    return {};
+                });
         case Kind::kSetShardStage:
-            return read_named<SetShardStage>(in, [&in](SetShardStage& change) -> Status {
-                change.key = read_transfer_key(in);
-                QD_ASSIGN(change.before, read_stage(in));
-                QD_ASSIGN(change.stage, read_stage(in));
-                change.min_keys_version = in.varint();
-                return {};
-            });
-        case Kind::kFillTransfer:
-            return read_named<MarkTransferFilled>(in, [&in](MarkTransferFilled& change) -> Status {
-                change.key = read_transfer_key(in);
-                return {};
-            });
+            return read_collection_change<SetShardStage>(
+                in, [&in](SetShardStage& change) -> Status {
+                    change.key = read_transfer_key(in);
+                    QD_ASSIGN(change.before, read_stage(in));
+                    QD_ASSIGN(change.stage, read_stage(in));
+                    change.min_keys_version = in.varint();
+                    return {};
+                });
+        case Kind::kMarkTransferFilled:
+            return read_collection_change<MarkTransferFilled>(
+                in, [&in](MarkTransferFilled& change) -> Status {
+                    change.key = read_transfer_key(in);
+                    return {};
+                });
         default:
-            return read_named<DropReplica>(in, [&in](DropReplica& change) -> Status {
+            return read_collection_change<DropReplica>(in, [&in](DropReplica& change) -> Status {
                 change.shard = ShardId(static_cast<std::uint32_t>(in.varint()));
                 change.peer = PeerId(in.u64());
                 return {};
@@ -350,23 +357,26 @@ Result<Change> read_shard_change(Kind kind, ByteReader& in, bool staged) {
 Result<Change> read_resharding_change(Kind kind, ByteReader& in) {
     switch (kind) {
         case Kind::kStartResharding:
-            return read_named<StartResharding>(in, [&in](StartResharding& change) -> Status {
-                QD_ASSIGN(change.key, read_optional_shard_key(in));
-                change.peer = PeerId(in.u64());
-                change.uuid = in.str();
-                QD_ASSIGN(auto placed, read_shards(in, true));
-                if (!placed.empty()) change.placed = std::move(placed.front());
-                return {};
-            });
+            return read_collection_change<StartResharding>(
+                in, [&in](StartResharding& change) -> Status {
+                    QD_ASSIGN(change.key, read_optional_shard_key(in));
+                    change.peer = PeerId(in.u64());
+                    change.uuid = in.str();
+                    QD_ASSIGN(auto placed, read_shards(in, true));
+                    if (!placed.empty()) change.placed = std::move(placed.front());
+                    return {};
+                });
         case Kind::kStepResharding:
-            return read_named<StepResharding>(in, [&in](StepResharding& change) -> Status {
-                change.expected_version = in.varint();
-                QD_ASSIGN(change.stage, read_resharding_stage(in));
-                change.owner_token = in.u64();
-                return {};
-            });
+            return read_collection_change<StepResharding>(
+                in, [&in](StepResharding& change) -> Status {
+                    change.expected_version = in.varint();
+                    QD_ASSIGN(change.stage, read_resharding_stage(in));
+                    change.owner_token = in.u64();
+                    return {};
+                });
         default:
-            return read_named<AbortResharding>(in, [](AbortResharding&) { return Status(); });
+            return read_collection_change<AbortResharding>(
+                in, [](AbortResharding&) { return Status(); });
     }
 }
 
@@ -390,7 +400,7 @@ Result<Change> as_change(Result<T> read) {
 Result<Change> read_change(ByteReader& in, std::uint8_t version) {
     const auto kind = in.u8();
     switch (static_cast<Kind>(kind)) {
-        case Kind::kNothing:
+        case Kind::kNoOp:
             return Change(NoOp{});
         case Kind::kPutPeer: {
             const PeerId peer(in.u64());
@@ -429,12 +439,12 @@ Result<Change> read_change(ByteReader& in, std::uint8_t version) {
         case Kind::kRestartTransfer:
         case Kind::kDropReplica:
         case Kind::kSetShardStage:
-        case Kind::kFillTransfer:
+        case Kind::kMarkTransferFilled:
             return read_shard_change(static_cast<Kind>(kind), in, version > kBeforeStages);
-        case Kind::kRaiseLevel: {
+        case Kind::kRaiseFeatureVersion: {
             RaiseFeatureVersion change;
             change.feature_version = static_cast<std::uint32_t>(in.varint());
-            for (auto left = in.varint(); left > 0 && in.ok(); --left)
+            for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining)
                 change.peers.emplace_back(in.u64());
             return Change(std::move(change));
         }
@@ -479,7 +489,7 @@ Result<Command> decode_command(std::string_view bytes) {
     command.id.counter = in.u64();
     QD_ASSIGN(command.change, read_change(in, version));
     if (!in.ok() || !in.at_end())
-        return Error{ErrorCode::kChecksum, "a metadata entry is cut short or too long"};
+        return Error{ErrorCode::kChecksum, "a metadata entry is truncated or has trailing bytes"};
     return command;
 }
 

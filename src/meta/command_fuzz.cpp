@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Entries and snapshots of the metadata, as other peers and the disk give them.
+// Fuzzes the decoding of metadata entries and snapshots, which come from other peers and the disk.
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/checksum.hpp>
 #include <qdrantd/meta/command.hpp>
@@ -11,18 +11,18 @@ namespace qdrantd::meta {
 
 QD_FUZZ_TARGET(command_fuzz) {
     if (const auto command = decode_command(input); command.ok()) {
-        const auto again = decode_command(encode(*command));
-        QD_HOLDS(again.ok() && encode(*again) == encode(*command));
+        const auto round_trip = decode_command(encode(*command));
+        QD_HOLDS(round_trip.ok() && encode(*round_trip) == encode(*command));
         State state;
         static_cast<void>(state.apply(*command));
-        const auto copy = State::decode(state.encode());
-        QD_HOLDS(copy.ok() && copy->hash() == state.hash());
+        const auto restored = State::decode(state.encode());
+        QD_HOLDS(restored.ok() && restored->hash() == state.hash());
     }
     std::string sealed(input);
     ByteWriter(sealed).u64(checksum64(input));
     if (const auto state = State::decode(sealed); state.ok()) {
-        const auto again = State::decode(state->encode());
-        QD_HOLDS(again.ok() && again->hash() == state->hash());
+        const auto round_trip = State::decode(state->encode());
+        QD_HOLDS(round_trip.ok() && round_trip->hash() == state->hash());
     }
 }
 

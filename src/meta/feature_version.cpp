@@ -16,7 +16,7 @@ bool is_plain(const model::VectorParams& vector) {
     return datatype == model::Datatype::kFloat32 && !vector.multivector && !vector.quantization;
 }
 
-bool limits_more(const std::string& strict_mode_json) {
+bool has_newer_limits(const std::string& strict_mode_json) {
     const auto limits = model::parse_strict_mode(strict_mode_json);
     return limits.ok() && model::has_vector_or_memory_limits(*limits);
 }
@@ -30,7 +30,7 @@ std::uint32_t required_feature_version(const model::CollectionConfig& config) {
                        !config.quantization && !config.created_at &&
                        params.vector_generations.changes == 0 &&
                        !config.optimizers.prevent_unoptimized.value_or(false) &&
-                       !limits_more(config.strict_mode_json) &&
+                       !has_newer_limits(config.strict_mode_json) &&
                        std::all_of(vectors.begin(), vectors.end(),
                                    [](const auto& vector) { return is_plain(vector.second); });
     return plain ? kOldest : kFeatureVersionAllDataTypes;

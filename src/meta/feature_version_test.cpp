@@ -10,16 +10,16 @@
 namespace qdrantd::meta {
 namespace {
 
-std::uint32_t level_of(const std::function<void(model::CollectionConfig&)>& change) {
+std::uint32_t feature_version_of(const std::function<void(model::CollectionConfig&)>& change) {
     model::CollectionConfig config;
     config.params.vectors.by_name["v"].size = 4;
     change(config);
     return required_feature_version(config);
 }
 
-TEST(MetadataLevel, IsTheOldestForWhatTheOldestBuildsServe) {
-    EXPECT_EQ(level_of([](auto&) {}), 0U);
-    EXPECT_EQ(level_of([](auto& c) {
+TEST(FeatureVersion, IsZeroForFeaturesOfOldestBuilds) {
+    EXPECT_EQ(feature_version_of([](auto&) {}), 0U);
+    EXPECT_EQ(feature_version_of([](auto& c) {
                   auto& vector = c.params.vectors.by_name["v"];
                   vector.datatype = model::Datatype::kFloat32;
                   vector.hnsw_config.emplace().inline_storage = true;
@@ -33,9 +33,9 @@ TEST(MetadataLevel, IsTheOldestForWhatTheOldestBuildsServe) {
     EXPECT_EQ(required_feature_version(model::FieldSchema{model::FieldType::kInteger}), 0U);
 }
 
-TEST(MetadataLevel, RisesWithWhatIsNew) {
-    using Change = std::function<void(model::CollectionConfig&)>;
-    const std::vector<Change> changes{
+TEST(FeatureVersion, RisesWithNewerFeatures) {
+    using ConfigChange = std::function<void(model::CollectionConfig&)>;
+    const std::vector<ConfigChange> changes{
         [](auto& c) { c.params.sparse_vectors["s"] = {}; },
         [](auto& c) { c.params.vectors.by_name["v"].multivector = true; },
         [](auto& c) { c.params.vectors.by_name["v"].datatype = model::Datatype::kFloat16; },
@@ -46,31 +46,31 @@ TEST(MetadataLevel, RisesWithWhatIsNew) {
         [](auto& c) { c.strict_mode_json = R"({"sparse_config":{"s":{"max_length":5}}})"; },
     };
     for (std::size_t i = 0; i < changes.size(); ++i)
-        EXPECT_EQ(level_of(changes[i]), 1U) << i;
+        EXPECT_EQ(feature_version_of(changes[i]), 1U) << i;
     EXPECT_EQ(required_feature_version(model::FieldSchema{model::FieldType::kText}), 1U);
     model::FieldSchema nested{model::FieldType::kInteger};
     nested.nested = *model::JsonPath::parse("a[]");
     EXPECT_EQ(required_feature_version(nested), 1U);
 }
 
-Result<bool> answer_to(State& state, Change change) {
+Result<bool> result_of(State& state, Change change) {
     return state.apply(Command{{}, std::move(change)}).answer;
 }
 
-TEST(MetadataLevel, IsRaisedOnceEveryMemberHasSaidThatItReadsIt) {
+TEST(FeatureVersion, IsRaisedOnceAllMembersSupportIt) {
     State state;
-    ASSERT_TRUE(answer_to(state, PutPeer{PeerId(1), "a"}).ok());
-    ASSERT_TRUE(answer_to(state, PutPeer{PeerId(2), "b"}).ok());
+    ASSERT_TRUE(result_of(state, PutPeer{PeerId(1), "a"}).ok());
+    ASSERT_TRUE(result_of(state, PutPeer{PeerId(2), "b"}).ok());
     const auto before = state.encode();
-    EXPECT_EQ(before.front(), 3) << "members from before there were levels read this";
-    EXPECT_FALSE(*answer_to(state, RaiseFeatureVersion{1, {PeerId(1)}}));
+    EXPECT_EQ(before.front(), 3) << "builds without feature versions can read this format";
+    EXPECT_FALSE(*result_of(state, RaiseFeatureVersion{1, {PeerId(1)}}));
     EXPECT_EQ(state.encode(), before);
 
     const auto older = state;
-    EXPECT_TRUE(*answer_to(state, RaiseFeatureVersion{1, {PeerId(2), PeerId(1), PeerId(3)}}));
+    EXPECT_TRUE(*result_of(state, RaiseFeatureVersion{1, {PeerId(2), PeerId(1), PeerId(3)}}));
     EXPECT_EQ(state.feature_version(), 1U);
-    EXPECT_TRUE(*answer_to(state, RaiseFeatureVersion{0, {PeerId(1), PeerId(2)}}));
-    EXPECT_EQ(state.feature_version(), 1U) << "it never falls";
+    EXPECT_TRUE(*result_of(state, RaiseFeatureVersion{0, {PeerId(1), PeerId(2)}}));
+    EXPECT_EQ(state.feature_version(), 1U) << "the version never decreases";
     EXPECT_FALSE(state == older);
     EXPECT_EQ(*State::decode(state.encode()), state);
 
@@ -80,7 +80,7 @@ TEST(MetadataLevel, IsRaisedOnceEveryMemberHasSaidThatItReadsIt) {
     EXPECT_EQ(loaded, state);
 }
 
-TEST(MetadataLevel, SurvivesAsACommand) {
+TEST(FeatureVersion, CommandRoundTrips) {
     const Command command{{3, 4}, RaiseFeatureVersion{1, {PeerId(7), PeerId(8)}}};
     EXPECT_EQ(*decode_command(encode(command)), command);
 }

@@ -10,15 +10,15 @@ namespace qdrantd::meta {
 namespace {
 
 model::CollectionConfig config(std::uint32_t size) {
-    model::CollectionConfig made;
-    made.params.vectors.single = true;
-    made.params.vectors.by_name[""] = {.size = size, .distance = model::Distance::kDot};
-    return made;
+    model::CollectionConfig result;
+    result.params.vectors.single = true;
+    result.params.vectors.by_name[""] = {.size = size, .distance = model::Distance::kDot};
+    return result;
 }
 
 Outcome apply(State& state, Change change) { return state.apply({{}, std::move(change)}); }
 
-replication::SetChange one_change() {
+replication::SetChange sample_set_change() {
     replication::SetChange change;
     change.kind = replication::ChangeKind::kPromote;
     change.epoch = Epoch(3);
@@ -32,7 +32,7 @@ replication::SetChange one_change() {
     return change;
 }
 
-ShardPlacement keyed(std::uint32_t shard, model::ShardKey key) {
+ShardPlacement keyed_shard(std::uint32_t shard, model::ShardKey key) {
     ShardPlacement placement(ShardId(shard), {PeerId(8), PeerId(7)});
     placement.key = std::move(key);
     placement.set.replicas.back().state = replication::ReplicaState::kCatchingUp;
@@ -40,7 +40,7 @@ ShardPlacement keyed(std::uint32_t shard, model::ShardKey key) {
     return placement;
 }
 
-TransferKey one_transfer() { return {ShardId(3), ShardId(4), PeerId(7), PeerId(8)}; }
+TransferKey sample_transfer_key() { return {ShardId(3), ShardId(4), PeerId(7), PeerId(8)}; }
 
 std::vector<Command> one_of_each() {
     const auto path = *model::JsonPath::parse("a[].b");
@@ -60,22 +60,24 @@ std::vector<Command> one_of_each() {
         {{1, 11}, SetClusterKey{"k", std::nullopt}},
         {{1, 12}, AdmitPeer{PeerId(7), "http://b:6335/"}},
         {{1, 13}, PeerStarted{PeerId(7), replication::ProcessStart(70)}},
-        {{1, 14}, ChangeReplicas{{{"c", 77, ShardId(1), one_change()}}, 9}},
-        {{1, 16}, CreateShardKey{"c", 77, "a", {keyed(0, "a")}}},
+        {{1, 14}, ChangeReplicas{{{"c", 77, ShardId(1), sample_set_change()}}, 9}},
+        {{1, 16}, CreateShardKey{"c", 77, "a", {keyed_shard(0, "a")}}},
         {{1, 17}, RemoveShardKey{"c", 77, 5U}},
-        {{1, 18}, StartTransfer{"c", 77, {one_transfer(), false, TransferMethod::kWalDelta, "{}"}}},
-        {{1, 19}, AbortTransfer{"c", 77, one_transfer()}},
-        {{1, 20}, RestartTransfer{"c", 77, one_transfer(), TransferMethod::kStreamRecords}},
+        {{1, 18},
+         StartTransfer{"c", 77, {sample_transfer_key(), false, TransferMethod::kWalDelta, "{}"}}},
+        {{1, 19}, AbortTransfer{"c", 77, sample_transfer_key()}},
+        {{1, 20}, RestartTransfer{"c", 77, sample_transfer_key(), TransferMethod::kStreamRecords}},
         {{1, 21}, DropReplica{"c", 77, ShardId(300), PeerId(8)}},
         {{1, 22},
-         SetShardStage{"c", 77, one_transfer(), ShardStage::kPartial, ShardStage::kClosing, 300}},
-        {{1, 23}, MarkTransferFilled{"c", 77, one_transfer()}},
+         SetShardStage{"c", 77, sample_transfer_key(), ShardStage::kPartial, ShardStage::kClosing,
+                       300}},
+        {{1, 23}, MarkTransferFilled{"c", 77, sample_transfer_key()}},
         {{1, 70}, FinishRestore{9, true, true, 2, {{"a", "c"}}, {{"k", "1"}}}},
-        {{1, 15}, CreateCollection{"d", config(4), {keyed(3, "a"), keyed(4, 5U)}, 78}},
+        {{1, 15}, CreateCollection{"d", config(4), {keyed_shard(3, "a"), keyed_shard(4, 5U)}, 78}},
     };
 }
 
-TEST(MetaCommand, SurvivesEncodingAndDecoding) {
+TEST(MetaCommand, RoundTrips) {
     for (const auto& command : one_of_each()) {
         const auto decoded = decode_command(encode(command));
         ASSERT_TRUE(decoded.ok()) << describe(decoded.error());
@@ -83,7 +85,7 @@ TEST(MetaCommand, SurvivesEncodingAndDecoding) {
     }
 }
 
-TEST(MetaCommand, RefusesWhatItDoesNotKnowNamingIt) {
+TEST(MetaCommand, RejectsUnknownKindOrVersionAndWrongLength) {
     auto bytes = encode({{1, 1}, NoOp{}});
     bytes.back() = 99;
     EXPECT_EQ(decode_command(bytes).error().message, "metadata entry of unknown kind 99");
@@ -91,11 +93,11 @@ TEST(MetaCommand, RefusesWhatItDoesNotKnowNamingIt) {
     EXPECT_EQ(decode_command(bytes).error().message,
               "metadata entry of version 9, this build reads 1 to 3");
     for (const auto& command : one_of_each()) {
-        const auto whole = encode(command);
-        for (std::size_t size = 0; size < whole.size(); ++size) {
-            EXPECT_FALSE(decode_command(std::string_view(whole).substr(0, size)).ok());
+        const auto encoded = encode(command);
+        for (std::size_t size = 0; size < encoded.size(); ++size) {
+            EXPECT_FALSE(decode_command(std::string_view(encoded).substr(0, size)).ok());
         }
-        EXPECT_FALSE(decode_command(whole + "x").ok());
+        EXPECT_FALSE(decode_command(encoded + "x").ok());
     }
 }
 
@@ -130,7 +132,7 @@ TEST(MetaState, AliasActionsBeforeAFailingOneStay) {
     EXPECT_EQ(state.aliases(), (std::map<std::string, std::string>{{"a", "c"}}));
 }
 
-TEST(MetaState, AConfigurationChangesOnlyFromTheVersionSeen) {
+TEST(MetaState, ConfigChangeRequiresExpectedVersion) {
     State state;
     ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).answer.ok());
     EXPECT_TRUE(*apply(state, SetCollectionConfig{"c", 1, config(5)}).answer);
@@ -139,7 +141,7 @@ TEST(MetaState, AConfigurationChangesOnlyFromTheVersionSeen) {
     EXPECT_FALSE(apply(state, SetCollectionConfig{"d", 1, config(6)}).answer.ok());
 }
 
-TEST(MetaState, AChangeOfOneLifeOfANameDoesNotHitAnother) {
+TEST(MetaState, ChangeForOneIncarnationDoesNotAffectAnother) {
     State state;
     const auto path = *model::JsonPath::parse("a");
     ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}, 10}).answer.ok());
@@ -157,7 +159,7 @@ TEST(MetaState, AChangeOfOneLifeOfANameDoesNotHitAnother) {
     EXPECT_TRUE(*apply(state, RemoveCollection{"c", 11}).answer);
 }
 
-TEST(MetaState, AnAdmissionTellsOlderCollectionsFromNewer) {
+TEST(MetaState, AdmissionSeparatesOlderCollectionsFromNewer) {
     State state;
     EXPECT_EQ(state.admitted_at(PeerId(1)), 0U);
     apply(state, AdmitPeer{PeerId(1), "http://a/"});
@@ -186,7 +188,7 @@ TEST(MetaState, ARemovedPeerComesBackOnlyWhenAdmitted) {
     EXPECT_EQ(state.peers().at(PeerId(1)), "http://c/");
 }
 
-TEST(MetaState, TheReplicasOfARemovedPeerGoWithIt) {
+TEST(MetaState, RemovingPeerDropsItsReplicas) {
     State state;
     apply(state, PutPeer{PeerId(1), "http://a/"});
     apply(state, PutPeer{PeerId(2), "http://b/"});
@@ -198,12 +200,12 @@ TEST(MetaState, TheReplicasOfARemovedPeerGoWithIt) {
     EXPECT_EQ(outcome.deltas, (std::vector<Delta>{PeersChanged{}, PlacementChanged{"c"}}));
     EXPECT_FALSE(state.has_replicas(PeerId(1)));
     EXPECT_EQ(state.collection("c")->shards.front().peers(), std::vector{PeerId(2)});
-    // A state that was copied before does not see it.
+    // A copy of the state taken earlier is unaffected.
     EXPECT_TRUE(before.has_replicas(PeerId(1)));
     EXPECT_EQ(before.collection("d"), state.collection("d"));
 }
 
-TEST(MetaState, FoundingTakesAllShardsToTheFounder) {
+TEST(MetaState, BootstrapPlacesAllShardsOnFirstPeer) {
     State state;
     apply(state, CreateCollection{"c", config(4), {{ShardId(0), {}}, {ShardId(1), {PeerId(9)}}}});
     state.found_cluster(PeerId(1), "http://a/");
@@ -216,18 +218,18 @@ TEST(MetaState, FoundingTakesAllShardsToTheFounder) {
     EXPECT_TRUE(state.removed_peers().empty());
 }
 
-TEST(MetaState, ARetriedProposalIsAppliedOnceAndAnsweredAlike) {
+TEST(MetaState, RetriedProposalIsAppliedOnceWithSameResult) {
     State state;
     const Command create{{5, 1}, CreateCollection{"c", config(4), {}}};
     EXPECT_TRUE(state.apply(create).answer.ok());
     const auto before = state;
-    const auto again = state.apply(create);
-    EXPECT_TRUE(again.answer.ok());
-    EXPECT_TRUE(again.deltas.empty());
+    const auto retried = state.apply(create);
+    EXPECT_TRUE(retried.answer.ok());
+    EXPECT_TRUE(retried.deltas.empty());
     EXPECT_EQ(state, before);
-    const Command refused{{5, 2}, CreateCollection{"c", config(4), {}}};
-    const auto first = state.apply(refused);
-    EXPECT_EQ(state.apply(refused).answer.error(), first.answer.error());
+    const Command rejected{{5, 2}, CreateCollection{"c", config(4), {}}};
+    const auto first = state.apply(rejected);
+    EXPECT_EQ(state.apply(rejected).answer.error(), first.answer.error());
 }
 
 Command random_command(Random& random, std::uint64_t counter) {
@@ -309,7 +311,7 @@ TEST(MetaState, EqualHistoriesGiveEqualHashesAlsoThroughSnapshots) {
     }
 }
 
-TEST(MetaState, RowsOfWhatChangedRebuildTheState) {
+TEST(MetaState, ChangedRowsRebuildState) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE("QDRANTD_SEED=" + std::to_string(seed));
@@ -321,7 +323,7 @@ TEST(MetaState, RowsOfWhatChangedRebuildTheState) {
         const auto untouched = random.chance(0.01) ? before.encode() : "";
         const auto outcome = state.apply(random_command(random, i));
         const auto changed = state.rows_since(before);
-        ASSERT_LE(changed.size(), 12U);  // what changed, not everything
+        ASSERT_LE(changed.size(), 12U);  // Only changed rows are returned.
         for (const auto& row : changed) {
             if (row.value) {
                 rows[row.key] = *row.value;
@@ -344,10 +346,10 @@ TEST(MetaState, RowsOfWhatChangedRebuildTheState) {
         state = loaded;
     }
     EXPECT_FALSE(State().load_row("?", "").ok());
-    EXPECT_FALSE(State().load_row("cx", "damaged").ok());
+    EXPECT_FALSE(State().load_row("cx", "corrupt").ok());
 }
 
-TEST(MetaState, DamagedSnapshotsAreRefused) {
+TEST(MetaState, RejectsCorruptSnapshots) {
     State state;
     for (const auto& command : one_of_each())
         state.apply(command);

@@ -12,23 +12,23 @@ Result<bool> ProposalResult::result() const {
 
 const ProposalResult* ProposalResultCache::find(const ProposalId& id) const {
     for (auto number = next_; number > first(); --number) {
-        const auto& known = at(number - 1);
-        if (known.id == id) return &known;
+        const auto& entry = at(number - 1);
+        if (entry.id == id) return &entry;
     }
     return nullptr;
 }
 
-void ProposalResultCache::put(std::uint64_t number, ProposalResult answer) {
+void ProposalResultCache::put(std::uint64_t number, ProposalResult entry) {
     const auto slot = number % kCapacity;
     const auto block = slot / kBlockSize;
     if (block >= blocks_.size()) blocks_.resize(block + 1);
-    blocks_[block].edit()[slot % kBlockSize] = std::move(answer);
+    blocks_[block].edit()[slot % kBlockSize] = std::move(entry);
 }
 
-void ProposalResultCache::add(ProposalResult answer) { put(next_++, std::move(answer)); }
+void ProposalResultCache::add(ProposalResult entry) { put(next_++, std::move(entry)); }
 
-void ProposalResultCache::restore(std::uint64_t number, ProposalResult answer) {
-    put(number, std::move(answer));
+void ProposalResultCache::restore(std::uint64_t number, ProposalResult entry) {
+    put(number, std::move(entry));
     next_ = std::max(next_, number + 1);
 }
 

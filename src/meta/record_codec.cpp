@@ -12,11 +12,11 @@ namespace qdrantd::meta {
 
 namespace {
 
-/// In front of a record that says its version: the first field of the oldest form is the uid, which
-/// is never 0.
+/// Precedes a record that carries a version. The oldest format starts with the uid, which is never
+/// 0.
 constexpr std::uint64_t kVersioned = 0;
 constexpr std::uint8_t kRecordVersion = 3;
-/// With what builds of the first levels do not know; only where there is something of it.
+/// Written only for a record with a resharding, because older builds cannot read it.
 constexpr std::uint8_t kRecordWithResharding = 4;
 constexpr std::uint8_t kRecordBeforeStages = 2;
 
@@ -24,12 +24,12 @@ enum class KeyKind : std::uint8_t { kNone = 0, kNumber = 1, kWord = 2 };
 
 ShardId read_shard(ByteReader& in) { return ShardId(static_cast<std::uint32_t>(in.varint())); }
 
-/// What both forms have.
-Status read_description(ByteReader& in, CollectionRecord& record) {
+/// Reads the fields that the unversioned and versioned formats share.
+Status read_common_fields(ByteReader& in, CollectionRecord& record) {
     record.incarnation = in.u64();
     record.config_version = in.varint();
     QD_ASSIGN(record.config, model::decode_collection_config(in.str()));
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         QD_ASSIGN(auto path, model::JsonPath::parse(in.str()));
         QD_ASSIGN(const auto schema, model::decode_field_schema(in.str()));
         record.schema.emplace(std::move(path), schema);
@@ -85,15 +85,15 @@ void write_shards(ByteWriter& out, const std::vector<ShardPlacement>& shards) {
 }
 
 Result<ShardStage> read_stage(ByteReader& in) {
-    const auto word = in.u8();
-    if (word > static_cast<std::uint8_t>(ShardStage::kAbandoned))
-        return Error{ErrorCode::kFormat, fmt::format("an unknown stage of a shard {}", word)};
-    return static_cast<ShardStage>(word);
+    const auto value = in.u8();
+    if (value > static_cast<std::uint8_t>(ShardStage::kAbandoned))
+        return Error{ErrorCode::kFormat, fmt::format("unknown shard stage {}", value)};
+    return static_cast<ShardStage>(value);
 }
 
 Result<std::vector<ShardPlacement>> read_shards(ByteReader& in, bool staged) {
     std::vector<ShardPlacement> shards;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         ShardPlacement placement;
         placement.shard = read_shard(in);
         QD_ASSIGN(placement.key, read_optional_shard_key(in));
@@ -110,7 +110,7 @@ Result<std::vector<ShardPlacement>> read_shards(ByteReader& in, bool staged) {
 Result<std::vector<ShardPlacement>> read_legacy_shards(ByteReader& in,
                                                        const model::CollectionConfig& config) {
     std::vector<ShardPlacement> shards;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         const auto shard = read_shard(in);
         std::vector<PeerId> peers;
         for (auto replicas = in.varint(); replicas > 0 && in.ok(); --replicas)
@@ -139,10 +139,10 @@ TransferKey read_transfer_key(ByteReader& in) {
 }
 
 Result<TransferMethod> read_transfer_method(ByteReader& in) {
-    const auto word = in.u8();
-    if (word > static_cast<std::uint8_t>(TransferMethod::kReshardingStreamRecords))
-        return Error{ErrorCode::kFormat, fmt::format("an unknown transfer method {}", word)};
-    return static_cast<TransferMethod>(word);
+    const auto value = in.u8();
+    if (value > static_cast<std::uint8_t>(TransferMethod::kReshardingStreamRecords))
+        return Error{ErrorCode::kFormat, fmt::format("unknown transfer method {}", value)};
+    return static_cast<TransferMethod>(value);
 }
 
 void write_transfer(ByteWriter& out, const Transfer& transfer) {
@@ -164,10 +164,10 @@ Result<Transfer> read_transfer(ByteReader& in, bool staged) {
 }
 
 Result<ReshardingStage> read_resharding_stage(ByteReader& in) {
-    const auto word = in.u8();
-    if (word > static_cast<std::uint8_t>(ReshardingStage::kFinished))
-        return Error{ErrorCode::kFormat, fmt::format("an unknown stage of resharding {}", word)};
-    return static_cast<ReshardingStage>(word);
+    const auto value = in.u8();
+    if (value > static_cast<std::uint8_t>(ReshardingStage::kFinished))
+        return Error{ErrorCode::kFormat, fmt::format("unknown resharding stage {}", value)};
+    return static_cast<ReshardingStage>(value);
 }
 
 static void write_resharding(ByteWriter& out, const Resharding& resharding) {
@@ -219,7 +219,7 @@ Result<CollectionRecord> read_collection(ByteReader& in) {
     CollectionRecord record;
     record.uid = in.varint();
     if (record.uid != kVersioned) {
-        QD_TRY(read_description(in, record));
+        QD_TRY(read_common_fields(in, record));
         QD_ASSIGN(record.shards, read_legacy_shards(in, record.config));
         record.next_shard = next_shard_after(record.shards);
         return record;
@@ -232,10 +232,10 @@ Result<CollectionRecord> read_collection(ByteReader& in) {
     }
     const bool staged = version > kRecordBeforeStages;
     record.uid = in.varint();
-    QD_TRY(read_description(in, record));
+    QD_TRY(read_common_fields(in, record));
     QD_ASSIGN(record.shards, read_shards(in, staged));
     record.next_shard = static_cast<std::uint32_t>(in.varint());
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         QD_ASSIGN(auto transfer, read_transfer(in, staged));
         record.transfers.push_back(std::move(transfer));
     }
@@ -246,39 +246,39 @@ Result<CollectionRecord> read_collection(ByteReader& in) {
     return record;
 }
 
-void write_string_map(ByteWriter& out, const std::map<std::string, std::string>& texts) {
-    out.varint(texts.size());
-    for (const auto& [key, value] : texts) {
+void write_string_map(ByteWriter& out, const std::map<std::string, std::string>& strings) {
+    out.varint(strings.size());
+    for (const auto& [key, value] : strings) {
         out.str(key);
         out.str(value);
     }
 }
 
 std::map<std::string, std::string> read_string_map(ByteReader& in) {
-    std::map<std::string, std::string> texts;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    std::map<std::string, std::string> strings;
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         auto key = std::string(in.str());
-        texts[std::move(key)] = in.str();
+        strings[std::move(key)] = in.str();
     }
-    return texts;
+    return strings;
 }
 
-void write_proposal_result(ByteWriter& out, const ProposalResult& answer) {
-    out.u64(answer.id.origin);
-    out.u64(answer.id.counter);
-    out.u8(answer.answer ? 1 : 0);
-    out.u8(answer.error_code);
-    out.str(answer.error);
+void write_proposal_result(ByteWriter& out, const ProposalResult& result) {
+    out.u64(result.id.origin);
+    out.u64(result.id.counter);
+    out.u8(result.answer ? 1 : 0);
+    out.u8(result.error_code);
+    out.str(result.error);
 }
 
 ProposalResult read_proposal_result(ByteReader& in) {
-    ProposalResult answer;
-    answer.id.origin = in.u64();
-    answer.id.counter = in.u64();
-    answer.answer = in.u8() != 0;
-    answer.error_code = in.u8();
-    answer.error = in.str();
-    return answer;
+    ProposalResult result;
+    result.id.origin = in.u64();
+    result.id.counter = in.u64();
+    result.answer = in.u8() != 0;
+    result.error_code = in.u8();
+    result.error = in.str();
+    return result;
 }
 
 }  // namespace qdrantd::meta

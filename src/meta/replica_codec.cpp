@@ -7,21 +7,21 @@ namespace qdrantd::meta {
 
 using replication::ChangeKind;
 using replication::ReplicaRecord;
-using replication::ReplicaState;
 using replication::ReplicaSet;
+using replication::ReplicaState;
 using replication::SetChange;
 
 namespace {
 
 Result<ReplicaState> read_state(ByteReader& in) {
-    const auto word = in.u8();
-    if (word > static_cast<std::uint8_t>(ReplicaState::kListener))
-        return Error{ErrorCode::kFormat, fmt::format("a copy in the unknown state {}", word)};
-    return static_cast<ReplicaState>(word);
+    const auto value = in.u8();
+    if (value > static_cast<std::uint8_t>(ReplicaState::kListener))
+        return Error{ErrorCode::kFormat, fmt::format("unknown replica state {}", value)};
+    return static_cast<ReplicaState>(value);
 }
 
-/// In the word of a change's kind: an epoch follows, which the new one is above.
-constexpr std::uint8_t kHasAbove = 0x80;
+/// Set in a change's kind byte if an epoch floor follows the other fields.
+constexpr std::uint8_t kHasEpochFloor = 0x80;
 
 std::uint32_t read_u32(ByteReader& in) { return static_cast<std::uint32_t>(in.varint()); }
 
@@ -35,13 +35,13 @@ void write_replica_set(ByteWriter& out, const ReplicaSet& set) {
     out.varint(set.write_consistency_factor);
     out.varint(set.forced_promotions);
     out.varint(set.replicas.size());
-    for (const auto& copy : set.replicas) {
-        out.u64(copy.peer.value);
-        out.varint(copy.incarnation.value);
-        out.u8(copy.in_sync ? 1 : 0);
-        out.u8(static_cast<std::uint8_t>(copy.state));
-        out.varint(copy.lease_ms);
-        out.u64(copy.unfenced_start.value);
+    for (const auto& replica : set.replicas) {
+        out.u64(replica.peer.value);
+        out.varint(replica.incarnation.value);
+        out.u8(replica.in_sync ? 1 : 0);
+        out.u8(static_cast<std::uint8_t>(replica.state));
+        out.varint(replica.lease_ms);
+        out.u64(replica.unfenced_start.value);
     }
 }
 
@@ -53,23 +53,23 @@ Result<ReplicaSet> read_replica_set(ByteReader& in) {
     set.version.value = in.varint();
     set.write_consistency_factor = read_u32(in);
     set.forced_promotions = in.varint();
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
-        ReplicaRecord copy;
-        copy.peer.value = in.u64();
-        copy.incarnation.value = in.varint();
-        copy.in_sync = in.u8() != 0;
-        QD_ASSIGN(copy.state, read_state(in));
-        copy.lease_ms = read_u32(in);
-        copy.unfenced_start.value = in.u64();
-        set.replicas.push_back(copy);
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
+        ReplicaRecord replica;
+        replica.peer.value = in.u64();
+        replica.incarnation.value = in.varint();
+        replica.in_sync = in.u8() != 0;
+        QD_ASSIGN(replica.state, read_state(in));
+        replica.lease_ms = read_u32(in);
+        replica.unfenced_start.value = in.u64();
+        set.replicas.push_back(replica);
     }
     return set;
 }
 
 void write_set_change(ByteWriter& out, const SetChange& change) {
-    const bool epoch_floor = change.epoch_floor != Epoch(0);
+    const bool has_epoch_floor = change.epoch_floor != Epoch(0);
     out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(change.kind) |
-                                     (epoch_floor ? kHasAbove : 0)));
+                                     (has_epoch_floor ? kHasEpochFloor : 0)));
     out.varint(change.epoch.value);
     out.varint(change.version.value);
     out.u64(change.peer.value);
@@ -78,13 +78,13 @@ void write_set_change(ByteWriter& out, const SetChange& change) {
     out.u64(change.removed.value);
     out.varint(change.lease_ms);
     out.u8(static_cast<std::uint8_t>(change.state));
-    if (epoch_floor) out.varint(change.epoch_floor.value);
+    if (has_epoch_floor) out.varint(change.epoch_floor.value);
 }
 
 Result<SetChange> read_set_change(ByteReader& in) {
     SetChange change;
-    const auto word = in.u8();
-    const auto kind = static_cast<std::uint8_t>(word & ~kHasAbove);
+    const auto value = in.u8();
+    const auto kind = static_cast<std::uint8_t>(value & ~kHasEpochFloor);
     if (kind > static_cast<std::uint8_t>(ChangeKind::kSetState))
         return Error{ErrorCode::kFormat, fmt::format("a replica change of unknown kind {}", kind)};
     change.kind = static_cast<ChangeKind>(kind);
@@ -96,7 +96,7 @@ Result<SetChange> read_set_change(ByteReader& in) {
     change.removed.value = in.u64();
     change.lease_ms = read_u32(in);
     QD_ASSIGN(change.state, read_state(in));
-    if ((word & kHasAbove) != 0) change.epoch_floor.value = in.varint();
+    if ((value & kHasEpochFloor) != 0) change.epoch_floor.value = in.varint();
     return change;
 }
 

@@ -34,7 +34,7 @@ class StagedRestoreTest : public ::testing::Test {
         EXPECT_TRUE(state_ == unchanged);
     }
 
-    using Texts = std::map<std::string, std::string>;
+    using StringMap = std::map<std::string, std::string>;
     State state_, before_;
 };
 
@@ -46,8 +46,8 @@ TEST_F(StagedRestoreTest, ACommitSwapsCollectionsAndAliasesInOneStep) {
     EXPECT_EQ(state_.collections().size(), 2U);
     EXPECT_EQ(state_.collection("live")->uid, uid);
     EXPECT_NE(state_.collection("new"), nullptr);
-    EXPECT_EQ(state_.aliases(), (Texts{{"current", "live"}, {"other", "new"}}));
-    EXPECT_EQ(state_.cluster_keys(), (Texts{{"outcome", "1"}}));
+    EXPECT_EQ(state_.aliases(), (StringMap{{"current", "live"}, {"other", "new"}}));
+    EXPECT_EQ(state_.cluster_keys(), (StringMap{{"outcome", "1"}}));
     EXPECT_FALSE(run(FinishRestore{kRestore}).value()) << "a late rollback changes nothing";
     EXPECT_EQ(state_.collections().size(), 2U);
 }

@@ -11,33 +11,34 @@ using replication::ReplicaState;
 ShardPlacement::ShardPlacement(ShardId number, const std::vector<PeerId>& members) : shard(number) {
     if (!members.empty()) set.primary = members.front();
     for (const auto peer : members) {
-        ReplicaRecord copy;
-        copy.peer = peer;
-        copy.in_sync = true;
-        copy.state = ReplicaState::kActive;
-        set.replicas.push_back(copy);
+        ReplicaRecord replica;
+        replica.peer = peer;
+        replica.in_sync = true;
+        replica.state = ReplicaState::kActive;
+        set.replicas.push_back(replica);
     }
     std::sort(set.replicas.begin(), set.replicas.end(),
               [](const ReplicaRecord& a, const ReplicaRecord& b) { return a.peer < b.peer; });
 }
 
 std::vector<PeerId> ShardPlacement::peers() const {
-    std::vector<PeerId> found;
-    for (const auto& copy : set.replicas) {
-        if (copy.state == ReplicaState::kDropped) continue;
-        found.insert(copy.peer == set.primary ? found.begin() : found.end(), copy.peer);
+    std::vector<PeerId> result;
+    for (const auto& replica : set.replicas) {
+        if (replica.state == ReplicaState::kDropped) continue;
+        result.insert(replica.peer == set.primary ? result.begin() : result.end(), replica.peer);
     }
-    return found;
+    return result;
 }
 
 bool ShardPlacement::has(PeerId peer) const {
-    const auto* copy = set.find(peer);
-    return copy != nullptr && copy->state != ReplicaState::kDropped;
+    const auto* replica = set.find(peer);
+    return replica != nullptr && replica->state != ReplicaState::kDropped;
 }
 
 bool ShardPlacement::is_only_on(PeerId self) const {
-    return has(self) && std::all_of(set.replicas.begin(), set.replicas.end(), [self](const auto& copy) {
-               return copy.peer == self || copy.state == ReplicaState::kDropped;
+    return has(self) &&
+           std::all_of(set.replicas.begin(), set.replicas.end(), [self](const auto& replica) {
+               return replica.peer == self || replica.state == ReplicaState::kDropped;
            });
 }
 

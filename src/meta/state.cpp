@@ -7,22 +7,22 @@
 
 #include <qdrantd/meta/feature_version.hpp>
 
+#include "meta/rules/point_migration_rules.hpp"
 #include "meta/rules/resharding_rules.hpp"
 #include "meta/rules/shard_rules.hpp"
-#include "meta/rules/point_migration_rules.hpp"
 
 namespace qdrantd::meta {
 
 namespace {
 
-Error no_collection(std::string_view name) {
+Error collection_not_found(std::string_view name) {
     return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
 }
-Error taken(std::string_view name) {
+Error already_exists(std::string_view name) {
     return {ErrorCode::kAlreadyExists, fmt::format("Collection `{}` already exists!", name)};
 }
 
-bool is_meant(std::uint64_t incarnation, const CollectionRecord& record) {
+bool matches_incarnation(std::uint64_t incarnation, const CollectionRecord& record) {
     return incarnation == 0 || incarnation == record.incarnation;
 }
 
@@ -41,11 +41,11 @@ model::ShardKeys CollectionRecord::keys() const {
     return keys;
 }
 
-/// One change; returns the answer and notes what changed.
+/// Applies one command, returns its result, and records the deltas.
 struct State::Applier {
     State& state;
     std::vector<Delta>& deltas;
-    std::uint64_t term;  // of the entry
+    std::uint64_t term;  // The term of the Raft entry.
 
     Result<bool> operator()(const NoOp&) const { return true; }
 
@@ -100,17 +100,17 @@ struct State::Applier {
         return true;
     }
 
-    /// A copy of the record that is in the table from now on. REQUIRES: the collection is there.
+    /// Replaces the record with a private clone and returns that. REQUIRES: the collection exists.
     [[nodiscard]] CollectionRecord& edit(const std::string& name) const {
-        auto& place = state.collections_.edit().at(name);
-        auto copy = std::make_shared<CollectionRecord>(*place);
-        auto& record = *copy;
-        place = std::move(copy);
+        auto& slot = state.collections_.edit().at(name);
+        auto clone = std::make_shared<CollectionRecord>(*slot);
+        auto& record = *clone;
+        slot = std::move(clone);
         return record;
     }
 
     Result<bool> operator()(const CreateCollection& change) const {
-        if (state.collections_->contains(change.name)) return taken(change.name);
+        if (state.collections_->contains(change.name)) return already_exists(change.name);
         if (is_staged(change.name) && !state.cluster_keys_->contains(restore_key_of(change.name))) {
             return Error{ErrorCode::kCancelled,
                          fmt::format("the restore of collection `{}` was rolled back",
@@ -138,11 +138,11 @@ struct State::Applier {
         record.config = change.config;
         record.shards = change.shards;
         record.next_shard = next_shard_after(change.shards);
-        // As if its keys had been made one after the other.
+        // Match a collection whose keys were created after the collection itself.
         if (change.config.params.custom_sharding && !change.shards.empty()) record.keys_version = 1;
         for (auto& placement : record.shards)
             init_replica_set(placement.set, change.config,
-                      {*state.peers_, *state.starts_, state.first_epoch_});
+                             {*state.peers_, *state.starts_, state.first_epoch_});
         state.collections_.edit()[change.name] =
             std::make_shared<const CollectionRecord>(std::move(record));
         deltas.emplace_back(CollectionCreated{change.name});
@@ -151,10 +151,10 @@ struct State::Applier {
 
     Result<bool> operator()(const SetCollectionConfig& change) const {
         const auto found = state.collections_->find(change.name);
-        if (found == state.collections_->end()) return no_collection(change.name);
+        if (found == state.collections_->end()) return collection_not_found(change.name);
         if (found->second->incarnation != change.incarnation ||
             found->second->config_version != change.expected_version) {
-            return false;  // somebody was faster
+            return false;  // A concurrent change came first.
         }
         auto& record = edit(change.name);
         record.config = change.config;
@@ -165,7 +165,7 @@ struct State::Applier {
         for (auto& placement : record.shards) {
             if (placement.set.write_consistency_factor == factor) continue;
             placement.set.write_consistency_factor = factor;
-            ++placement.set.version.value;  // peers take newer sets only
+            ++placement.set.version.value;  // Replicas accept only newer versions.
             sets_changed = true;
         }
         if (sets_changed) deltas.emplace_back(PlacementChanged{change.name});
@@ -175,12 +175,14 @@ struct State::Applier {
     Result<bool> operator()(const RemoveCollection& change) const {
         const auto found = state.collections_->find(change.name);
         if (found == state.collections_->end()) return false;
-        if (!is_meant(change.incarnation, *found->second)) return false;
+        if (!matches_incarnation(change.incarnation, *found->second)) return false;
         deltas.emplace_back(CollectionRemoved{change.name, found->second->uid});
         state.collections_.edit().erase(change.name);
-        const auto names_it = [&change](const auto& alias) { return alias.second == change.name; };
-        if (std::any_of(state.aliases_->begin(), state.aliases_->end(), names_it)) {
-            std::erase_if(state.aliases_.edit(), names_it);
+        const auto refers_to_collection = [&change](const auto& alias) {
+            return alias.second == change.name;
+        };
+        if (std::any_of(state.aliases_->begin(), state.aliases_->end(), refers_to_collection)) {
+            std::erase_if(state.aliases_.edit(), refers_to_collection);
             deltas.emplace_back(AliasesChanged{});
         }
         return true;
@@ -188,8 +190,8 @@ struct State::Applier {
 
     Result<bool> operator()(const SetFieldIndex& change) const {
         const auto found = state.collections_->find(change.collection);
-        if (found == state.collections_->end()) return no_collection(change.collection);
-        if (!is_meant(change.incarnation, *found->second)) return false;
+        if (found == state.collections_->end()) return collection_not_found(change.collection);
+        if (!matches_incarnation(change.incarnation, *found->second)) return false;
         const auto& schema = found->second->schema;
         const auto known = schema.find(change.path);
         if (change.schema) {
@@ -204,18 +206,18 @@ struct State::Applier {
     }
 
     Result<bool> operator()(const ChangeAliases& change) const {
-        Result<bool> answer = true;
+        Result<bool> result = true;
         for (const auto& action : change.actions) {
-            answer = std::visit(*this, action);
-            if (!answer.ok()) break;
+            result = std::visit(*this, action);
+            if (!result.ok()) break;
         }
         deltas.emplace_back(AliasesChanged{});
-        return answer;
+        return result;
     }
     Result<bool> operator()(const PutAlias& action) const {
         if (!state.collections_->contains(action.collection))
-            return no_collection(action.collection);
-        if (state.collections_->contains(action.alias)) return taken(action.alias);
+            return collection_not_found(action.collection);
+        if (state.collections_->contains(action.alias)) return already_exists(action.alias);
         state.aliases_.edit()[action.alias] = action.collection;
         return true;
     }
@@ -229,7 +231,7 @@ struct State::Applier {
             return Error{ErrorCode::kNotFound,
                          fmt::format("Alias {} does not exists!", action.from)};
         }
-        if (state.collections_->contains(action.to)) return taken(action.to);
+        if (state.collections_->contains(action.to)) return already_exists(action.to);
         const auto target = found->second;
         auto& aliases = state.aliases_.edit();
         aliases.erase(action.from);
@@ -251,36 +253,37 @@ struct State::Applier {
 
     Result<bool> operator()(const ChangeReplicas& change) const {
         bool applied = false;
-        for (const auto& one : change.changes) {
-            auto set_change = one.change;
+        for (const auto& item : change.changes) {
+            auto set_change = item.change;
             if (term != change.lease_term) set_change.lease_ms = kLongestLeaseMs;
-            if (!change_set(one, set_change)) continue;
+            if (!change_set(item, set_change)) continue;
             applied = true;
-            const Delta delta = PlacementChanged{one.collection};
+            const Delta delta = PlacementChanged{item.collection};
             if (std::find(deltas.begin(), deltas.end(), delta) == deltas.end())
                 deltas.push_back(delta);
         }
         return applied;
     }
 
-    /// False when the change is void.
-    [[nodiscard]] bool change_set(const ReplicaChange& one,
+    /// Returns false if the change is void.
+    [[nodiscard]] bool change_set(const ReplicaChange& item,
                                   const replication::SetChange& change) const {
-        const auto found = state.collections_->find(one.collection);
-        if (found == state.collections_->end() || one.incarnation != found->second->incarnation)
+        const auto found = state.collections_->find(item.collection);
+        if (found == state.collections_->end() || item.incarnation != found->second->incarnation)
             return false;
         const auto& shards = found->second->shards;
-        const auto placed = std::find_if(shards.begin(), shards.end(), [&one](const auto& shard) {
-            return shard.shard == one.shard;
+        const auto it = std::find_if(shards.begin(), shards.end(), [&item](const auto& shard) {
+            return shard.shard == item.shard;
         });
-        if (placed == shards.end() || !may_have_copy(change)) return false;
-        auto set = placed->set;
+        if (it == shards.end() || !may_have_replica(change)) return false;
+        auto set = it->set;
         const auto* before = set.find(change.peer);
-        const bool was_dead = before != nullptr && before->state == replication::ReplicaState::kDead;
+        const bool was_dead =
+            before != nullptr && before->state == replication::ReplicaState::kDead;
         if (!replication::apply(set, change)) return false;
-        const auto at = static_cast<std::size_t>(placed - shards.begin());
-        auto& record = edit(one.collection);
-        auto& placement = record.shards[at];
+        const auto position = static_cast<std::size_t>(it - shards.begin());
+        auto& record = edit(item.collection);
+        auto& placement = record.shards[position];
         placement.set = std::move(set);
         const bool recovers = was_dead && change.kind == replication::ChangeKind::kSetState &&
                               change.state == replication::ReplicaState::kCatchingUp;
@@ -289,24 +292,24 @@ struct State::Applier {
         return true;
     }
 
-    Result<bool> operator()(const CreateShardKey& change) const { return by_rules(change); }
-    Result<bool> operator()(const RemoveShardKey& change) const { return by_rules(change); }
-    Result<bool> operator()(const StartTransfer& change) const { return by_rules(change); }
-    Result<bool> operator()(const AbortTransfer& change) const { return by_rules(change); }
-    Result<bool> operator()(const RestartTransfer& change) const { return by_rules(change); }
-    Result<bool> operator()(const DropReplica& change) const { return by_rules(change); }
-    Result<bool> operator()(const SetShardStage& change) const { return by_rules(change); }
-    Result<bool> operator()(const MarkTransferFilled& change) const { return by_rules(change); }
-    Result<bool> operator()(const StartResharding& change) const { return by_rules(change); }
-    Result<bool> operator()(const StepResharding& change) const { return by_rules(change); }
-    Result<bool> operator()(const AbortResharding& change) const { return by_rules(change); }
+    Result<bool> operator()(const CreateShardKey& change) const { return apply_rules(change); }
+    Result<bool> operator()(const RemoveShardKey& change) const { return apply_rules(change); }
+    Result<bool> operator()(const StartTransfer& change) const { return apply_rules(change); }
+    Result<bool> operator()(const AbortTransfer& change) const { return apply_rules(change); }
+    Result<bool> operator()(const RestartTransfer& change) const { return apply_rules(change); }
+    Result<bool> operator()(const DropReplica& change) const { return apply_rules(change); }
+    Result<bool> operator()(const SetShardStage& change) const { return apply_rules(change); }
+    Result<bool> operator()(const MarkTransferFilled& change) const { return apply_rules(change); }
+    Result<bool> operator()(const StartResharding& change) const { return apply_rules(change); }
+    Result<bool> operator()(const StepResharding& change) const { return apply_rules(change); }
+    Result<bool> operator()(const AbortResharding& change) const { return apply_rules(change); }
 
-    /// A change of one record, all or nothing.
+    /// Applies a change to one record atomically.
     template <typename RecordChange>
-    Result<bool> by_rules(const RecordChange& change) const {
+    Result<bool> apply_rules(const RecordChange& change) const {
         const auto found = state.collections_->find(change.collection);
-        if (found == state.collections_->end()) return no_collection(change.collection);
-        if (!is_meant(change.incarnation, *found->second)) return false;
+        if (found == state.collections_->end()) return collection_not_found(change.collection);
+        if (!matches_incarnation(change.incarnation, *found->second)) return false;
         auto record = std::make_shared<CollectionRecord>(*found->second);
         QD_ASSIGN(
             const bool changed,
@@ -317,21 +320,23 @@ struct State::Applier {
         return true;
     }
 
-    /// Nobody who is not a member of the cluster gets a copy, or the reign.
-    [[nodiscard]] bool may_have_copy(const replication::SetChange& change) const {
+    /// Only a cluster member may get a replica or become primary.
+    [[nodiscard]] bool may_have_replica(const replication::SetChange& change) const {
         using replication::ChangeKind;
         if (change.kind == ChangeKind::kRemove) return true;
-        if (change.kind == ChangeKind::kSetState && change.state == replication::ReplicaState::kDropped)
+        if (change.kind == ChangeKind::kSetState &&
+            change.state == replication::ReplicaState::kDropped)
             return true;
         return state.peers_->contains(change.peer);
     }
 
     Result<bool> operator()(const RaiseFeatureVersion& change) const {
-        const auto has_said = [&change](const auto& member) {
+        const auto supports_version = [&change](const auto& member) {
             return std::find(change.peers.begin(), change.peers.end(), member.first) !=
                    change.peers.end();
         };
-        if (!std::all_of(state.peers_->begin(), state.peers_->end(), has_said)) return false;
+        if (!std::all_of(state.peers_->begin(), state.peers_->end(), supports_version))
+            return false;
         if (change.feature_version <= state.feature_version_) return true;
         state.feature_version_ = change.feature_version;
         deltas.emplace_back(PeersChanged{});
@@ -384,7 +389,7 @@ struct State::Applier {
             const std::string published(published_name(name));
             const bool exists = state.collections_->contains(published);
             if (state.aliases_->contains(published) || (exists && !change.overwrite))
-                return taken(published);
+                return already_exists(published);
         }
         return {};
     }
@@ -394,10 +399,10 @@ struct State::Applier {
     void publish_staged(const std::string& name, const CollectionRecord& record) const {
         const std::string published(published_name(name));
         auto& collections = state.collections_.edit();
-        auto& place = collections[published];
-        if (place) deltas.emplace_back(CollectionRemoved{published, place->uid});
-        // Observers that cache the name notice a change by the address of the record.
-        place = std::make_shared<const CollectionRecord>(record);
+        auto& slot = collections[published];
+        if (slot) deltas.emplace_back(CollectionRemoved{published, slot->uid});
+        // Observers that cache the name detect a change by the address of the record.
+        slot = std::make_shared<const CollectionRecord>(record);
         collections.erase(name);
         for (auto& [alias, collection] : state.aliases_.edit()) {
             if (collection == name) collection = published;
@@ -407,13 +412,14 @@ struct State::Applier {
 };
 
 Outcome State::apply(const Command& command, std::uint64_t term) {
-    const bool named = command.id != ProposalId{};
-    if (named) {
-        if (const auto* earlier = proposal_results_.find(command.id)) return {earlier->result(), {}};
+    const bool has_id = command.id != ProposalId{};
+    if (has_id) {
+        if (const auto* earlier = proposal_results_.find(command.id))
+            return {earlier->result(), {}};
     }
     Outcome outcome;
     outcome.answer = std::visit(Applier{*this, outcome.deltas, term}, command.change);
-    if (!named) return outcome;
+    if (!has_id) return outcome;
 
     ProposalResult entry{command.id};
     if (outcome.answer.ok()) {
@@ -447,17 +453,17 @@ void State::found_cluster(PeerId self, const std::string& uri) {
     remove_other_peers(self, uri);
     feature_version_ = kCurrentFeatureVersion;
     admitted_ = {};
-    for (auto& [name, place] : collections_.edit()) {
-        auto record = std::make_shared<CollectionRecord>(*place);
+    for (auto& [name, slot] : collections_.edit()) {
+        auto record = std::make_shared<CollectionRecord>(*slot);
         for (auto& placement : record->shards)
             keep_only_replica(placement.set, self);
         end_transfers(*record, [](const Transfer&) { return true; });
-        place = std::move(record);
+        slot = std::move(record);
     }
 }
 
 void State::become_standalone(PeerId self) {
-    // Shards of collections that are older than the peer's admission are not made anew.
+    // Keep the admission, so that shards of older collections are not recreated empty.
     const auto admitted = admitted_at(self);
     found_cluster(self, "");
     if (admitted != 0) admitted_.edit()[self] = admitted;
@@ -472,15 +478,15 @@ void State::become_only_peer(PeerId self, const std::string& uri) {
             first_epoch_ = std::max(first_epoch_, placement.set.epoch);
     }
     first_epoch_ = first_epoch_after_reinit(first_epoch_, self);
-    for (auto& [name, place] : collections_.edit()) {
-        auto record = std::make_shared<CollectionRecord>(*place);
+    for (auto& [name, slot] : collections_.edit()) {
+        auto record = std::make_shared<CollectionRecord>(*slot);
         for (auto& placement : record->shards)
             placement.set.epoch = first_epoch_;
-        place = std::move(record);
+        slot = std::move(record);
     }
 }
 
-/// Nobody reigns from then on.
+/// Afterwards, no shard has an active primary.
 void State::remove_other_peers(PeerId self, const std::string& uri) {
     peers_ = SharedTable(std::map<PeerId, std::string>{{self, uri}});
     removed_peers_ = {};
@@ -488,11 +494,11 @@ void State::remove_other_peers(PeerId self, const std::string& uri) {
     admitted_ = {};
     if (admitted != 0) admitted_.edit()[self] = admitted;
     starts_ = {};
-    for (auto& [name, place] : collections_.edit()) {
-        auto record = std::make_shared<CollectionRecord>(*place);
+    for (auto& [name, slot] : collections_.edit()) {
+        auto record = std::make_shared<CollectionRecord>(*slot);
         for (auto& placement : record->shards)
             depose(placement.set);
-        place = std::move(record);
+        slot = std::move(record);
     }
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The snapshot form of meta::State (docs/formats/meta-snapshot.md).
+// The snapshot encoding of meta::State (docs/formats/meta-snapshot.md).
 #include <fmt/core.h>
 
 #include <qdrantd/base/bytes.hpp>
@@ -12,10 +12,10 @@ namespace qdrantd::meta {
 
 namespace {
 
-// Version 1 had no starts of processes, and records of the oldest form, which say so themselves;
-// version 2 had no first epoch, version 3 no level, which is 0 there.
+// Version 1 has no process starts, and its records use the oldest, self-identifying format. Version
+// 2 has no first epoch. Version 3 has no feature version, which is implicitly 0.
 constexpr std::uint8_t kStateVersion = 4;
-constexpr std::uint8_t kBeforeLevels = 3;
+constexpr std::uint8_t kBeforeFeatureVersions = 3;
 constexpr std::uint8_t kOldestStateVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
@@ -24,8 +24,8 @@ constexpr std::size_t kChecksumBytes = 8;
 std::string State::encode() const {
     std::string bytes;
     ByteWriter out(bytes);
-    // Members that know of no levels read what is said to them.
-    out.u8(feature_version_ == 0 ? kBeforeLevels : kStateVersion);
+    // At feature version 0, some members may be unable to read the newer format.
+    out.u8(feature_version_ == 0 ? kBeforeFeatureVersions : kStateVersion);
     out.varint(peers_->size());
     for (const auto& [peer, uri] : *peers_) {
         out.u64(peer.value);
@@ -62,7 +62,7 @@ std::string State::encode() const {
 }
 
 Result<State> State::decode(std::string_view bytes) {
-    const Error corrupt{ErrorCode::kChecksum, "a metadata snapshot is damaged"};
+    const Error corrupt{ErrorCode::kChecksum, "a metadata snapshot is corrupt"};
     if (bytes.size() < kChecksumBytes + 1) return corrupt;
     const auto body = bytes.substr(0, bytes.size() - kChecksumBytes);
     ByteReader tail(bytes.substr(body.size()));
@@ -76,24 +76,25 @@ Result<State> State::decode(std::string_view bytes) {
                                  version, kOldestStateVersion, kStateVersion)};
     }
     State state;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         const PeerId peer(in.u64());
         state.peers_.edit()[peer] = in.str();
     }
-    for (auto left = in.varint(); left > 0 && in.ok(); --left)
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining)
         state.removed_peers_.edit().emplace(in.u64());
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         const PeerId peer(in.u64());
         state.admitted_.edit()[peer] = in.varint();
     }
-    for (auto left = version == 1 ? 0 : in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = version == 1 ? 0 : in.varint(); remaining > 0 && in.ok(); --remaining) {
         const PeerId peer(in.u64());
         state.starts_.edit()[peer] = replication::ProcessStart(in.u64());
     }
     state.next_uid_ = in.varint();
     if (version > 2) state.first_epoch_ = Epoch(in.varint());
-    if (version > kBeforeLevels) state.feature_version_ = static_cast<std::uint32_t>(in.varint());
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    if (version > kBeforeFeatureVersions)
+        state.feature_version_ = static_cast<std::uint32_t>(in.varint());
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         auto name = std::string(in.str());
         QD_ASSIGN(auto record, read_collection(in));
         state.collections_.edit().emplace(
@@ -101,7 +102,7 @@ Result<State> State::decode(std::string_view bytes) {
     }
     state.aliases_.edit() = read_string_map(in);
     state.cluster_keys_.edit() = read_string_map(in);
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         state.proposal_results_.add(read_proposal_result(in));
     }
     if (!in.ok() || !in.at_end()) return corrupt;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The durable form of meta::State, row by row (docs/formats/meta-store.md).
+// The stored form of meta::State, as key-value rows (docs/formats/meta-store.md).
 #include <fmt/core.h>
 
 #include <qdrantd/base/bytes.hpp>
@@ -11,7 +11,7 @@ namespace qdrantd::meta {
 
 namespace {
 
-// First byte of a key, on disk: do not renumber.
+// The first byte of each key. These values are stored on disk. Do not change them.
 constexpr char kPeerKey = 'p';
 constexpr char kRemovedPeerKey = 'x';
 constexpr char kAdmittedKey = 'j';
@@ -21,8 +21,8 @@ constexpr char kAliasKey = 'a';
 constexpr char kClusterKey = 'k';
 constexpr char kNextUidKey = 'n';
 constexpr char kFirstEpochKey = 'e';
-constexpr char kLevelKey = 'l';
-constexpr char kAnswerKey = 'r';
+constexpr char kFeatureVersionKey = 'l';
+constexpr char kProposalResultKey = 'r';
 
 std::string text_key(char kind, std::string_view name) {
     std::string key(1, kind);
@@ -49,41 +49,41 @@ std::string encode_record(const CollectionRecord& record) {
     return bytes;
 }
 
-/// Walks two sorted tables side by side and notes every difference.
+/// Merges two sorted tables and appends a row for every difference.
 template <typename Table, typename Same, typename Key, typename Value>
-void compare(const Table& before, const Table& now, Same same, Key key, Value value,
-             std::vector<Row>& rows) {
+void diff_tables(const Table& before, const Table& after, Same same, Key key, Value value,
+                 std::vector<Row>& rows) {
     auto old = before.begin();
-    auto fresh = now.begin();
+    auto current = after.begin();
     const auto order = before.key_comp();
-    while (old != before.end() || fresh != now.end()) {
-        if (fresh == now.end() || (old != before.end() && order(old->first, fresh->first))) {
+    while (old != before.end() || current != after.end()) {
+        if (current == after.end() || (old != before.end() && order(old->first, current->first))) {
             rows.push_back({key(old->first), std::nullopt});
             ++old;
-        } else if (old == before.end() || order(fresh->first, old->first)) {
-            rows.push_back({key(fresh->first), value(fresh->second)});
-            ++fresh;
+        } else if (old == before.end() || order(current->first, old->first)) {
+            rows.push_back({key(current->first), value(current->second)});
+            ++current;
         } else {
-            if (!same(old->second, fresh->second)) {
-                rows.push_back({key(fresh->first), value(fresh->second)});
+            if (!same(old->second, current->second)) {
+                rows.push_back({key(current->first), value(current->second)});
             }
             ++old;
-            ++fresh;
+            ++current;
         }
     }
 }
 
-void compare_texts(char kind, const SharedTable<std::map<std::string, std::string>>& before,
-                   const SharedTable<std::map<std::string, std::string>>& now,
-                   std::vector<Row>& rows) {
-    if (now.same(before)) return;
-    compare(
-        *before, *now, std::equal_to<>(),
+void diff_string_maps(char kind, const SharedTable<std::map<std::string, std::string>>& before,
+                      const SharedTable<std::map<std::string, std::string>>& after,
+                      std::vector<Row>& rows) {
+    if (after.same(before)) return;
+    diff_tables(
+        *before, *after, std::equal_to<>(),
         [kind](const std::string& name) { return text_key(kind, name); },
         [](const std::string& text) { return text; }, rows);
 }
 
-Error unknown(std::string_view key) {
+Error unknown_row(std::string_view key) {
     return {ErrorCode::kFormat, fmt::format("metadata row of unknown kind {}",
                                             key.empty() ? -1 : static_cast<int>(key.front()))};
 }
@@ -93,7 +93,7 @@ Error unknown(std::string_view key) {
 std::vector<Row> State::rows_since(const State& before) const {
     std::vector<Row> rows;
     if (!peers_.same(before.peers_)) {
-        compare(
+        diff_tables(
             *before.peers_, *peers_, std::equal_to<>(),
             [](PeerId peer) { return number_key(kPeerKey, peer.value); },
             [](const std::string& uri) { return uri; }, rows);
@@ -109,47 +109,48 @@ std::vector<Row> State::rows_since(const State& before) const {
         }
     }
     if (!admitted_.same(before.admitted_)) {
-        compare(
+        diff_tables(
             *before.admitted_, *admitted_, std::equal_to<>(),
             [](PeerId peer) { return number_key(kAdmittedKey, peer.value); }, number_value, rows);
     }
     if (!starts_.same(before.starts_)) {
-        compare(
+        diff_tables(
             *before.starts_, *starts_, std::equal_to<>(),
             [](PeerId peer) { return number_key(kStartKey, peer.value); },
             [](replication::ProcessStart start) { return number_value(start.value); }, rows);
     }
     if (!collections_.same(before.collections_)) {
-        compare(
+        diff_tables(
             *before.collections_, *collections_,
             [](const CollectionPtr& a, const CollectionPtr& b) { return a == b || *a == *b; },
             [](const std::string& name) { return text_key(kCollectionKey, name); },
             [](const CollectionPtr& record) { return encode_record(*record); }, rows);
     }
-    compare_texts(kAliasKey, before.aliases_, aliases_, rows);
-    compare_texts(kClusterKey, before.cluster_keys_, cluster_keys_, rows);
+    diff_string_maps(kAliasKey, before.aliases_, aliases_, rows);
+    diff_string_maps(kClusterKey, before.cluster_keys_, cluster_keys_, rows);
     if (next_uid_ != before.next_uid_) {
         rows.push_back({std::string(1, kNextUidKey), number_value(next_uid_)});
     }
     if (first_epoch_ != before.first_epoch_)
         rows.push_back({std::string(1, kFirstEpochKey), number_value(first_epoch_.value)});
-    if (feature_version_ != before.feature_version_) rows.push_back({std::string(1, kLevelKey), number_value(feature_version_)});
-    // A number never names another answer, so that only the newer ones differ, and the row of the
-    // one that was forgotten is written over.
-    for (auto number = std::max(before.proposal_results_.next(), proposal_results_.first()); number < proposal_results_.next();
-         ++number) {
+    if (feature_version_ != before.feature_version_)
+        rows.push_back({std::string(1, kFeatureVersionKey), number_value(feature_version_)});
+    // A number always refers to the same result, so only the newer ones differ. Each overwrites the
+    // row of the result that it evicted.
+    for (auto number = std::max(before.proposal_results_.next(), proposal_results_.first());
+         number < proposal_results_.next(); ++number) {
         std::string bytes;
         ByteWriter out(bytes);
         out.varint(number);
         write_proposal_result(out, proposal_results_.at(number));
-        rows.push_back(
-            {number_key(kAnswerKey, number % ProposalResultCache::kCapacity), std::move(bytes)});
+        rows.push_back({number_key(kProposalResultKey, number % ProposalResultCache::kCapacity),
+                        std::move(bytes)});
     }
     return rows;
 }
 
 Status State::load_row(std::string_view key, std::string_view value) {
-    if (key.empty()) return unknown(key);
+    if (key.empty()) return unknown_row(key);
     const auto name = std::string(key.substr(1));
     ByteReader number(key.substr(1));
     ByteReader in(value);
@@ -170,7 +171,7 @@ Status State::load_row(std::string_view key, std::string_view value) {
             QD_ASSIGN(auto record, read_collection(in));
             if (!in.ok() || !in.at_end()) {
                 return Error{ErrorCode::kChecksum,
-                             fmt::format("the metadata of collection `{}` is damaged", name)};
+                             fmt::format("the metadata of collection `{}` is corrupt", name)};
             }
             collections_.edit()[name] = std::make_shared<const CollectionRecord>(std::move(record));
             break;
@@ -187,16 +188,16 @@ Status State::load_row(std::string_view key, std::string_view value) {
         case kFirstEpochKey:
             first_epoch_ = Epoch(in.u64());
             break;
-        case kLevelKey:
+        case kFeatureVersionKey:
             feature_version_ = static_cast<std::uint32_t>(in.u64());
             break;
-        case kAnswerKey: {
-            const auto at = in.varint();
-            proposal_results_.restore(at, read_proposal_result(in));
+        case kProposalResultKey: {
+            const auto result_number = in.varint();
+            proposal_results_.restore(result_number, read_proposal_result(in));
             break;
         }
         default:
-            return unknown(key);
+            return unknown_row(key);
     }
     return {};
 }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of the replicated metadata: what a consensus entry carries. Plain data, encoded by
-// encode() and applied by meta::State. How to use: fill a Command, encode() it into an entry; every
-// peer decodes and applies it in log order. Thread safety: values. Ownership: owns its data.
-// Errors: decode gives kFormat naming an unknown version or kind, which must stop application and
-// is never skipped; kChecksum for bytes that end early or late. Format:
-// docs/formats/meta-command.md.
+// The commands that change the replicated metadata. A proposer encodes a Command into a consensus
+// entry, and every peer decodes it and applies it to its meta::State in log order.
+// Errors: decode_command() returns kFormat for an unknown version or kind, and kChecksum for a
+// wrong length. An unknown command must stop the applier; it is never skipped.
+// Format: docs/formats/meta-command.md.
 #pragma once
 
 #include <cstdint>
@@ -24,47 +23,49 @@
 
 namespace qdrantd::meta {
 
-/// Names a proposal through retries: the proposing process start and a counter of it. Applied once.
+/// Identifies a proposal across retries by the proposer's process start and a counter, so that the
+/// proposal is applied only once.
 using ProposalId = OperationId;
 
-/// Adds a peer or changes its address. Refused for a peer that was removed.
+/// Adds a peer or changes its address. A removed peer is rejected.
 struct PutPeer {
     PeerId peer;
     std::string uri;
     bool operator==(const PutPeer&) const = default;
 };
-/// Takes a peer out, and its copies out of all sets, even the last one in sync of a shard, which
-/// nobody reigns over then. It comes back only by being admitted. Also purges the copies of a peer
-/// that is not known.
+/// Removes a peer and all its replicas. A shard that loses its last in-sync replica is left without
+/// a primary. Only AdmitPeer brings the peer back. The command also purges the replicas of an
+/// unknown peer.
 struct RemovePeer {
     PeerId peer;
     bool operator==(const RemovePeer&) const = default;
 };
-/// Takes a peer in, also one that was removed: what a membership entry of Raft says.
+/// Adds a peer, even a previously removed one. It mirrors a Raft membership entry.
 struct AdmitPeer {
     PeerId peer;
     std::string uri;
     bool operator==(const AdmitPeer&) const = default;
 };
 
-/// Says that a process of `peer` runs under `start`: promotions name it.
+/// Records the current process start of `peer`, to which promotions refer.
 struct PeerStarted {
     PeerId peer;
     replication::ProcessStart start;
     bool operator==(const PeerStarted&) const = default;
 };
 
-/// Its shards' sets get the write consistency factor of the configuration, and their primaries the
-/// starts that are known.
+/// Creates a collection. Its replica sets get the configured write consistency factor and the known
+/// process starts of their primaries.
 struct CreateCollection {
     std::string name;
     model::CollectionConfig config;
     std::vector<ShardPlacement> shards;
-    std::uint64_t incarnation = 0;  // drawn by the proposer: tells lives of one name apart
+    // A random number from the proposer that distinguishes collections of the same name.
+    std::uint64_t incarnation = 0;
     bool operator==(const CreateCollection&) const = default;
 };
-/// Replaces the configuration if it still is the version of the incarnation that the proposer saw;
-/// else the outcome is a conflict and it tries again.
+/// Replaces the configuration if the incarnation and version are still those that the proposer saw.
+/// Otherwise the result is false, and the proposer retries.
 struct SetCollectionConfig {
     std::string name;
     std::uint64_t expected_version = 0;
@@ -72,20 +73,20 @@ struct SetCollectionConfig {
     std::uint64_t incarnation = 0;
     bool operator==(const SetCollectionConfig&) const = default;
 };
-/// Removes a collection and its aliases; changes nothing when there is none, or when an incarnation
-/// is named and it is another one.
+/// Removes a collection and its aliases. It has no effect if the collection does not exist or is of
+/// another incarnation.
 struct RemoveCollection {
     std::string name;
-    std::uint64_t incarnation = 0;  // 0: any
+    std::uint64_t incarnation = 0;  // 0 matches any.
     bool operator==(const RemoveCollection&) const = default;
 };
-/// Adds or replaces a payload index; without a schema removes it. A conflict, as above, when an
-/// incarnation is named and it is another one.
+/// Adds or replaces a payload index, or removes it if there is no schema. The result is false if
+/// the collection is of another incarnation.
 struct SetFieldIndex {
     std::string collection;
     model::JsonPath path;
     std::optional<model::FieldSchema> schema;
-    std::uint64_t incarnation = 0;  // 0: any
+    std::uint64_t incarnation = 0;  // 0 matches any.
     bool operator==(const SetFieldIndex&) const = default;
 };
 
@@ -102,20 +103,20 @@ struct RenameAlias {
     bool operator==(const RenameAlias&) const = default;
 };
 using AliasAction = std::variant<PutAlias, RemoveAlias, RenameAlias>;
-/// In order; the actions before a failing one stay (spec data.md §2.5).
+/// Applies the actions in order. As in Qdrant, those before a failing one remain in effect.
 struct ChangeAliases {
     std::vector<AliasAction> actions;
     bool operator==(const ChangeAliases&) const = default;
 };
 
-/// Sets a key of the cluster's own metadata to a JSON value; without a value removes it.
+/// Sets a cluster metadata key to a JSON value, or removes the key if there is no value.
 struct SetClusterKey {
     std::string key;
     std::optional<std::string> value_json;
     bool operator==(const SetClusterKey&) const = default;
 };
 
-/// One change of one shard's set.
+/// A change to one shard's replica set.
 struct ReplicaChange {
     std::string collection;
     std::uint64_t incarnation = 0;
@@ -123,19 +124,19 @@ struct ReplicaChange {
     replication::SetChange change;
     bool operator==(const ReplicaChange&) const = default;
 };
-/// Each change applies or is void; answered with whether one applied. Void is also what names a
-/// collection, shard or member that is not there.
+/// Applies each change that is not void, and returns whether any applied. A change that names an
+/// unknown collection, shard or peer is void.
 struct ChangeReplicas {
     std::vector<ReplicaChange> changes;
-    /// The Raft term in which the leases were reckoned. In an entry of another term each counts as
-    /// kLongestLeaseMs.
+    /// The Raft term in which the remaining lease times were computed. If the entry has another
+    /// term, each counts as kLongestLeaseMs.
     std::uint64_t lease_term = 0;
     bool operator==(const ChangeReplicas&) const = default;
 };
 inline constexpr std::uint32_t kLongestLeaseMs = 2000;
 
-/// Names shards of a collection with custom sharding. Their numbers are given when it is applied;
-/// those of `shards` do not count.
+/// Adds a shard key and its shards to a collection with custom sharding. The shard ids are assigned
+/// when the command is applied; those in `shards` are ignored.
 struct CreateShardKey {
     std::string collection;
     std::uint64_t incarnation = 0;
@@ -149,8 +150,8 @@ struct RemoveShardKey {
     model::ShardKey key;
     bool operator==(const RemoveShardKey&) const = default;
 };
-/// Lists a transfer; its target catches up, is admitted to the set, and goes on until its index is
-/// as complete as that of the source. To become active ends the transfer.
+/// Starts a transfer. The target catches up, joins the in-sync set, and continues until its index
+/// is as complete as the source's. The transfer ends when the target becomes active.
 struct StartTransfer {
     std::string collection;
     std::uint64_t incarnation = 0;
@@ -170,7 +171,7 @@ struct RestartTransfer {
     TransferMethod method = TransferMethod::kSnapshot;
     bool operator==(const RestartTransfer&) const = default;
 };
-/// Removes the copy of one peer; never the last one in sync.
+/// Drops the replica on one peer, unless it is the last one in sync.
 struct DropReplica {
     std::string collection;
     std::uint64_t incarnation = 0;
@@ -179,18 +180,18 @@ struct DropReplica {
     bool operator==(const DropReplica&) const = default;
 };
 
-/// Moves the target of a listed copying of points on; kActive ends the copying. Changes nothing
-/// where the target's stage is not `before`, or the source was closed again since `min_keys_version`.
+/// Advances the target shard of a point migration; kActive ends the migration. It has no effect if
+/// the target's stage is not `before`, or if the source was closed again after `min_keys_version`.
 struct SetShardStage {
     std::string collection;
     std::uint64_t incarnation = 0;
     TransferKey key;
     ShardStage before = ShardStage::kPartial;
     ShardStage stage = ShardStage::kPartial;
-    std::uint64_t min_keys_version = 0;  // of the source; 0: any
+    std::uint64_t min_keys_version = 0;  // The source's value; 0 matches any.
     bool operator==(const SetShardStage&) const = default;
 };
-/// The target of a listed transfer has its data: what is left comes from the log.
+/// Records that a transfer's target has its snapshot and continues from the log.
 struct MarkTransferFilled {
     std::string collection;
     std::uint64_t incarnation = 0;
@@ -198,25 +199,25 @@ struct MarkTransferFilled {
     bool operator==(const MarkTransferFilled&) const = default;
 };
 
-/// From now on entries may say what builds of `feature_version` read (metadata_level.hpp). `peers` have said
-/// that they do; changes nothing where others are members by now.
+/// Allows entries that require `feature_version` (feature_version.hpp). `peers` have reported that
+/// they support it. The command has no effect if the cluster has other members by now.
 struct RaiseFeatureVersion {
     std::uint32_t feature_version = 0;
     std::vector<PeerId> peers;
     bool operator==(const RaiseFeatureVersion&) const = default;
 };
 
-/// Changes nothing: a new leader's first entry.
+/// A new leader's first entry, which changes nothing.
 struct NoOp {
     bool operator==(const NoOp&) const = default;
 };
 
-using Change =
-    std::variant<NoOp, PutPeer, RemovePeer, CreateCollection, SetCollectionConfig,
-                 RemoveCollection, SetFieldIndex, ChangeAliases, SetClusterKey, AdmitPeer,
-                 PeerStarted, ChangeReplicas, CreateShardKey, RemoveShardKey, StartTransfer,
-                 AbortTransfer, RestartTransfer, DropReplica, SetShardStage, MarkTransferFilled,
-                 RaiseFeatureVersion, StartResharding, StepResharding, AbortResharding, FinishRestore>;
+using Change = std::variant<NoOp, PutPeer, RemovePeer, CreateCollection, SetCollectionConfig,
+                            RemoveCollection, SetFieldIndex, ChangeAliases, SetClusterKey,
+                            AdmitPeer, PeerStarted, ChangeReplicas, CreateShardKey, RemoveShardKey,
+                            StartTransfer, AbortTransfer, RestartTransfer, DropReplica,
+                            SetShardStage, MarkTransferFilled, RaiseFeatureVersion, StartResharding,
+                            StepResharding, AbortResharding, FinishRestore>;
 
 struct Command {
     ProposalId id;

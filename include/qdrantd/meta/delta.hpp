@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an applied command changed, for those who must act on it: reconcilers, waiters, caches. They
-// read the new values from the State. Thread safety: values.
+// Describes what an applied command changed, for reconcilers, waiters and caches. They read the new
+// values from the State.
 #pragma once
 
 #include <string>
@@ -24,7 +24,7 @@ struct CollectionConfigChanged {
     std::string name;
     bool operator==(const CollectionConfigChanged&) const = default;
 };
-/// Replica sets, shards or transfers of the collection changed.
+/// The collection's replica sets, shards or transfers changed.
 struct PlacementChanged {
     std::string name;
     bool operator==(const PlacementChanged&) const = default;
@@ -42,7 +42,7 @@ struct FieldIndexChanged {
 struct AliasesChanged {
     bool operator==(const AliasesChanged&) const = default;
 };
-/// A process of some peer began.
+/// A peer's process has started.
 struct PeerStartsChanged {
     bool operator==(const PeerStartsChanged&) const = default;
 };
@@ -54,10 +54,10 @@ using Delta = std::variant<PeersChanged, CollectionCreated, CollectionConfigChan
                            CollectionRemoved, FieldIndexChanged, AliasesChanged, ClusterKeysChanged,
                            PlacementChanged, PeerStartsChanged>;
 
-/// The answer to the proposer, equal on every peer, and what changed.
+/// The result for the proposer, which is the same on every peer, and the list of changes.
 struct Outcome {
-    /// False when there was nothing to do (a collection that was not there), an error when the
-    /// change is refused.
+    /// False if there was nothing to do (for example, the collection did not exist), or an error if
+    /// the command was rejected.
     Result<bool> answer = true;
     std::vector<Delta> deltas;
 };

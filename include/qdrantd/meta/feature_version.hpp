@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a cluster's metadata may say while its peers are upgraded one by one. An entry that a peer
-// cannot read ends its part in consensus, and one that it reads without what is new in it makes it
-// differ from the others. So each build has a level, tells it to others, and the state keeps the
-// one that every member has said to read (RaiseFeatureVersion); builds from before there were levels say 0.
-// A cluster begins with the level of its founder.
-// How to use: propose what needs a level only while State::feature_version() has it.
+// The cluster feature version limits what the metadata may contain during a rolling upgrade. A peer
+// that cannot decode an entry drops out of consensus, and one that ignores new fields diverges from
+// the others. Each build therefore reports the version that it supports (0 for builds that predate
+// versions), and the state stores the version that all members support (RaiseFeatureVersion). A new
+// cluster starts at the version of its first peer. Propose a command only once
+// State::feature_version() has reached the version that the command requires.
 // Thread safety: pure functions.
 #pragma once
 
@@ -14,19 +14,18 @@
 
 namespace qdrantd::meta {
 
-/// Sparse vectors and multivectors, datatypes, quantization, names of vectors at run time, payload
-/// indexes of every type, times of creation.
+/// Adds sparse vectors, multivectors, datatypes, quantization, named vectors created at run time,
+/// all payload index types, and creation times.
 inline constexpr std::uint32_t kFeatureVersionAllDataTypes = 1;
-/// Copies that stood in are adopted (replication::ChangeKind::kForcePromote with `above`);
-/// resharding (StartResharding), and with it conditions on the hash of an id in reads; cluster keys
-/// of our own, which tell zones, drains and a pause of the autopilot (cluster/placement).
+/// Adds the adoption of degraded primaries (kForcePromote with `epoch_floor`), resharding with its
+/// id hash conditions in reads, and the cluster keys for zones, drains and pausing the autopilot.
 inline constexpr std::uint32_t kFeatureVersionDegradedWrites = 2;
-/// Restores that are staged beside the live collections (FinishRestore).
+/// Adds restores that are staged beside the live collections (FinishRestore).
 inline constexpr std::uint32_t kFeatureVersionStagedRestore = 3;
-/// Of this build.
+/// The version that this build supports.
 inline constexpr std::uint32_t kCurrentFeatureVersion = kFeatureVersionStagedRestore;
 
-/// The least level whose builds read all that is said.
+/// Returns the lowest feature version that supports everything in the argument.
 [[nodiscard]] std::uint32_t required_feature_version(const model::CollectionConfig& config);
 [[nodiscard]] std::uint32_t required_feature_version(const model::FieldSchema& schema);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The answers to the latest named proposals, so that one that reaches the log twice is applied once
-// and answered as the first time. Part of meta::State. How to use: find() before applying, add()
-// after. Thread safety: copies may be read by any thread; one copy is changed by one thread.
-// Ownership: blocks of answers are shared by copies, so that a copy costs little.
+// Caches the results of recent proposals in meta::State, so that a proposal that reaches the log
+// twice is applied once and gets the same result. Call find() before applying and add() after.
+// Thread safety: any thread may read a copy; only one thread may modify a given copy.
+// Ownership: copies share blocks of results, which makes copying cheap.
 #pragma once
 
 #include <array>
@@ -18,7 +18,7 @@ namespace qdrantd::meta {
 struct ProposalResult {
     ProposalId id;
     bool answer = true;
-    std::uint8_t error_code = 0;  // of ErrorCode, when `error` is not empty
+    std::uint8_t error_code = 0;  // An ErrorCode; valid only if `error` is not empty.
     std::string error;
     bool operator==(const ProposalResult&) const = default;
 
@@ -30,25 +30,26 @@ class ProposalResultCache {
     static constexpr std::size_t kCapacity = 4096;
 
     [[nodiscard]] const ProposalResult* find(const ProposalId& id) const;
-    /// Forgets the oldest one when full.
-    void add(ProposalResult answer);
+    /// Evicts the oldest result if the cache is full.
+    void add(ProposalResult entry);
 
-    /// Answers are numbered from 0 in order of arrival; kept are [first(), next()).
+    /// Results are numbered from 0 in arrival order. The cache holds [first(), next()).
     [[nodiscard]] std::uint64_t next() const { return next_; }
     [[nodiscard]] std::uint64_t first() const { return next_ < kCapacity ? 0 : next_ - kCapacity; }
     /// REQUIRES: first() <= number < next().
     [[nodiscard]] const ProposalResult& at(std::uint64_t number) const;
 
-    /// Puts an answer back under its number, from the disk; in any order, all of [first(), next()).
-    void restore(std::uint64_t number, ProposalResult answer);
+    /// Reinserts a result that was loaded from disk. All of [first(), next()) must be restored, in
+    /// any order.
+    void restore(std::uint64_t number, ProposalResult entry);
 
-    /// The same answers; numbers do not count.
+    /// Compares the results and ignores their numbering.
     bool operator==(const ProposalResultCache& other) const;
 
   private:
     static constexpr std::size_t kBlockSize = 64;
     static constexpr std::size_t kBlocks = kCapacity / kBlockSize;
-    void put(std::uint64_t number, ProposalResult answer);
+    void put(std::uint64_t number, ProposalResult entry);
     using Block = std::array<ProposalResult, kBlockSize>;
 
     std::vector<SharedTable<Block>> blocks_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes of replica sets and of their changes, shared by commands, stored records and messages.
-// Thread safety: free functions. Errors: kFormat for a word that is not known; a reader that runs
-// past its end turns false. Format: docs/formats/meta-command.md.
+// The encoding of replica sets and their changes in commands, stored records and messages.
+// Errors: kFormat for an unknown enum value. Reading past the end clears the reader's ok().
+// Format: docs/formats/meta-command.md.
 #pragma once
 
 #include <qdrantd/base/bytes.hpp>

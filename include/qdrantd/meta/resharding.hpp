@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A change of the number of shards of one key, or of a collection without keys, by one (spec
-// cluster.md §6): up, a new shard gets its part of the points of the others; down, the last one
-// gives its points to the others. Part of CollectionRecord; who carries it out is
-// cluster/copies/reshard_run.hpp. Thread safety: values. Invariants: one at a time in a collection;
-// every step moves the record's keys_version, and is void where another one was faster.
+// Resharding changes the number of shards of one shard key, or of a collection without keys, by
+// one. Resharding up moves a share of every shard's points to a new shard; resharding down
+// distributes the last shard's points among the others. This is the state in CollectionRecord; the
+// cluster module does the work.
+// Invariants: a collection has at most one resharding. Every step advances the record's
+// keys_version, and is void if another step came first.
 #pragma once
 
 #include <cstdint>
@@ -19,54 +20,53 @@ namespace qdrantd::meta {
 
 struct CollectionRecord;
 
-/// Written to disk and wire: do not renumber.
+/// These values are stored on disk and sent on the wire. Do not renumber them.
 enum class ReshardingStage : std::uint8_t {
-    kMigrating = 0,       // points are copied; requests use the shards from before
-    kClosing = 1,         // writes wait until the last points are copied
-    kReadCommitted = 2,   // reads use the new shards; writes wait until every peer does
-    kWriteCommitted = 3,  // writes, too; what is left over is removed
-    kAborting = 4,        // as before, and what was copied is removed again
-    kFinished = 5,        // remembered for who asks for the last steps
+    kMigrating = 0,       // Points are being migrated; requests use the old shards.
+    kClosing = 1,         // Writes wait until the last points are migrated.
+    kReadCommitted = 2,   // Reads use the new shards; writes wait until all peers agree.
+    kWriteCommitted = 3,  // Writes use the new shards too; leftovers are being deleted.
+    kAborting = 4,        // Requests use the old shards; migrated points are being deleted.
+    kFinished = 5,        // Retained for clients that still request the final steps.
 };
 
 struct Resharding {
     bool up = true;
-    ShardId shard;  // the new one, or the one that goes
-    PeerId peer;    // that has it, as the API tells
+    ShardId shard;  // The shard that is added or removed.
+    PeerId peer;    // The peer that the API reports for that shard.
     std::optional<model::ShardKey> key;
     std::string uuid;
     ReshardingStage stage = ReshardingStage::kMigrating;
-    /// keys_version of the last step, and a number that was drawn by who made it.
+    /// The keys_version of the last step, and the random token of the peer that took it.
     std::uint64_t version = 0;
     std::uint64_t owner_token = 0;
 
     [[nodiscard]] bool over() const { return stage == ReshardingStage::kFinished; }
-    /// `shard` takes no requests: not yet, or not any more.
+    /// Returns whether `shard` does not serve requests yet, or no longer does.
     [[nodiscard]] bool excludes_shard() const;
     [[nodiscard]] bool blocks_writes() const;
-    /// Shards that take requests have points that others answer for.
+    /// Returns whether serving shards hold points that belong to other shards.
     [[nodiscard]] bool has_foreign_points() const;
-    /// It can still be given up.
     [[nodiscard]] bool may_abort() const;
     bool operator==(const Resharding&) const = default;
 };
 
-// Changes of the metadata, parts of meta::Change.
+// The following commands are alternatives of meta::Change.
 
-/// Begins to change the number of shards of a key, or of a collection without keys, by one.
+/// Starts resharding a shard key, or a collection without keys.
 struct StartResharding {
     std::string collection;
     std::uint64_t incarnation = 0;
     std::optional<model::ShardKey> key;
-    PeerId peer;  // none: as the metadata has it
+    PeerId peer;  // If unset, the peer is taken from the metadata.
     std::string uuid;
-    /// Up: the new shard, whose number does not count. None: down.
+    /// The new shard, whose id is ignored. If unset, the direction is down.
     std::optional<ShardPlacement> placed;
     bool operator==(const StartResharding&) const = default;
 };
-/// The next step, where `expected_version` is the version of the last one; else it changes nothing. From
-/// kMigrating to itself somebody else copies from now on. kFinished ends what is being given up,
-/// and makes forget what is finished.
+/// Advances to `stage` if `expected_version` is the version of the last step, and otherwise has no
+/// effect. A step from kMigrating to itself passes the migration to a new owner. A step to
+/// kFinished from kAborting or kFinished removes the resharding from the record.
 struct StepResharding {
     std::string collection;
     std::uint64_t incarnation = 0;
@@ -75,14 +75,14 @@ struct StepResharding {
     std::uint64_t owner_token = 0;
     bool operator==(const StepResharding&) const = default;
 };
-/// Brings everything back; refused once reads use the new shards.
+/// Rolls the resharding back. It is rejected once reads use the new shards.
 struct AbortResharding {
     std::string collection;
     std::uint64_t incarnation = 0;
     bool operator==(const AbortResharding&) const = default;
 };
 
-/// The shards that points come from, and those that they go to. REQUIRES: one is in the record.
+/// Return the shards that points move from and to. REQUIRES: the record has a resharding.
 std::vector<ShardId> resharding_sources(const CollectionRecord& record);
 std::vector<ShardId> resharding_targets(const CollectionRecord& record);
 

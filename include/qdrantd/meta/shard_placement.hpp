@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the copies of a shard are and which of them count, and the transfers that are listed.
-// Part of meta::CollectionRecord. How to use: values; the set changes by committed entries only.
-// Thread safety: values. Invariants: copies that are kDropped are kept for their incarnation, but are
-// on no peer any more: peers() and has() do not name them.
+// The placement of a shard's replicas, and the transfers in progress. Both are part of
+// meta::CollectionRecord and change only through committed entries.
+// Invariants: a kDropped replica keeps its record for the sake of its incarnation, but exists on no
+// peer, so peers() and has() ignore it.
 #pragma once
 
 #include <cstdint>
@@ -16,39 +16,40 @@
 
 namespace qdrantd::meta {
 
-/// How far a shard is that gets its points from another one. Beside the sets: its copies are in
-/// sync with each other all the time. Written to disk and wire: do not renumber.
+/// The progress of a shard that is the target of a point migration. It is independent of the
+/// replica set, whose replicas stay in sync throughout. These values are stored on disk and sent on
+/// the wire. Do not renumber them.
 enum class ShardStage : std::uint8_t {
     kActive = 0,
-    kPartial = 1,     // points are copied to it, or will be
-    kClosing = 2,     // writes in its place wait until the last points are copied
-    kActiveRead = 3,  // complete; writes in its place go to both
-    kAbandoned = 4,   // the copying was given up
+    kPartial = 1,     // Points are being migrated to the shard, or will be.
+    kClosing = 2,     // Writes for the shard wait until the last points are migrated.
+    kActiveRead = 3,  // The migration is complete, and writes go to both shards.
+    kAbandoned = 4,   // The migration was aborted.
 };
 
 struct ShardPlacement {
     ShardId shard;
-    std::optional<model::ShardKey> key;  // of a collection with custom sharding
+    std::optional<model::ShardKey> key;  // Set only with custom sharding.
     replication::ReplicaSet set;
     ShardStage stage = ShardStage::kActive;
-    /// Its copies refuse writes that were routed by an older CollectionRecord::keys_version.
+    /// The replicas reject writes that were routed with an older CollectionRecord::keys_version.
     std::uint64_t min_keys_version = 0;
 
     ShardPlacement() = default;
-    /// An empty shard on `members`: all of them are in sync, the first one reigns first.
+    /// Creates an empty shard with in-sync replicas on `members`. The first member is the primary.
     ShardPlacement(ShardId number, const std::vector<PeerId>& members);
 
-    /// The peers that have a copy, the primary first.
+    /// Returns the peers that have a replica, starting with the primary.
     [[nodiscard]] std::vector<PeerId> peers() const;
     [[nodiscard]] bool has(PeerId peer) const;
-    /// Every copy, and `self` has it.
+    /// Returns whether `self` has the only replica.
     [[nodiscard]] bool is_only_on(PeerId self) const;
-    /// No copy holds what was acknowledged: there is none, or those that are left are dead.
+    /// Returns whether no in-sync replica is left, so that acknowledged writes may be lost.
     [[nodiscard]] bool is_lost() const { return set.in_sync_count() == 0; }
     bool operator==(const ShardPlacement&) const = default;
 };
 
-/// Written to disk and wire: do not renumber.
+/// These values are stored on disk and sent on the wire. Do not renumber them.
 enum class TransferMethod : std::uint8_t {
     kStreamRecords = 0,
     kSnapshot = 1,
@@ -56,21 +57,21 @@ enum class TransferMethod : std::uint8_t {
     kReshardingStreamRecords = 3,
 };
 
-/// Tells the transfers of a collection apart.
+/// Identifies a transfer within a collection.
 struct TransferKey {
     ShardId shard;
-    std::optional<ShardId> to_shard;  // where the points go to another shard
+    std::optional<ShardId> to_shard;  // Set for a point migration to another shard.
     PeerId from, to;
     bool operator==(const TransferKey&) const = default;
 };
 
 struct Transfer {
     TransferKey key;
-    bool keep_source = true;  // `sync` of the API: false moves the copy
+    bool keep_source = true;  // The API's `sync`; false moves the replica.
     TransferMethod method = TransferMethod::kSnapshot;
-    /// Of the points that are copied to another shard: a CountRequest of model/wire.hpp.
+    /// Selects the points of a point migration, as an encoded CountRequest.
     std::string filter;
-    bool filled = false;  // the target has data that the log goes on from
+    bool filled = false;  // The target has its snapshot and continues from the log.
     bool operator==(const Transfer&) const = default;
 };
 

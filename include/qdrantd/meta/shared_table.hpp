@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A table whose copies share their rows until one of them is changed, so that publishing a state
-// costs a few counters. How to use: read through * and ->, change through edit().
-// Thread safety: copies may be read by any thread; one copy is changed by one thread.
-// Ownership: shared, immutable once copied. Moving copies: a table is never null.
+// A copy-on-write table, which makes publishing a state cost only a few reference counts. Read
+// through * and ->, and modify through edit().
+// Thread safety: any thread may read a copy; only one thread may modify a given copy.
+// Ownership: the rows are shared and immutable once copied. A move copies, so a table is never
+// null.
 #pragma once
 
 #include <atomic>
@@ -16,7 +17,9 @@ class SharedTable {
   public:
     SharedTable() : table_(std::make_shared<Table>()) {}
     explicit SharedTable(Table table) : table_(std::make_shared<Table>(std::move(table))) {}
-    SharedTable(const SharedTable& other) : table_(other.table_) { other.exclusive_ = exclusive_ = false; }
+    SharedTable(const SharedTable& other) : table_(other.table_) {
+        other.exclusive_ = exclusive_ = false;
+    }
     SharedTable& operator=(const SharedTable& other) {
         if (this == &other) return *this;
         table_ = other.table_;
@@ -29,15 +32,15 @@ class SharedTable {
     const Table& operator*() const { return *table_; }
     const Table* operator->() const { return table_.get(); }
 
-    /// The rows, for a change; copied before if another copy may share them. (The use count would
-    /// not tell safely: a reader on another thread may have let go of them just now.)
+    /// Returns the rows for modification, after cloning them if they may be shared. The use count
+    /// is not a safe test, because a reader on another thread may only just have released them.
     Table& edit() {
         if (!exclusive_) table_ = std::make_shared<Table>(*table_);
         exclusive_ = true;
         return *table_;
     }
 
-    /// True when nothing was changed since one was copied from the other.
+    /// Returns true if neither table was modified since one was copied from the other.
     [[nodiscard]] bool same(const SharedTable& other) const { return table_ == other.table_; }
     bool operator==(const SharedTable& other) const {
         return table_ == other.table_ || *table_ == *other.table_;

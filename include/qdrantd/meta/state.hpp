@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The replicated metadata of a cluster: peers, collections with their payload schemas and
-// placement, aliases, cluster keys. Deterministic: equal commands in equal order give equal states,
-// hashes and answers on every peer. How to use: apply() entries in log order; persist() what
-// changed together with the index; encode()/decode() for snapshots. Thread safety: none; one owner,
-// who publishes copies. Ownership: owns its tables. Errors: apply() never fails; a refused change
-// is an answer. Invariants: an alias names a collection; no alias has a collection's name; uids and
-// folder numbers are never used twice. Format of the snapshot: docs/formats/meta-snapshot.md.
+// placement, aliases, and cluster keys. The same commands in the same order produce the same state,
+// hash and results on every peer. Call apply() in log order, persist rows_since() together with the
+// log index, and use encode() and decode() for snapshots.
+// Thread safety: none. A single owner modifies the state and publishes copies.
+// Errors: a rejected command is an ordinary result. Its message is cached in the state and hashed,
+// so all builds in a cluster must use the same wording.
+// Invariants: every alias refers to a collection, and no alias has a collection's name. Uids and
+// directory numbers are never reused.
+// Format: docs/formats/meta-snapshot.md.
 #pragma once
 
 #include <cstdint>
@@ -17,33 +20,33 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/meta/proposal_result_cache.hpp>
 #include <qdrantd/meta/command.hpp>
 #include <qdrantd/meta/delta.hpp>
+#include <qdrantd/meta/proposal_result_cache.hpp>
 #include <qdrantd/meta/shared_table.hpp>
 
 namespace qdrantd::meta {
 
 struct CollectionRecord {
-    std::uint64_t uid = 0;             // never used twice by one line of metadata
-    std::uint64_t incarnation = 0;     // drawn at its creation; with the uid names its folders
-    std::uint64_t config_version = 1;  // grows with every change of the configuration
+    std::uint64_t uid = 0;             // Never reused within one metadata history.
+    std::uint64_t incarnation = 0;     // Random; with the uid, it names the directories.
+    std::uint64_t config_version = 1;  // Increases with every configuration change.
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
     std::vector<ShardPlacement> shards;
-    std::uint32_t next_shard = 1;  // number of the next shard that a key brings; never used twice
-    std::vector<Transfer> transfers;  // listed, in the order of their beginning
-    std::uint64_t keys_version = 0;   // grows with every change of what requests are routed by
+    std::uint32_t next_shard = 1;     // The next shard id to assign; ids are never reused.
+    std::vector<Transfer> transfers;  // In progress, in the order in which they started.
+    std::uint64_t keys_version = 0;   // Increases with every change to request routing.
     std::optional<Resharding> resharding;
-    /// Of a collection with custom sharding; else empty.
+    /// Returns the shard keys, which exist only with custom sharding.
     [[nodiscard]] model::ShardKeys keys() const;
     bool operator==(const CollectionRecord&) const = default;
 };
 
-/// Shared by all states that have it; never changed, only replaced.
+/// A record is immutable and shared between states; a change replaces it.
 using CollectionPtr = std::shared_ptr<const CollectionRecord>;
 
-/// One row of the durable form; without a value it is to be removed.
+/// One row of the stored state. A row without a value is to be deleted.
 struct Row {
     std::string key;
     std::optional<std::string> value;
@@ -52,59 +55,59 @@ struct Row {
 
 class State {
   public:
-    /// Remembered proposals; a retry of a younger one is answered as the first time.
+    /// A retry gets the original result if it is among this many most recent proposals.
     static constexpr std::size_t kCachedProposalResults = ProposalResultCache::kCapacity;
 
-    /// `term`: of the Raft entry; a process that stands alone has none.
+    /// `term` is the term of the Raft entry, or 0 in standalone mode.
     Outcome apply(const Command& command, std::uint64_t term = 0);
 
     [[nodiscard]] const std::map<PeerId, std::string>& peers() const { return *peers_; }
     [[nodiscard]] const std::set<PeerId>& removed_peers() const { return *removed_peers_; }
-    /// Pointers are never null.
+    /// The pointers are never null.
     [[nodiscard]] const std::map<std::string, CollectionPtr>& collections() const {
         return *collections_;
     }
-    /// Null when there is none of that name.
+    /// Returns null if the collection does not exist.
     [[nodiscard]] CollectionPtr collection(const std::string& name) const;
-    /// Alias to collection.
+    /// Maps aliases to collections.
     [[nodiscard]] const std::map<std::string, std::string>& aliases() const { return *aliases_; }
     [[nodiscard]] const std::map<std::string, std::string>& cluster_keys() const {
         return *cluster_keys_;
     }
-    /// The uid of the next collection; all smaller ones were allotted.
+    /// Returns the uid of the next collection. All smaller uids have been assigned.
     [[nodiscard]] std::uint64_t next_uid() const { return next_uid_; }
-    /// next_uid() when `peer` was last admitted: its shards of older collections were not made for
-    /// it since. 0 where it was not admitted by others.
+    /// Returns next_uid() as of the last admission of `peer`, or 0 if it never joined a cluster.
+    /// Shards of older collections were not created on the peer since that admission.
     [[nodiscard]] std::uint64_t admitted_at(PeerId peer) const;
-    /// The start of the newest known process of `peer`; 0 when none is known.
+    /// Returns the latest known process start of `peer`, or 0.
     [[nodiscard]] replication::ProcessStart started(PeerId peer) const;
-    /// True when some shard has a replica on `peer`.
+    /// Returns whether any shard has a replica on `peer`.
     [[nodiscard]] bool has_replicas(PeerId peer) const;
 
-    /// What a process had alone, as the beginning of a cluster: every shard is on `self`.
-    /// Nobody reigns over a shard until a promotion, here and below.
+    /// Turns a standalone state into that of a new cluster with every shard on `self`. After this
+    /// call and the next two, no shard has an active primary until one is promoted.
     void found_cluster(PeerId self, const std::string& uri);
-    /// The other way: what `self` has alone, outside of any cluster. REQUIRES: a copy in sync of
-    /// every shard is on `self`.
+    /// Turns a cluster state into a standalone one.
+    /// REQUIRES: `self` has an in-sync replica of every shard.
     void become_standalone(PeerId self);
-    /// Forgets all other peers; placements stay. Epochs go on above all that those who are left
-    /// behind may have given since, or may still give.
+    /// Removes all other peers but keeps the placement. Epochs jump above any that the former peers
+    /// may have issued or may still issue.
     void become_only_peer(PeerId self, const std::string& uri);
-    /// What every member reads (metadata_level.hpp).
+    /// Returns the feature version that all members support (feature_version.hpp).
     [[nodiscard]] std::uint32_t feature_version() const { return feature_version_; }
-    /// In which new sets begin.
+    /// Returns the epoch in which new replica sets start.
     [[nodiscard]] Epoch first_epoch() const { return first_epoch_; }
 
-    /// The whole state; equal states give equal bytes.
+    /// Encodes the whole state. Equal states produce equal bytes.
     [[nodiscard]] std::string encode() const;
     static Result<State> decode(std::string_view bytes);
-    /// Of encode(): equal on all peers at equal index.
+    /// Returns the checksum of encode(), which is the same on all peers at the same log index.
     [[nodiscard]] std::uint64_t hash() const;
 
-    /// Rows that turn the durable form of `before` into that of this state. Cheap where the two
-    /// share their tables. Form: docs/formats/meta-store.md.
+    /// Returns the rows that turn the stored form of `before` into that of this state. This is
+    /// cheap for tables that the two share. Format: docs/formats/meta-store.md.
     [[nodiscard]] std::vector<Row> rows_since(const State& before) const;
-    /// Reads one row of the durable form into this state. Errors: kFormat, kChecksum.
+    /// Loads one stored row into this state. Errors: kFormat, kChecksum.
     Status load_row(std::string_view key, std::string_view value);
 
     bool operator==(const State& other) const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Shards that get their points from another one (spec cluster.md §4.5): how the copying begins,
-// goes on and ends in the record of a collection. Thread safety: pure functions.
-// Invariant: every change of a stage moves the record's keys_version.
+// How a point migration from one shard to another starts, advances and ends in a collection record.
+// Thread safety: pure functions.
+// Invariants: every stage change advances the record's keys_version.
 #pragma once
 
 #include <functional>
@@ -10,16 +10,18 @@
 
 namespace qdrantd::meta {
 
-/// Null when there is no such shard.
+/// Returns null if the shard does not exist.
 ShardPlacement* placement_of(CollectionRecord& record, ShardId shard);
 
-/// Points will be copied to `target`. One that is active stays so: it has points of its own.
+/// Prepares `target` to receive points. An active shard stays active, because it has its own
+/// points.
 void begin_point_migration(CollectionRecord& record, ShardPlacement& target);
-/// The copying ended before it was complete.
+/// Marks the target of an incomplete migration as abandoned, unless it is active.
 void abort_point_migration(CollectionRecord& record, const Transfer& transfer);
-/// After a change of a set: false when the copying cannot go on, and then it is given up.
+/// Call this after a replica set change. Aborts the migration and returns false if it cannot
+/// continue.
 bool reconcile_point_migration(CollectionRecord& record, const Transfer& transfer);
-/// Takes the transfers off the list that `ended` names.
+/// Removes the transfers for which `ended` returns true.
 void end_transfers(CollectionRecord& record, const std::function<bool(const Transfer&)>& ended);
 
 }  // namespace qdrantd::meta

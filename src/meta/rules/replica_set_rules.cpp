@@ -10,48 +10,48 @@
 namespace qdrantd::meta {
 
 using replication::ChangeKind;
-using replication::ReplicaRecord;
-using replication::ReplicaState;
 using replication::Incarnation;
 using replication::kNoPeer;
+using replication::ReplicaRecord;
 using replication::ReplicaSet;
+using replication::ReplicaState;
 using replication::SetChange;
 
 namespace {
 
-SetChange made_for(const ReplicaSet& set, ChangeKind kind, PeerId peer) {
+SetChange change_for(const ReplicaSet& set, ChangeKind kind, PeerId peer) {
     SetChange change;
     change.kind = kind;
     change.epoch = set.epoch;
     change.version = set.version;
     change.peer = peer;
-    // What the leader granted is not known here.
+    // The leader's grants are unknown here, so assume the longest lease.
     change.lease_ms = kLongestLeaseMs;
     return change;
 }
 
-/// The member that reigns after `leaving`, if possible one whose index is complete; null when there
-/// is none.
+/// Returns the in-sync replica that succeeds `leaving`, preferably one whose index is complete, or
+/// null if there is none.
 const ReplicaRecord* successor(const ReplicaSet& set, PeerId leaving) {
     const ReplicaRecord* best = nullptr;
-    for (const auto& copy : set.replicas) {
-        if (!copy.in_sync || copy.peer == leaving) continue;
-        const bool better = copy.state == ReplicaState::kActive && best != nullptr &&
+    for (const auto& replica : set.replicas) {
+        if (!replica.in_sync || replica.peer == leaving) continue;
+        const bool better = replica.state == ReplicaState::kActive && best != nullptr &&
                             best->state != ReplicaState::kActive;
-        if (best == nullptr || better) best = &copy;
+        if (best == nullptr || better) best = &replica;
     }
     return best;
 }
 
-/// The last member: what it held is lost. The copies that are left miss an unknown part of it, so
-/// that none reigns by itself; the set without members says so.
-void lose(ReplicaSet& set, ReplicaRecord& last) {
+/// Drops the last in-sync replica. The remaining replicas lack an unknown part of its data, so the
+/// in-sync set stays empty and none of them is promoted automatically.
+void drop_last_in_sync(ReplicaSet& set, ReplicaRecord& last) {
     if (last.in_sync) last.lease_ms = kLongestLeaseMs;
     last.in_sync = false;
     last.state = ReplicaState::kDropped;
     last.incarnation.value += 1;
-    for (auto& copy : set.replicas) {
-        if (copy.state != ReplicaState::kDropped) copy.state = ReplicaState::kDead;
+    for (auto& replica : set.replicas) {
+        if (replica.state != ReplicaState::kDropped) replica.state = ReplicaState::kDead;
     }
     set.primary = kNoPeer;
     set.primary_start = {};
@@ -68,30 +68,30 @@ replication::ProcessStart start_of(const StartTable& starts, PeerId peer) {
 }
 
 bool drop_replica_from_set(ReplicaSet& set, PeerId peer, const StartTable& starts) {
-    auto* copy = set.find(peer);
-    if (copy == nullptr || copy->state == ReplicaState::kDropped) return false;
-    if (copy->in_sync || set.primary == peer) {
+    auto* replica = set.find(peer);
+    if (replica == nullptr || replica->state == ReplicaState::kDropped) return false;
+    if (replica->in_sync || set.primary == peer) {
         const auto* next = successor(set, peer);
         if (next == nullptr) {
-            lose(set, *copy);
+            drop_last_in_sync(set, *replica);
             return true;
         }
-        auto change = made_for(set, ChangeKind::kRemove, peer);
+        auto change = change_for(set, ChangeKind::kRemove, peer);
         if (set.primary == peer) {
-            change = made_for(set, ChangeKind::kPromote, next->peer);
+            change = change_for(set, ChangeKind::kPromote, next->peer);
             change.start = start_of(starts, next->peer);
             change.removed = peer;
         }
         QD_ASSERT(replication::apply(set, change));
     }
-    auto gone = made_for(set, ChangeKind::kSetState, peer);
-    gone.state = ReplicaState::kDropped;
-    QD_ASSERT(replication::apply(set, gone));
+    auto drop = change_for(set, ChangeKind::kSetState, peer);
+    drop.state = ReplicaState::kDropped;
+    QD_ASSERT(replication::apply(set, drop));
     return true;
 }
 
 bool remove_member(ReplicaSet& set, PeerId peer) {
-    return replication::apply(set, made_for(set, ChangeKind::kRemove, peer));
+    return replication::apply(set, change_for(set, ChangeKind::kRemove, peer));
 }
 
 void keep_only_replica(ReplicaSet& set, PeerId self) {
@@ -102,12 +102,12 @@ void keep_only_replica(ReplicaSet& set, PeerId self) {
         set.primary = self;
         return;
     }
-    ReplicaRecord copy;
-    copy.peer = self;
-    if (own != nullptr) copy.incarnation.value = own->incarnation.value + 1;
-    copy.in_sync = true;
-    copy.state = ReplicaState::kActive;
-    set.replicas = {copy};
+    ReplicaRecord replica;
+    replica.peer = self;
+    if (own != nullptr) replica.incarnation.value = own->incarnation.value + 1;
+    replica.in_sync = true;
+    replica.state = ReplicaState::kActive;
+    set.replicas = {replica};
     set.primary = self;
     set.epoch.value += 1;
 }
@@ -118,10 +118,11 @@ void depose(ReplicaSet& set) {
 }
 
 Epoch first_epoch_after_reinit(Epoch last, PeerId survivor) {
-    constexpr std::uint64_t kReigns = std::uint64_t{1} << 32U;  // of one line
+    // The epochs reserved for one cluster.
+    constexpr std::uint64_t kEpochsPerCluster = std::uint64_t{1} << 32U;
     constexpr std::uint64_t kSurvivors = std::uint64_t{1} << 20U;
-    const auto own = checksum64(std::to_string(survivor.value)) % kSurvivors;
-    return Epoch((last.value / kReigns + 1 + own) * kReigns);
+    const auto slot = checksum64(std::to_string(survivor.value)) % kSurvivors;
+    return Epoch((last.value / kEpochsPerCluster + 1 + slot) * kEpochsPerCluster);
 }
 
 std::uint32_t next_shard_after(const std::vector<ShardPlacement>& shards) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the metadata does to the replica sets of shards, on top of the one rule of the replication
-// module. Thread safety: pure functions. Invariant: every change moves the version of a set.
+// The metadata's own operations on replica sets, built on replication::apply().
+// Thread safety: pure functions.
+// Invariants: every change advances the set's version.
 #pragma once
 
 #include <map>
@@ -12,28 +13,29 @@ namespace qdrantd::meta {
 
 using StartTable = std::map<PeerId, replication::ProcessStart>;
 
-/// The start of the newest process of `peer`; 0 when none is known.
+/// Returns the latest known process start of `peer`, or 0.
 replication::ProcessStart start_of(const StartTable& starts, PeerId peer);
 
-/// Takes the copy of `peer` out for good. The reign goes to another member. Where there is none the
-/// set is empty from then on and counts the loss; the copies that are left are dead until an
-/// operator promotes one or a snapshot is restored. False when there is no such copy.
+/// Permanently drops the replica on `peer`. If it was the primary, another in-sync replica is
+/// promoted. If there is none, the in-sync set becomes empty, the loss counts as a forced
+/// promotion, and the remaining replicas stay dead until an operator promotes one or restores a
+/// snapshot. Returns false if the replica does not exist.
 bool drop_replica_from_set(replication::ReplicaSet& set, PeerId peer, const StartTable& starts);
 
-/// Takes a member out of the set and leaves its copy dead. False where it reigns or is the last.
+/// Marks an in-sync replica as dead. Returns false if it is the primary or the last one in sync.
 bool remove_member(replication::ReplicaSet& set, PeerId peer);
 
-/// The set of a shard that is on `self` alone, whoever had it before; nobody reigns.
+/// Makes `self` the only replica of the shard. The shard has no active primary until a promotion.
 void keep_only_replica(replication::ReplicaSet& set, PeerId self);
 
-/// Nobody reigns until a promotion: the process that does is not known.
+/// Clears the primary's process start, so that no replica acts as primary until a promotion.
 void depose(replication::ReplicaSet& set);
 
-/// Where epochs go on when `survivor` begins a cluster anew after `last`: above what the others may
-/// have given without its knowledge, one by one, and apart from where another survivor goes on.
+/// Returns the first epoch of a cluster that `survivor` re-initializes after epoch `last`. It is
+/// above any that the former peers can reach by increments, and far from another survivor's choice.
 Epoch first_epoch_after_reinit(Epoch last, PeerId survivor);
 
-/// Above all numbers of `shards`, and at least 1.
+/// Returns an id above all those in `shards`, and at least 1.
 std::uint32_t next_shard_after(const std::vector<ShardPlacement>& shards);
 
 }  // namespace qdrantd::meta

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the steps of resharding do to the record of a collection (spec cluster.md §6).
-// Thread safety: pure functions. Errors: those of the specification; the record may then be changed
-// in part and must be dropped. Answers: false where another step was faster.
+// Applies resharding commands to a collection record. The result is false if another step came
+// first.
+// Thread safety: pure functions.
+// Errors: the same as Qdrant's. After an error, the record may be partly modified and must be
+// discarded.
 #pragma once
 
 #include "meta/rules/shard_rules.hpp"
@@ -15,7 +17,8 @@ Result<bool> apply(CollectionRecord& record, const StepResharding& change,
 Result<bool> apply(CollectionRecord& record, const AbortResharding& change,
                    const RuleContext& context);
 
-/// After copies or keys were taken away: gives it up where points that it needs are lost.
+/// Call this after dropping replicas or keys. Aborts the resharding if points that it needs are
+/// lost.
 void reconcile_resharding(CollectionRecord& record);
 
 }  // namespace qdrantd::meta

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of the number of shards, in the metadata.
+// Tests the metadata of resharding.
 #include <gtest/gtest.h>
 
 #include <qdrantd/meta/state.hpp>
@@ -31,9 +31,10 @@ class ReshardingRulesTest : public ::testing::Test {
         if (up) change.placed.emplace(ShardId(0), std::vector{PeerId(2), PeerId(1)});
         return apply(std::move(change)).answer;
     }
-    std::string rejection(bool up, std::optional<model::ShardKey> key = {}, const char* name = "c") {
-        const auto answer = start(up, std::move(key), name);
-        return answer.ok() ? "" : answer.error().message;
+    std::string rejection(bool up, std::optional<model::ShardKey> key = {},
+                          const char* name = "c") {
+        const auto result = start(up, std::move(key), name);
+        return result.ok() ? "" : result.error().message;
     }
     bool step(Stage stage) { return step(stage, resharding().version); }
     bool step(Stage stage, std::uint64_t expected_version) {
@@ -59,15 +60,15 @@ TEST_F(ReshardingRulesTest, UpAddsAShardThatServesOnceReadsUseIt) {
     EXPECT_EQ(record()->config.params.shard_number, 3U);
     EXPECT_TRUE(resharding().excludes_shard());
     EXPECT_FALSE(resharding().has_foreign_points());
-    EXPECT_TRUE(step(Stage::kMigrating)) << "somebody begins to copy";
+    EXPECT_TRUE(step(Stage::kMigrating)) << "a peer starts the migration";
     EXPECT_EQ(record()->shards[2].min_keys_version, record()->keys_version);
-    const auto copied = resharding().version;
-    EXPECT_FALSE(step(Stage::kReadCommitted)) << "not everything is copied";
+    const auto migrating_version = resharding().version;
+    EXPECT_FALSE(step(Stage::kReadCommitted)) << "the migration is incomplete";
     EXPECT_TRUE(step(Stage::kClosing));
     EXPECT_TRUE(resharding().blocks_writes());
     EXPECT_EQ(record()->shards[0].min_keys_version, record()->keys_version);
     EXPECT_EQ(record()->shards[1].min_keys_version, record()->keys_version);
-    EXPECT_FALSE(step(Stage::kMigrating, copied)) << "of one who does not know of the last step";
+    EXPECT_FALSE(step(Stage::kMigrating, migrating_version)) << "the expected version is stale";
     EXPECT_TRUE(step(Stage::kReadCommitted));
     EXPECT_FALSE(resharding().excludes_shard());
     EXPECT_TRUE(resharding().has_foreign_points());
@@ -83,7 +84,7 @@ TEST_F(ReshardingRulesTest, UpAddsAShardThatServesOnceReadsUseIt) {
     EXPECT_FALSE(record()->resharding);
 }
 
-TEST_F(ReshardingRulesTest, DownTakesTheLastShardAway) {
+TEST_F(ReshardingRulesTest, DownRemovesLastShard) {
     ASSERT_TRUE(start(false).ok());
     EXPECT_EQ(resharding().shard, ShardId(1));
     EXPECT_EQ(resharding().peer, PeerId(2));
@@ -100,10 +101,10 @@ TEST_F(ReshardingRulesTest, DownTakesTheLastShardAway) {
     EXPECT_EQ(record()->config.params.shard_number, 1U);
     EXPECT_EQ(rejection(false), "cannot remove shard 0 by resharding down, it is the last shard");
     ASSERT_TRUE(start(true).ok());
-    EXPECT_EQ(shards(), (Numbers{0, 2})) << "a number is never used twice";
+    EXPECT_EQ(shards(), (Numbers{0, 2})) << "shard ids are never reused";
 }
 
-TEST_F(ReshardingRulesTest, AnAbortBringsEverythingBack) {
+TEST_F(ReshardingRulesTest, AbortRestoresOriginalShards) {
     const auto before = *record();
     ASSERT_TRUE(start(true).ok());
     EXPECT_TRUE(step(Stage::kClosing));
@@ -113,7 +114,7 @@ TEST_F(ReshardingRulesTest, AnAbortBringsEverythingBack) {
     EXPECT_FALSE(record()->resharding);
     EXPECT_EQ(apply(AbortResharding{"c", 7}).answer.error().message,
               "resharding is not in progress for collection c");
-    // Down, what was copied is still to be removed.
+    // When resharding down is aborted, the migrated points still have to be deleted.
     ASSERT_TRUE(start(false).ok());
     EXPECT_TRUE(*apply(AbortResharding{"c", 7}).answer);
     EXPECT_EQ(resharding().stage, Stage::kAborting);
@@ -125,10 +126,11 @@ TEST_F(ReshardingRulesTest, AnAbortBringsEverythingBack) {
     EXPECT_EQ(shards(), (Numbers{0, 1}));
 }
 
-TEST_F(ReshardingRulesTest, KeysHaveShardsOfTheirOwn) {
+TEST_F(ReshardingRulesTest, ReshardsOneShardKey) {
     EXPECT_EQ(rejection(true, model::ShardKey("a")),
               "cannot specify shard key \"a\" on collection with auto sharding");
-    EXPECT_EQ(rejection(true, {}, "k"), "must specify shard key on collection with custom sharding");
+    EXPECT_EQ(rejection(true, {}, "k"),
+              "must specify shard key on collection with custom sharding");
     EXPECT_EQ(rejection(true, model::ShardKey("x"), "k"),
               "sharding key \"x\" does not exist for collection k");
     ASSERT_TRUE(start(true, model::ShardKey("a"), "k").ok());
@@ -141,14 +143,14 @@ TEST_F(ReshardingRulesTest, KeysHaveShardsOfTheirOwn) {
     EXPECT_EQ(shards("k"), Numbers{3});
 }
 
-TEST_F(ReshardingRulesTest, EndsWhereItsPointsAreLost) {
+TEST_F(ReshardingRulesTest, AbortsIfSourceShardIsLost) {
     ASSERT_TRUE(start(true).ok());
     EXPECT_TRUE(*apply(RemovePeer{PeerId(1)}).answer);
-    EXPECT_FALSE(record()->resharding) << "shard 0 has no copy any more";
+    EXPECT_FALSE(record()->resharding) << "shard 0 has no replica left";
     EXPECT_EQ(shards(), (Numbers{0, 1}));
 }
 
-TEST_F(ReshardingRulesTest, ItsEntriesKeepWhatTheySay) {
+TEST_F(ReshardingRulesTest, CommandsRoundTrip) {
     const ShardPlacement placed(ShardId(3), {PeerId(2)});
     for (const Change& change : std::initializer_list<Change>{
              StartResharding{"c", 7, model::ShardKey("a"), PeerId(5), "u", placed},

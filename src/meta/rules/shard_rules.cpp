@@ -7,19 +7,19 @@
 
 #include <qdrantd/base/assert.hpp>
 
-#include "meta/rules/resharding_rules.hpp"
 #include "meta/rules/point_migration_rules.hpp"
+#include "meta/rules/resharding_rules.hpp"
 
 namespace qdrantd::meta {
 
 using replication::ChangeKind;
-using replication::ReplicaState;
 using replication::ReplicaSet;
+using replication::ReplicaState;
 using replication::SetChange;
 
 namespace {
 
-/// Of one key or one collection; beyond it the metadata would not fit an entry.
+/// With more shards in a key or collection, the metadata would not fit in one entry.
 constexpr std::size_t kShardsMax = 1024;
 
 template <typename... Args>
@@ -33,7 +33,7 @@ Result<ShardPlacement*> find_shard(CollectionRecord& record, ShardId shard,
     return bad_request("Shard {} of {} does not exist", shard.value, collection);
 }
 
-/// False when the set does not take the state: members keep theirs.
+/// Returns false if the change is void, as it is for an in-sync replica.
 bool set_state(ReplicaSet& set, PeerId peer, ReplicaState state) {
     SetChange change;
     change.kind = ChangeKind::kSetState;
@@ -46,17 +46,18 @@ bool set_state(ReplicaSet& set, PeerId peer, ReplicaState state) {
 
 auto find_transfer(CollectionRecord& record, const TransferKey& key) {
     return std::find_if(record.transfers.begin(), record.transfers.end(),
-                        [&key](const Transfer& one) { return one.key == key; });
+                        [&key](const Transfer& transfer) { return transfer.key == key; });
 }
 
-Error no_transfer(const TransferKey& key, const std::string& collection) {
+Error transfer_not_found(const TransferKey& key, const std::string& collection) {
     return {ErrorCode::kNotFound,
             fmt::format("Shard transfer {} -> {} for collection {}:{} does not exist",
                         key.from.value, key.to.value, collection, key.shard.value)};
 }
 
-/// A listed transfer that uses a peer of `key` for the same shard, or fills the same one.
-const Transfer* rival_of(const CollectionRecord& record, const TransferKey& key) {
+/// Returns a transfer that uses a peer of `key` for the same shard, or that involves the same
+/// target shard.
+const Transfer* find_conflicting_transfer(const CollectionRecord& record, const TransferKey& key) {
     for (const auto& other : record.transfers) {
         const auto uses = [&other](PeerId peer) {
             return other.key.from == peer || other.key.to == peer;
@@ -68,33 +69,34 @@ const Transfer* rival_of(const CollectionRecord& record, const TransferKey& key)
     return nullptr;
 }
 
-Error last_active(ShardId shard, PeerId peer) {
+Error last_active_error(ShardId shard, PeerId peer) {
     return bad_request("Shard {} must have at least one active replica after removing {}",
                        shard.value, peer.value);
 }
 
-/// The copy that will not be filled goes, or waits for its recovery.
-void give_up(ReplicaSet& set, const Transfer& transfer) {
+/// Drops the target of a failed move, or marks the target of a failed replication as dead.
+void abandon_target(ReplicaSet& set, const Transfer& transfer) {
     (void)set_state(set, transfer.key.to,
                     transfer.keep_source ? ReplicaState::kDead : ReplicaState::kDropped);
 }
 
-/// So does one that has everything, while its index catches up.
-Status call_off(ReplicaSet& set, const Transfer& transfer, const StartTable& starts) {
+/// Like abandon_target(), but also handles a target that is in sync and still indexing.
+Status cancel_transfer(ReplicaSet& set, const Transfer& transfer, const StartTable& starts) {
     const auto target = transfer.key.to;
     if (!set.in_sync(target)) {
-        give_up(set, transfer);
+        abandon_target(set, transfer);
         return {};
     }
-    if (set.in_sync_count() == 1) return last_active(transfer.key.shard, target);
-    const bool done =
-        transfer.keep_source ? remove_member(set, target) : drop_replica_from_set(set, target, starts);
-    return done ? Status() : last_active(transfer.key.shard, target);
+    if (set.in_sync_count() == 1) return last_active_error(transfer.key.shard, target);
+    const bool done = transfer.keep_source ? remove_member(set, target)
+                                           : drop_replica_from_set(set, target, starts);
+    return done ? Status() : last_active_error(transfer.key.shard, target);
 }
 
 }  // namespace
 
-void init_replica_set(ReplicaSet& set, const model::CollectionConfig& config, const RuleContext& context) {
+void init_replica_set(ReplicaSet& set, const model::CollectionConfig& config,
+                      const RuleContext& context) {
     set.write_consistency_factor = config.params.write_consistency_factor;
     set.epoch = context.first_epoch;
     set.primary_start = start_of(context.starts, set.primary);
@@ -104,10 +106,10 @@ Result<bool> apply(CollectionRecord& record, const CreateShardKey& change,
                    const RuleContext& context) {
     if (!record.config.params.custom_sharding)
         return bad_request("Shard Key cannot be created with Auto sharding method");
-    const bool known =
+    const bool exists =
         std::any_of(record.shards.begin(), record.shards.end(),
                     [&change](const auto& placement) { return placement.key == change.key; });
-    if (known) {
+    if (exists) {
         return bad_request("Sharding key {} already exists for collection {}",
                            model::to_string(change.key), change.collection);
     }
@@ -137,14 +139,14 @@ Result<bool> apply(CollectionRecord& record, const RemoveShardKey& change,
         return bad_request("Sharding key {} does not exist for collection {}",
                            model::to_string(change.key), change.collection);
     }
-    const auto is_there = [&record](ShardId shard) {
+    const auto exists = [&record](ShardId shard) {
         return std::any_of(record.shards.begin(), record.shards.end(),
                            [shard](const auto& placement) { return placement.shard == shard; });
     };
     ++record.keys_version;
-    end_transfers(record, [&is_there](const Transfer& transfer) {
-        return !is_there(transfer.key.shard) ||
-               (transfer.key.to_shard && !is_there(*transfer.key.to_shard));
+    end_transfers(record, [&exists](const Transfer& transfer) {
+        return !exists(transfer.key.shard) ||
+               (transfer.key.to_shard && !exists(*transfer.key.to_shard));
     });
     reconcile_resharding(record);
     return true;
@@ -163,7 +165,7 @@ Result<bool> apply(CollectionRecord& record, const StartTransfer& change,
     if (source == nullptr || !source->in_sync || source->state != ReplicaState::kActive ||
         placement->stage != ShardStage::kActive)
         return bad_request("Shard {} is not active on peer {}", key.shard.value, key.from.value);
-    if (const auto* other = rival_of(record, key)) {
+    if (const auto* other = find_conflicting_transfer(record, key)) {
         return bad_request("Shard {} is already involved in transfer {} -> {}", key.shard.value,
                            other->key.from.value, other->key.to.value);
     }
@@ -175,7 +177,7 @@ Result<bool> apply(CollectionRecord& record, const StartTransfer& change,
         record.transfers.push_back(change.transfer);
         return true;
     }
-    // Where it catches up already it goes on.
+    // This has no effect if the target is already catching up.
     (void)set_state(set, key.to, ReplicaState::kCatchingUp);
     record.transfers.push_back(change.transfer);
     reconcile_transfers(record, context.starts);
@@ -185,7 +187,7 @@ Result<bool> apply(CollectionRecord& record, const StartTransfer& change,
 Result<bool> apply(CollectionRecord& record, const AbortTransfer& change,
                    const RuleContext& context) {
     const auto found = find_transfer(record, change.key);
-    if (found == record.transfers.end()) return no_transfer(change.key, change.collection);
+    if (found == record.transfers.end()) return transfer_not_found(change.key, change.collection);
     const auto transfer = std::move(*found);
     record.transfers.erase(found);
     if (transfer.key.to_shard) {
@@ -193,14 +195,14 @@ Result<bool> apply(CollectionRecord& record, const AbortTransfer& change,
         return true;
     }
     QD_ASSIGN(auto* placement, find_shard(record, change.key.shard, change.collection));
-    QD_TRY(call_off(placement->set, transfer, context.starts));
+    QD_TRY(cancel_transfer(placement->set, transfer, context.starts));
     return true;
 }
 
 Result<bool> apply(CollectionRecord& record, const RestartTransfer& change,
                    const RuleContext& /*context*/) {
     const auto found = find_transfer(record, change.key);
-    if (found == record.transfers.end()) return no_transfer(change.key, change.collection);
+    if (found == record.transfers.end()) return transfer_not_found(change.key, change.collection);
     if (found->method == change.method)
         return bad_request(
             "Cannot restart transfer for shard {} from {} to {}, its configuration "
@@ -220,14 +222,14 @@ Result<bool> apply(CollectionRecord& record, const DropReplica& change,
                            change.shard.value);
     }
     const auto members_left = set.in_sync_count() - (set.in_sync(change.peer) ? 1 : 0);
-    if (members_left == 0) return last_active(change.shard, change.peer);
+    if (members_left == 0) return last_active_error(change.shard, change.peer);
     QD_ASSERT(drop_replica_from_set(set, change.peer, context.starts));
     end_transfers(record, [&change](const Transfer& transfer) {
         const auto& key = transfer.key;
         return key.shard == change.shard &&
                (key.from == change.peer || (!key.to_shard && key.to == change.peer));
     });
-    // Another one reigns now, which may have been the target of one that is left.
+    // The primary may have changed to the target of a remaining transfer.
     reconcile_transfers(record, context.starts);
     return true;
 }
@@ -241,34 +243,37 @@ Result<bool> apply(CollectionRecord& record, const MarkTransferFilled& change,
 }
 
 void reconcile_transfers(CollectionRecord& record, const StartTable& starts) {
-    std::vector<Transfer> left;
+    std::vector<Transfer> remaining;
     for (auto& transfer : record.transfers) {
         if (transfer.key.to_shard) {
-            if (reconcile_point_migration(record, transfer)) left.push_back(std::move(transfer));
+            if (reconcile_point_migration(record, transfer))
+                remaining.push_back(std::move(transfer));
             continue;
         }
-        const auto placed = std::find_if(
+        const auto it = std::find_if(
             record.shards.begin(), record.shards.end(),
             [&transfer](const auto& placement) { return placement.shard == transfer.key.shard; });
-        if (placed == record.shards.end()) continue;
-        auto& set = placed->set;
+        if (it == record.shards.end()) continue;
+        auto& set = it->set;
         const auto* target = set.find(transfer.key.to);
-        const bool listens = target != nullptr && target->state == ReplicaState::kListener;
-        if (listens ||
+        const bool is_listener = target != nullptr && target->state == ReplicaState::kListener;
+        if (is_listener ||
             (target != nullptr && target->in_sync && target->state == ReplicaState::kActive)) {
-            // A listener takes the place of no copy that serves: the others may be away.
-            if (!transfer.keep_source && !listens) (void)drop_replica_from_set(set, transfer.key.from, starts);
+            // A listener never replaces a serving replica, because the others may be unavailable.
+            if (!transfer.keep_source && !is_listener)
+                (void)drop_replica_from_set(set, transfer.key.from, starts);
         } else if (target == nullptr || target->state != ReplicaState::kCatchingUp) {
-            give_up(set, transfer);
+            abandon_target(set, transfer);
         } else {
-            left.push_back(std::move(transfer));
+            remaining.push_back(std::move(transfer));
         }
     }
-    record.transfers = std::move(left);
+    record.transfers = std::move(remaining);
     reconcile_resharding(record);
 }
 
-void add_recovery_transfer(CollectionRecord& record, const ShardPlacement& placement, PeerId target) {
+void add_recovery_transfer(CollectionRecord& record, const ShardPlacement& placement,
+                           PeerId target) {
     for (const auto& transfer : record.transfers) {
         const auto& key = transfer.key;
         if (key.shard == placement.shard && key.to == target && !key.to_shard) return;

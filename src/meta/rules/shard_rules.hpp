@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the commands about shard keys, transfers and single copies do to the record of a collection.
-// Thread safety: pure functions. Errors: those of spec cluster.md §2.6; the record may then be
-// changed in part and must be dropped. Answers: false where nothing was changed.
+// Applies the commands for shard keys, transfers and single replicas to a collection record. The
+// result is false if nothing changed.
+// Thread safety: pure functions.
+// Errors: the same as Qdrant's. After an error, the record may be partly modified and must be
+// discarded.
 #pragma once
 
 #include <qdrantd/meta/command.hpp>
@@ -11,16 +13,16 @@
 
 namespace qdrantd::meta {
 
-/// What a record's rules may look at besides it.
+/// The state outside the record that the rules may read.
 struct RuleContext {
     const std::map<PeerId, std::string>& peers;
     const StartTable& starts;
-    Epoch first_epoch{1};  // of new sets
+    Epoch first_epoch{1};  // The first epoch of new replica sets.
 };
 
-/// What a new shard's set begins with.
+/// Initializes the replica set of a new shard.
 void init_replica_set(replication::ReplicaSet& set, const model::CollectionConfig& config,
-               const RuleContext& context);
+                      const RuleContext& context);
 
 Result<bool> apply(CollectionRecord& record, const CreateShardKey& change,
                    const RuleContext& context);
@@ -38,12 +40,13 @@ Result<bool> apply(CollectionRecord& record, const SetShardStage& change,
 Result<bool> apply(CollectionRecord& record, const MarkTransferFilled& change,
                    const RuleContext& context);
 
-/// Ends the transfers whose target is active by now (a moved source goes), and those whose target
-/// is given up. A copying of points ends where its source lost the copy that it comes from, and is
-/// opened again where that copy fell behind. Call it after every change of a set.
+/// Ends the transfers whose target has become active (dropping the source of a move) or has failed.
+/// A point migration ends if its source replica is dropped, and reopens for writes if that replica
+/// falls out of sync. Call this after every replica set change.
 void reconcile_transfers(CollectionRecord& record, const StartTable& starts);
 
-/// Lists that a dead copy catches up now; nothing if it is listed already.
-void add_recovery_transfer(CollectionRecord& record, const ShardPlacement& placement, PeerId target);
+/// Lists the recovery of a dead replica as a transfer, unless it is already listed.
+void add_recovery_transfer(CollectionRecord& record, const ShardPlacement& placement,
+                           PeerId target);
 
 }  // namespace qdrantd::meta

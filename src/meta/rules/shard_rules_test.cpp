@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Shard keys, transfers and dropped copies in the metadata.
+// Tests the metadata of shard keys, transfers and dropped replicas.
 #include <gtest/gtest.h>
 
 #include <qdrantd/meta/state.hpp>
+
+#include "meta/testing/test_peers.hpp"
 
 namespace qdrantd::meta {
 namespace {
@@ -10,10 +12,6 @@ namespace {
 using replication::ChangeKind;
 using replication::ReplicaState;
 using replication::SetChange;
-
-constexpr PeerId kOne(1);
-constexpr PeerId kTwo(2);
-constexpr PeerId kThree(3);
 
 class ShardRulesTest : public ::testing::Test {
   protected:
@@ -51,19 +49,20 @@ class ShardRulesTest : public ::testing::Test {
         return {{ShardId(0), std::nullopt, from, to}, keep, TransferMethod::kSnapshot, ""};
     }
     bool change(ChangeKind kind, PeerId peer, ReplicaState state = ReplicaState::kCatchingUp) {
-        SetChange made;
-        made.kind = kind;
-        made.epoch = shard().set.epoch;
-        made.version = shard().set.version;
-        made.peer = peer;
-        made.state = state;
-        if (const auto* copy = shard().set.find(peer)) made.incarnation = copy->incarnation;
-        return *apply(ChangeReplicas{{{"auto", 77, ShardId(0), made}}, 0}).answer;
+        SetChange set_change;
+        set_change.kind = kind;
+        set_change.epoch = shard().set.epoch;
+        set_change.version = shard().set.version;
+        set_change.peer = peer;
+        set_change.state = state;
+        if (const auto* replica = shard().set.find(peer))
+            set_change.incarnation = replica->incarnation;
+        return *apply(ChangeReplicas{{{"auto", 77, ShardId(0), set_change}}, 0}).answer;
     }
     State state_;
 };
 
-TEST_F(ShardRulesTest, KeysGetShardsWhoseNumbersAreNeverUsedTwice) {
+TEST_F(ShardRulesTest, ShardIdsAreNeverReused) {
     EXPECT_EQ(key("a").deltas, (std::vector<Delta>{PlacementChanged{"custom"}}));
     EXPECT_TRUE(key(1U, {kTwo}).answer.ok());
     EXPECT_TRUE(key("1", {kThree}).answer.ok());
@@ -78,7 +77,7 @@ TEST_F(ShardRulesTest, KeysGetShardsWhoseNumbersAreNeverUsedTwice) {
     EXPECT_EQ(state_.collection("custom")->shards.back().shard, ShardId(4));
 }
 
-TEST_F(ShardRulesTest, KeysAreRefusedWithTheTextsOfTheApi) {
+TEST_F(ShardRulesTest, RejectsInvalidKeysWithQdrantMessages) {
     key("a");
     EXPECT_EQ(rejection(CreateShardKey{"custom", 78, "a", {{ShardId(0), {kOne}}}}),
               "Sharding key \"a\" already exists for collection custom");
@@ -99,7 +98,7 @@ TEST_F(ShardRulesTest, AReplicationEndsWhenItsTargetIsActive) {
     EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kTwo, kThree)}),
               "Shard 0 is already involved in transfer 1 -> 3");
     EXPECT_TRUE(change(ChangeKind::kAdmit, kThree));
-    // It counts from here on; what it lacks is the index.
+    // The target is in sync now, but its index is still catching up.
     EXPECT_EQ(shard().set.in_sync_count(), 3U);
     EXPECT_EQ(listed().size(), 1U);
     EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kThree, kOne)}),
@@ -109,7 +108,7 @@ TEST_F(ShardRulesTest, AReplicationEndsWhenItsTargetIsActive) {
     EXPECT_FALSE(change(ChangeKind::kSetState, kThree, ReplicaState::kActive));
 }
 
-TEST_F(ShardRulesTest, ATransferIsAbortedUntilItsTargetIsActive) {
+TEST_F(ShardRulesTest, TransferCanBeAbortedUntilTargetIsActive) {
     for (const bool keep : {true, false}) {
         start(kOne, kThree, keep);
         EXPECT_TRUE(change(ChangeKind::kAdmit, kThree));
@@ -117,7 +116,8 @@ TEST_F(ShardRulesTest, ATransferIsAbortedUntilItsTargetIsActive) {
         EXPECT_TRUE(*apply(AbortTransfer{"auto", 77, transfer(kOne, kThree).key}).answer);
         EXPECT_EQ(shard().set.in_sync_count(), 2U);
         EXPECT_EQ(shard().set.epoch, epoch);
-        EXPECT_EQ(shard().set.find(kThree)->state, keep ? ReplicaState::kDead : ReplicaState::kDropped);
+        EXPECT_EQ(shard().set.find(kThree)->state,
+                  keep ? ReplicaState::kDead : ReplicaState::kDropped);
         EXPECT_EQ(shard().set.find(kThree)->lease_ms, kLongestLeaseMs);
     }
 }
@@ -134,17 +134,17 @@ TEST_F(ShardRulesTest, AMoveEndsWithoutItsSourceAndWithAnotherPrimary) {
     EXPECT_EQ(shard().set.forced_promotions, 0U);
 }
 
-TEST_F(ShardRulesTest, AMemberIsReplicatedToWithoutAnyChange) {
+TEST_F(ShardRulesTest, ReplicatingToInSyncReplicaChangesNothing) {
     const auto set = shard().set;
     EXPECT_TRUE(*start(kOne, kTwo).answer);
     EXPECT_TRUE(listed().empty());
     EXPECT_EQ(shard().set, set);
-    // To move there is to drop the source.
+    // A move to an in-sync replica just drops the source.
     EXPECT_TRUE(*start(kOne, kTwo, false).answer);
     EXPECT_EQ(shard().peers(), std::vector{kTwo});
 }
 
-TEST_F(ShardRulesTest, AnAbortedTransferLeavesADeadCopyOrNone) {
+TEST_F(ShardRulesTest, AbortedTransferLeavesDeadReplicaOrNone) {
     start(kOne, kThree);
     const AbortTransfer abort{"auto", 77, transfer(kOne, kThree).key};
     EXPECT_TRUE(*apply(abort).answer);
@@ -153,13 +153,13 @@ TEST_F(ShardRulesTest, AnAbortedTransferLeavesADeadCopyOrNone) {
     start(kOne, kThree, false);
     EXPECT_TRUE(*apply(abort).answer);
     EXPECT_FALSE(shard().has(kThree));
-    // So does a target that the controller gives up.
+    // The transfer also ends if the controller marks its target as dead.
     start(kOne, kThree);
     EXPECT_TRUE(change(ChangeKind::kSetState, kThree, ReplicaState::kDead));
     EXPECT_TRUE(listed().empty());
 }
 
-TEST_F(ShardRulesTest, TheRecoveryOfADeadCopyIsListed) {
+TEST_F(ShardRulesTest, RecoveryOfDeadReplicaIsListedAsTransfer) {
     EXPECT_TRUE(change(ChangeKind::kRemove, kTwo));
     EXPECT_TRUE(listed().empty());
     EXPECT_TRUE(change(ChangeKind::kSetState, kTwo));
@@ -181,7 +181,7 @@ TEST_F(ShardRulesTest, ATransferRestartsWithAnotherMethodOnly) {
     EXPECT_TRUE(listed().empty());
 }
 
-TEST_F(ShardRulesTest, TransfersAreRefusedWithTheTextsOfTheApi) {
+TEST_F(ShardRulesTest, RejectsInvalidTransfersWithQdrantMessages) {
     EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kThree, kOne)}),
               "Shard 0 is not active on peer 3");
     EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kOne, PeerId(9))}),
@@ -191,7 +191,7 @@ TEST_F(ShardRulesTest, TransfersAreRefusedWithTheTextsOfTheApi) {
     EXPECT_EQ(rejection(StartTransfer{"auto", 77, other}), "Shard 5 of auto does not exist");
 }
 
-TEST_F(ShardRulesTest, ACopyIsDroppedUnlessItIsTheLastOneInSync) {
+TEST_F(ShardRulesTest, DropsReplicaUnlessItIsLastInSync) {
     EXPECT_EQ(rejection(DropReplica{"auto", 77, ShardId(0), kThree}),
               "Peer 3 has no replica of shard 0");
     EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kOne}).answer);
@@ -200,7 +200,7 @@ TEST_F(ShardRulesTest, ACopyIsDroppedUnlessItIsTheLastOneInSync) {
     start(kTwo, kThree);
     EXPECT_EQ(rejection(DropReplica{"auto", 77, ShardId(0), kTwo}),
               "Shard 0 must have at least one active replica after removing 2");
-    // One that catches up goes, and its transfer with it.
+    // Dropping a replica that is catching up ends its transfer.
     EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kThree}).answer);
     EXPECT_TRUE(listed().empty());
     EXPECT_EQ(State::decode(state_.encode()).value(), state_);
