@@ -7,7 +7,7 @@ qd_module(consensus
   BENCHES consensus_bench.cpp)
 target_compile_definitions(consensus_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
 
-# Power loss, in process; slower than unit tests.
+# The simulated power loss test is a separate program, because it is slower than the unit tests.
 add_executable(consensus_crash_test crash/power_loss_test.cpp testing/node_cluster.cpp)
 target_include_directories(consensus_crash_test PRIVATE "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
 target_link_libraries(consensus_crash_test PRIVATE qd_consensus qd_storage_testing qd_warnings GTest::gtest GTest::gtest_main)

@@ -11,13 +11,13 @@ namespace {
 
 constexpr std::uint8_t kContextVersion = 1;
 
-Error inapplicable(const raft::Entry& entry, const Error& why) {
-    return {why.code == ErrorCode::kChecksum ? ErrorCode::kChecksum : ErrorCode::kFormat,
+Error inapplicable(const raft::Entry& entry, const Error& cause) {
+    return {cause.code == ErrorCode::kChecksum ? ErrorCode::kChecksum : ErrorCode::kFormat,
             fmt::format("entry {} of the metadata log cannot be applied: {}", entry.index,
-                        why.message)};
+                        cause.message)};
 }
 
-void note(AppliedBatch& batch, meta::Outcome outcome) {
+void append_deltas(AppliedBatch& batch, meta::Outcome outcome) {
     for (auto& delta : outcome.deltas)
         batch.deltas.push_back(std::move(delta));
 }
@@ -37,11 +37,11 @@ Status apply_conf(const raft::Entry& entry, AppliedBatch& batch) {
     if (change.kind == raft::ConfChangeKind::kRemove) {
         batch.left.insert(change.peer);
         if (context->membership_only) return {};
-        note(batch, batch.state.apply({{}, meta::RemovePeer{change.peer}}, entry.term));
+        append_deltas(batch, batch.state.apply({{}, meta::RemovePeer{change.peer}}, entry.term));
     } else {
         batch.left.erase(change.peer);
-        note(batch,
-             batch.state.apply({{}, meta::AdmitPeer{change.peer, context->uri}}, entry.term));
+        append_deltas(
+            batch, batch.state.apply({{}, meta::AdmitPeer{change.peer, context->uri}}, entry.term));
     }
     return {};
 }
@@ -68,7 +68,8 @@ Result<ConfContext> decode_conf_context(std::string_view bytes) {
     context.membership_only = in.u8() != 0;
     context.uri = in.str();
     if (!in.ok() || !in.at_end()) {
-        return Error{ErrorCode::kChecksum, "a membership change is cut short or too long"};
+        return Error{ErrorCode::kChecksum,
+                     "a membership change is truncated or has trailing bytes"};
     }
     return context;
 }
@@ -84,8 +85,8 @@ Status apply_entry(const raft::Entry& entry, AppliedBatch& batch) {
             const auto command = meta::decode_command(entry.data);
             if (!command.ok()) return inapplicable(entry, command.error());
             auto outcome = batch.state.apply(*command, entry.term);
-            batch.answers.emplace_back(command->id, outcome.answer);
-            note(batch, std::move(outcome));
+            batch.results.emplace_back(command->id, outcome.answer);
+            append_deltas(batch, std::move(outcome));
             return {};
         }
     }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What committed entries do to the replicated tables and the membership: equal on every peer.
-// How to use: begin with what is on the disk, apply() entries in order, write what came of it.
-// Thread safety: none. Ownership: values.
-// Errors: kFormat or kChecksum naming the entry; it must stop application and is never skipped.
+// Applies committed entries to the replicated tables and the membership, identically on every peer.
+// Initialize an AppliedBatch from the store, call apply_entry() in log order, and write the result.
+// Thread safety: none.
+// Errors: kFormat or kChecksum, naming the entry. An error must stop the applier; an entry is never
+// skipped.
 #pragma once
 
 #include <set>
@@ -17,11 +18,11 @@
 
 namespace qdrantd::consensus {
 
-/// What a membership change means for the tables; travels as ConfChange::context.
+/// The effect of a membership change on the tables, carried in ConfChange::context.
 struct ConfContext {
-    /// The tables stay as they are: the peer comes again under its id.
+    /// The tables stay unchanged, because the peer will rejoin under the same id.
     bool membership_only = false;
-    std::string uri;  // of a peer that is taken in
+    std::string uri;  // The address of a peer that is admitted.
     bool operator==(const ConfContext&) const = default;
 };
 std::string encode(const ConfContext& context);
@@ -33,8 +34,8 @@ struct AppliedBatch {
     IndexedMembership membership;
 
     std::vector<meta::Delta> deltas;
-    std::vector<std::pair<meta::ProposalId, Result<bool>>> answers;
-    /// Members that these entries took out.
+    std::vector<std::pair<meta::ProposalId, Result<bool>>> results;
+    /// The members that these entries removed.
     std::set<PeerId> left;
     bool membership_changed = false;
 };

@@ -12,8 +12,8 @@ void barrier_before_change(MetaLog& log, Deadline deadline, Reply<void> reply) {
     log.barrier(deadline,
                 [seconds, reply = std::move(reply)](const Result<std::uint64_t>& index) mutable {
                     if (index.ok()) return reply(Status());
-                    const bool late = index.error().code == ErrorCode::kTimeout;
-                    reply(late ? not_committed_error(seconds) : index.error());
+                    const bool timed_out = index.error().code == ErrorCode::kTimeout;
+                    reply(timed_out ? not_committed_error(seconds) : index.error());
                 });
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Proposals per second with synced logs, of one and of three peers in one process, by how many wait
-// at a time. The stores are below TMPDIR, which must be a disk for the figures to mean anything.
+// Measures proposals per second with synced logs, for one and three peers in one process and for
+// several numbers of concurrent proposals. The stores are under TMPDIR, which must be on a real
+// disk for the figures to be meaningful.
 #include <filesystem>
 #include <future>
 
@@ -15,27 +16,27 @@ namespace qdrantd::consensus {
 namespace {
 
 void propose_all(Consensus& peer, std::size_t count, std::uint64_t& counter) {
-    std::vector<std::future<bool>> answers;
-    answers.reserve(count);
+    std::vector<std::future<bool>> futures;
+    futures.reserve(count);
     for (std::size_t i = 0; i < count; ++i) {
-        auto answer = std::make_shared<std::promise<bool>>();
-        answers.push_back(answer->get_future());
+        auto promise = std::make_shared<std::promise<bool>>();
+        futures.push_back(promise->get_future());
         peer.propose(meta::SetClusterKey{"k" + std::to_string(i), std::to_string(++counter)},
                      Deadline::after(std::chrono::seconds(10)),
-                     [answer](const Result<bool>& given) { answer->set_value(given.ok()); });
+                     [promise](const Result<bool>& result) { promise->set_value(result.ok()); });
     }
-    for (auto& answer : answers) {
-        if (!answer.get()) std::abort();
+    for (auto& future : futures) {
+        if (!future.get()) std::abort();
     }
 }
 
 void run(benchmark::State& state) {
     configure_log({.level = LogLevel::kError});
     const auto directory = std::filesystem::temp_directory_path() /
-                        ("qdrantd_consensus_bench_" + std::to_string(Random::entropy()));
+                           ("qdrantd_consensus_bench_" + std::to_string(Random::entropy()));
     {
         LocalNetwork network(directory.string(), std::chrono::milliseconds(100));
-        auto& first = network.found(PeerId(1));
+        auto& first = network.bootstrap(PeerId(1));
         for (std::int64_t id = 2; id <= state.range(0); ++id) {
             const PeerId peer(static_cast<std::uint64_t>(id));
             if (!network.join(peer, PeerId(1))) state.SkipWithError("cannot join");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Consensus with its thread, its clock and a store on the disk.
+// Tests Consensus with its real thread, clock and on-disk store.
 #include <qdrantd/consensus/consensus.hpp>
 
 #include <future>
@@ -28,23 +28,23 @@ class ConsensusTest : public ::testing::Test {
 
 template <typename T, typename Call>
 Result<T> wait_for(Call call) {
-    auto answer = std::make_shared<std::promise<Result<T>>>();
-    auto future = answer->get_future();
-    call([answer](Result<T> given) { answer->set_value(std::move(given)); });
+    auto promise = std::make_shared<std::promise<Result<T>>>();
+    auto future = promise->get_future();
+    call([promise](Result<T> result) { promise->set_value(std::move(result)); });
     if (future.wait_for(seconds(60)) != std::future_status::ready)
-        return Error{ErrorCode::kInternal, "never answered"};
+        return Error{ErrorCode::kInternal, "no reply"};
     return future.get();
 }
 
-Result<bool> change(Consensus& peer, meta::Change wanted, Duration time = seconds(10)) {
+Result<bool> change(Consensus& peer, meta::Change proposal, Duration time = seconds(10)) {
     return wait_for<bool>([&](Reply<bool> reply) {
-        peer.propose(std::move(wanted), Deadline::after(time), std::move(reply));
+        peer.propose(std::move(proposal), Deadline::after(time), std::move(reply));
     });
 }
 
-TEST_F(ConsensusTest, AFounderWorksAloneAndRestarts) {
+TEST_F(ConsensusTest, SinglePeerCommitsAndRestarts) {
     {
-        auto& peer = network_.found(PeerId(1));
+        auto& peer = network_.bootstrap(PeerId(1));
         ASSERT_TRUE(change(peer, meta::SetClusterKey{"a", "1"}).ok());
         const auto index = wait_for<std::uint64_t>([&](Reply<std::uint64_t> reply) {
             peer.barrier(Deadline::after(seconds(10)), std::move(reply));
@@ -66,8 +66,8 @@ TEST_F(ConsensusTest, AFounderWorksAloneAndRestarts) {
     EXPECT_TRUE(network_.observer(PeerId(1)).notified());
 }
 
-TEST_F(ConsensusTest, ThreePeersAgreeAndOutliveOne) {
-    network_.found(PeerId(1));
+TEST_F(ConsensusTest, ThreePeersAgreeAndSurviveOneFailure) {
+    network_.bootstrap(PeerId(1));
     ASSERT_TRUE(network_.join(PeerId(2), PeerId(1)));
     ASSERT_TRUE(network_.join(PeerId(3), PeerId(2)));
     ASSERT_TRUE(network_.eventually([&] { return network_.peer(PeerId(3)).status().is_voter; }));
@@ -90,8 +90,8 @@ TEST_F(ConsensusTest, ThreePeersAgreeAndOutliveOne) {
               network_.peer(PeerId(3)).hashed_status().state_hash);
 }
 
-TEST_F(ConsensusTest, AStorageErrorRestartsTheLaneFromTheDisk) {
-    auto& peer = network_.found(PeerId(1));
+TEST_F(ConsensusTest, StorageErrorRestartsConsensusFromDisk) {
+    auto& peer = network_.bootstrap(PeerId(1));
     ASSERT_TRUE(change(peer, meta::SetClusterKey{"a", "1"}).ok());
     std::atomic<int> failures = 1;
     install_fault_handler([&](std::string_view name) {
@@ -104,56 +104,55 @@ TEST_F(ConsensusTest, AStorageErrorRestartsTheLaneFromTheDisk) {
     EXPECT_EQ(status.lane, ConsensusStatus::ThreadState::kStoppedWithError);
     EXPECT_NE(status.lane_error.find("attempt 1"), std::string::npos) << status.lane_error;
     EXPECT_FALSE(change(peer, meta::SetClusterKey{"c", "1"}).ok());
-    EXPECT_EQ(peer.published()->state.cluster_keys().size(), 1U);  // reads go on
-    ASSERT_TRUE(
-        network_.eventually([&] { return peer.status().lane == ConsensusStatus::ThreadState::kWorking; }));
+    EXPECT_EQ(peer.published()->state.cluster_keys().size(), 1U);  // Reads still work.
+    ASSERT_TRUE(network_.eventually(
+        [&] { return peer.status().lane == ConsensusStatus::ThreadState::kWorking; }));
     EXPECT_EQ(peer.status().lane_error, "");
     ASSERT_TRUE(change(peer, meta::SetClusterKey{"d", "1"}).ok());
-    // The one whose answer was lost was in the log.
+    // The proposal that reported a failure had reached the log.
     EXPECT_TRUE(peer.published()->state.cluster_keys().contains("b"));
 }
 
-TEST_F(ConsensusTest, AFollowerShowsWhatAFailedWriteMadeDurable) {
-    auto& leader = network_.found(PeerId(1));
+TEST_F(ConsensusTest, FollowerPublishesDurableResultOfFailedWrite) {
+    auto& leader = network_.bootstrap(PeerId(1));
     ASSERT_TRUE(network_.join(PeerId(2), PeerId(1)));
     auto& follower = network_.peer(PeerId(2));
     ASSERT_TRUE(network_.eventually([&] { return follower.status().is_voter; }));
     ASSERT_TRUE(change(leader, meta::SetClusterKey{"a", "1"}).ok());
-    // Barriers are answered on the lane.
-    auto lane = std::make_shared<std::promise<std::thread::id>>();
-    follower.barrier(Deadline::after(seconds(30)), [lane](const Result<std::uint64_t>&) {
-        lane->set_value(std::this_thread::get_id());
+    // Barriers reply on the consensus thread.
+    auto thread_id = std::make_shared<std::promise<std::thread::id>>();
+    follower.barrier(Deadline::after(seconds(30)), [thread_id](const Result<std::uint64_t>&) {
+        thread_id->set_value(std::this_thread::get_id());
     });
-    const auto follower_lane = lane->get_future().get();
+    const auto follower_thread = thread_id->get_future().get();
     ASSERT_TRUE(network_.eventually(
         [&] { return follower.published()->index == leader.published()->index; }));
-    // Two voters: its first write is the entry, the second one applies it.
+    // With two voters, the follower's first write appends the entry and its second applies it.
     std::atomic<int> writes = 0;
     install_fault_handler([&](std::string_view name) {
-        return name == "consensus_after_write" && std::this_thread::get_id() == follower_lane &&
+        return name == "consensus_after_write" && std::this_thread::get_id() == follower_thread &&
                writes.fetch_add(1) == 1;
     });
     ASSERT_TRUE(change(leader, meta::SetClusterKey{"b", "1"}).ok());
     ASSERT_TRUE(network_.eventually([&] { return writes.load() >= 2; }));
     ASSERT_TRUE(network_.eventually(
         [&] { return follower.status().lane == ConsensusStatus::ThreadState::kWorking; }));
-    const auto shows_it = [](const MetaSnapshot& now) {
-        return now.state.cluster_keys().contains("b");
+    const auto has_key = [](const MetaSnapshot& snapshot) {
+        return snapshot.state.cluster_keys().contains("b");
     };
-    EXPECT_TRUE(network_.eventually([&] { return shows_it(*follower.published()); }));
-    EXPECT_TRUE(
-        network_.eventually([&] { return shows_it(*network_.observer(PeerId(2)).last()); }));
+    EXPECT_TRUE(network_.eventually([&] { return has_key(*follower.published()); }));
+    EXPECT_TRUE(network_.eventually([&] { return has_key(*network_.observer(PeerId(2)).last()); }));
 }
 
-TEST_F(ConsensusTest, AStoppedPeerAnswersEverybody) {
-    auto& peer = network_.found(PeerId(1));
-    std::atomic<int> answers = 0;
+TEST_F(ConsensusTest, StoppedPeerRepliesToAllWaiters) {
+    auto& peer = network_.bootstrap(PeerId(1));
+    std::atomic<int> replies = 0;
     for (int i = 0; i < 50; ++i) {
         peer.propose(meta::SetClusterKey{"k" + std::to_string(i), "1"},
-                     Deadline::after(seconds(30)), [&](const Result<bool>&) { ++answers; });
+                     Deadline::after(seconds(30)), [&](const Result<bool>&) { ++replies; });
     }
     peer.stop();
-    EXPECT_EQ(answers.load(), 50);
+    EXPECT_EQ(replies.load(), 50);
     EXPECT_EQ(change(peer, meta::SetClusterKey{"z", "1"}).error().code, ErrorCode::kInternal);
     EXPECT_FALSE(peer.receive({}));
     peer.stop();
@@ -161,8 +160,8 @@ TEST_F(ConsensusTest, AStoppedPeerAnswersEverybody) {
     EXPECT_TRUE(peer.published());
 }
 
-TEST_F(ConsensusTest, AStartThatDoesNotFitTheStorageIsRefused) {
-    network_.found(PeerId(1));
+TEST_F(ConsensusTest, RejectsStartThatContradictsStoredState) {
+    network_.bootstrap(PeerId(1));
     network_.stop(PeerId(1));
     EXPECT_EQ(network_.try_open(PeerId(1), Bootstrap{"http://again"}).error().code,
               ErrorCode::kBadRequest);

@@ -12,36 +12,37 @@ namespace qdrantd::consensus {
 
 namespace {
 
-// Keys of single rows, on disk: do not change.
+// The keys of single rows. These are stored on disk. Do not change them.
 constexpr std::string_view kIdentityKey = "identity";
 constexpr std::string_view kHardStateKey = "hard_state";
 constexpr std::string_view kMembershipKey = "membership";
 constexpr std::string_view kBaseKey = "base";
-constexpr std::string_view kBookKey = "book";
+constexpr std::string_view kAddressBookKey = "book";
 constexpr std::string_view kAppliedKey = "applied";
 constexpr std::string_view kWritesKey = "writes";
 
 constexpr std::uint64_t kPeerIdMax = (1ULL << 53) - 1;
-/// More rows than these are erased as a range, which costs every later reading a little.
-constexpr raft::Index kSingleErasures = 4096;
+/// More rows than this are deleted with a range tombstone, which slows down later reads slightly.
+constexpr raft::Index kSingleErasuresMax = 4096;
 
-Error corrupt(std::string why) { return {ErrorCode::kChecksum, std::move(why)}; }
+Error corrupt(std::string reason) { return {ErrorCode::kChecksum, std::move(reason)}; }
 
 }  // namespace
 
-Result<std::unique_ptr<DurableMeta>> DurableMeta::open(Opener opener, std::string mark_path,
+Result<std::unique_ptr<DurableMeta>> DurableMeta::open(Opener opener, std::string watermark_path,
                                                        PeerId wanted) {
     if (wanted.value > kPeerIdMax) {
         return Error{ErrorCode::kValidation,
                      fmt::format("peer id {} is above 2^53 - 1", wanted.value)};
     }
     auto meta =
-        std::unique_ptr<DurableMeta>(new DurableMeta(std::move(opener), std::move(mark_path)));
+        std::unique_ptr<DurableMeta>(new DurableMeta(std::move(opener), std::move(watermark_path)));
     QD_TRY(meta->load_all());
     if (meta->stored_.identity.peer == PeerId{}) QD_TRY(meta->make_identity(wanted));
     if (!meta->watermark_path_.empty() && !meta->watermark_) {
         QD_ASSIGN(meta->watermark_,
-                  StoreWatermark::create(meta->watermark_path_, meta->stored_.store_number, meta->writes_));
+                  StoreWatermark::create(meta->watermark_path_, meta->stored_.store_number,
+                                         meta->writes_));
     }
     return meta;
 }
@@ -56,20 +57,20 @@ Status DurableMeta::load_all() {
     store_.reset();
     watermark_.reset();
     QD_TRY(open_watermark());
-    QD_ASSIGN(store_,
-              opener_(watermark_ ? storage::OpenMode::kMustExist : storage::OpenMode::kOpenOrCreate));
+    QD_ASSIGN(store_, opener_(watermark_ ? storage::OpenMode::kMustExist
+                                         : storage::OpenMode::kOpenOrCreate));
     return load();
 }
 
 Status DurableMeta::open_watermark() {
     if (watermark_path_.empty()) return {};
-    auto mark = StoreWatermark::open(watermark_path_);
-    if (mark.ok()) {
-        watermark_ = std::move(*mark);
+    auto watermark = StoreWatermark::open(watermark_path_);
+    if (watermark.ok()) {
+        watermark_ = std::move(*watermark);
         return {};
     }
-    if (mark.error().code == ErrorCode::kNotFound) return {};
-    return mark.error();
+    if (watermark.error().code == ErrorCode::kNotFound) return {};
+    return watermark.error();
 }
 
 Status DurableMeta::make_identity(PeerId wanted) {
@@ -99,7 +100,7 @@ Status DurableMeta::load() {
     QD_TRY(load_row(kRaftFamily, kWritesKey, writes_));
     if (watermark_) {
         if (watermark_->store_number() != stored_.store_number) {
-            return corrupt("the metadata store is not the one its mark belongs to");
+            return corrupt("the metadata store does not match its watermark file");
         }
         if (writes_ < watermark_->writes()) {
             return corrupt(fmt::format("the metadata store ends at write {}, but {} was durable",
@@ -109,7 +110,8 @@ Status DurableMeta::load() {
     QD_TRY(load_raft_rows());
     QD_TRY(load_log());
     QD_TRY(load_tables());
-    if (applied_ < base_.index) return corrupt("the metadata log was cut beyond what is applied");
+    if (applied_ < base_.index)
+        return corrupt("the metadata log was compacted beyond the applied index");
     return {};
 }
 
@@ -124,7 +126,7 @@ Status DurableMeta::load_raft_rows() {
     applied_ = 0;
     QD_TRY(load_row(kRaftFamily, kMembershipKey, membership_));
     QD_TRY(load_row(kRaftFamily, kBaseKey, base_));
-    QD_TRY(load_row(kRaftFamily, kBookKey, address_book_));
+    QD_TRY(load_row(kRaftFamily, kAddressBookKey, address_book_));
     QD_TRY(load_row(kRaftFamily, kAppliedKey, applied_));
     return {};
 }
@@ -136,7 +138,7 @@ Status DurableMeta::load_log() {
         QD_ASSIGN(const auto index, index_of_log_key(rows->key()));
         if (index != last_index() + 1) {
             return corrupt(
-                fmt::format("the metadata log has entry {} behind entry {}", index, last_index()));
+                fmt::format("the metadata log has entry {} after entry {}", index, last_index()));
         }
         QD_ASSIGN(const auto payload, unseal(kLogFamily, rows->key(), rows->value()));
         raft::Entry entry;
@@ -157,8 +159,8 @@ Status DurableMeta::load_tables() {
     return rows->status();
 }
 
-void DurableMeta::put(storage::WriteBatch& batch, storage::ColumnFamily family, std::string_view key,
-                      std::string_view payload) const {
+void DurableMeta::put(storage::WriteBatch& batch, storage::ColumnFamily family,
+                      std::string_view key, std::string_view payload) const {
     batch.put(family, key, seal(family, key, payload));
 }
 
@@ -170,29 +172,31 @@ Status DurableMeta::write(const MetaWrite& change) {
             encode(StoredIdentity{*change.identity, stored_.store_number}));
     }
     if (change.forget_raft) {
-        for (const auto key : {kHardStateKey, kMembershipKey, kBaseKey, kBookKey, kAppliedKey})
+        for (const auto key :
+             {kHardStateKey, kMembershipKey, kBaseKey, kAddressBookKey, kAppliedKey})
             batch.erase(kRaftFamily, key);
     }
     add_log(batch, change);
     if (change.hard_state) put(batch, kRaftFamily, kHardStateKey, encode(*change.hard_state));
     if (change.membership) put(batch, kRaftFamily, kMembershipKey, encode(*change.membership));
     if (change.applied) put(batch, kRaftFamily, kAppliedKey, encode(*change.applied));
-    if (change.address_book && change.address_book->empty()) batch.erase(kRaftFamily, kBookKey);
+    if (change.address_book && change.address_book->empty())
+        batch.erase(kRaftFamily, kAddressBookKey);
     if (change.address_book && !change.address_book->empty()) {
-        put(batch, kRaftFamily, kBookKey, encode(*change.address_book));
+        put(batch, kRaftFamily, kAddressBookKey, encode(*change.address_book));
     }
     add_tables(batch, change);
-    const bool promised =
+    const bool vote_changed =
         change.hard_state && (!hard_state_ || change.hard_state->term != hard_state_->term ||
                               change.hard_state->vote != hard_state_->vote);
-    QD_TRY(commit(batch, change.sync, promised));
+    QD_TRY(commit(batch, change.sync, vote_changed));
     adopt(change);
     return {};
 }
 
 void DurableMeta::add_log(storage::WriteBatch& batch, const MetaWrite& change) const {
     const auto erase = [&](raft::Index from, raft::Index to) {
-        if (to - from > kSingleErasures) {
+        if (to - from > kSingleErasuresMax) {
             batch.erase_range(kLogFamily, log_key(from), log_key(to));
             return;
         }
@@ -221,10 +225,10 @@ void DurableMeta::add_log(storage::WriteBatch& batch, const MetaWrite& change) c
 }
 
 void DurableMeta::add_tables(storage::WriteBatch& batch, const MetaWrite& change) const {
-    const bool anew = change.base || change.forget_raft;
-    if (anew) batch.erase_range(kTablesFamily, "", "\xff");
+    const bool replace_all = change.base || change.forget_raft;
+    if (replace_all) batch.erase_range(kTablesFamily, "", "\xff");
     if (change.state == nullptr) return;
-    for (const auto& row : change.state->rows_since(anew ? meta::State{} : state_)) {
+    for (const auto& row : change.state->rows_since(replace_all ? meta::State{} : state_)) {
         if (row.value) {
             put(batch, kTablesFamily, row.key, *row.value);
         } else {
@@ -233,20 +237,22 @@ void DurableMeta::add_tables(storage::WriteBatch& batch, const MetaWrite& change
     }
 }
 
-Status DurableMeta::commit(storage::WriteBatch& batch, bool sync, bool persist_mark) {
+Status DurableMeta::commit(storage::WriteBatch& batch, bool sync, bool persist_watermark) {
     if (before_write_) before_write_();
     put(batch, kRaftFamily, kWritesKey, encode(writes_ + 1));
     QD_TRY(store_->write(batch, sync ? storage::Sync::kSync : storage::Sync::kNoSync));
     ++writes_;
     if (!sync || !watermark_) return {};
-    const auto marked = watermark_->advance(writes_);
-    if (persist_mark) {
-        // A vote: not even a power loss may bring the store and its mark back without it.
-        QD_TRY(marked);
+    const auto advanced = watermark_->advance(writes_);
+    if (persist_watermark) {
+        // After a vote, not even a power loss may roll back both the store and its watermark.
+        QD_TRY(advanced);
         return watermark_->persist();
     }
-    // The write is made. Without its mark, the loss of this one would go unnoticed, nothing worse.
-    if (!marked.ok()) log_warn("consensus", "store_mark", "error={}", describe(marked.error()));
+    // The write succeeded. A stale watermark only means that losing this write would go undetected.
+    if (!advanced.ok())
+        log_warn("consensus", "metadata_watermark_not_saved", "error={}",
+                 describe(advanced.error()));
     return {};
 }
 
@@ -286,7 +292,7 @@ void DurableMeta::adopt(const MetaWrite& change) {
 }
 
 raft::InitialState DurableMeta::initial_state() const {
-    // No membership came between its index and `applied`, which is never below the base.
+    // The membership did not change between its index and `applied`, which is never below the base.
     return {hard_state(), membership_.conf, std::max(membership_.index, base_.index), applied_};
 }
 
@@ -300,7 +306,7 @@ Result<std::vector<raft::Entry>> DurableMeta::entries(raft::Index low, raft::Ind
                                                       std::size_t max_bytes) const {
     if (low <= base_.index) return Error{ErrorCode::kNotFound, "log is compacted"};
     QD_ASSERT(low < high && high <= last_index() + 1);
-    std::vector<raft::Entry> found;
+    std::vector<raft::Entry> result;
     std::size_t bytes = 0;
     const auto rows = store_->iterate(kLogFamily, log_key(low), log_key(high));
     for (rows->seek(log_key(low)); rows->valid(); rows->next()) {
@@ -308,14 +314,14 @@ Result<std::vector<raft::Entry>> DurableMeta::entries(raft::Index low, raft::Ind
         raft::Entry entry;
         QD_ASSIGN(entry.index, index_of_log_key(rows->key()));
         QD_TRY(decode(payload, entry));
-        if (entry.index != low + found.size()) return corrupt("the metadata log has a gap");
+        if (entry.index != low + result.size()) return corrupt("the metadata log has a gap");
         bytes += raft::entry_bytes(entry);
-        if (bytes > max_bytes && !found.empty()) return found;
-        found.push_back(std::move(entry));
+        if (bytes > max_bytes && !result.empty()) return result;
+        result.push_back(std::move(entry));
     }
     QD_TRY(rows->status());
-    if (found.size() != high - low) return corrupt("the metadata log has a gap");
-    return found;
+    if (result.size() != high - low) return corrupt("the metadata log has a gap");
+    return result;
 }
 
 Result<std::shared_ptr<const raft::Snapshot>> DurableMeta::snapshot() const {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The metadata store from within: identity, Raft log and state, and the tables, as they are on the
-// disk. How to use: open(); write() what changed as one atomic batch; what it shows is what the
-// last successful write left. After a failed write call reopen() before anything else.
-// Thread safety: none. Ownership: owns the database. Errors: as MetaStore says; after an error of
-// write() nothing in memory has changed, and what is on the disk is unknown.
-// Invariants: base <= applied <= last; the log is gapless behind base; tables and membership are
-// those of `applied`; has_raft_state() when a hard state was ever written.
+// The implementation of the metadata store: identity, Raft log, Raft state and tables. write()
+// stores changes as one atomic batch, and the accessors reflect the last successful write.
+// Thread safety: none.
+// Errors: see MetaStore. After write() fails, the state in memory is unchanged and the state on
+// disk is unknown, so call reopen() before anything else.
+// Invariants: base <= applied <= last, and the log has no gaps after base. The tables and the
+// membership are those at `applied`. has_raft_state() is true once a hard state has been written.
 #pragma once
 
 #include <deque>
@@ -21,22 +21,22 @@
 
 namespace qdrantd::consensus {
 
-/// One atomic batch; what is not set stays.
+/// One atomic batch. Anything that is not set stays unchanged.
 struct MetaWrite {
     std::optional<Identity> identity;
-    /// The log begins anew behind this place, empty; needs `applied`, `state` and `membership`.
+    /// Restarts the log, empty, after this position. Requires `applied`, `state` and `membership`.
     std::optional<LogBase> base;
-    /// Whatever stood at or behind the first one is cut off.
+    /// These replace the log from their first index on.
     const std::vector<raft::Entry>* entries = nullptr;
     std::optional<raft::HardState> hard_state;
     std::optional<raft::Index> applied;
-    const meta::State* state = nullptr;  // the tables at `applied`
+    const meta::State* state = nullptr;  // The tables at `applied`.
     std::optional<IndexedMembership> membership;
-    /// Addresses that a joining peer was told; empty removes them.
+    /// The addresses that a joining peer received. An empty map deletes them.
     std::optional<AddressBook> address_book;
-    /// Entries up to here are dropped. At most `applied`.
+    /// Drops the entries up to this index, which is at most `applied`.
     std::optional<raft::Index> compact_to;
-    /// The whole Raft state goes: what is left is an identity.
+    /// Deletes all Raft state and keeps only the identity.
     bool forget_raft = false;
     bool sync = true;
 };
@@ -44,11 +44,11 @@ struct MetaWrite {
 class DurableMeta final : public MetaStore, public raft::LogReader {
   public:
     using Opener = std::function<Result<std::unique_ptr<storage::KvStore>>(storage::OpenMode)>;
-    /// `mark_path` empty: no mark is kept (stores in memory).
-    static Result<std::unique_ptr<DurableMeta>> open(Opener opener, std::string mark_path,
+    /// An empty `watermark_path` disables the watermark, as in-memory stores require.
+    static Result<std::unique_ptr<DurableMeta>> open(Opener opener, std::string watermark_path,
                                                      PeerId wanted);
     Status reopen();
-    /// Called before each write of the store.
+    /// Sets a function that runs before each write.
     void set_before_write(std::function<void()> call) { before_write_ = std::move(call); }
 
     Status write(const MetaWrite& change);
@@ -72,12 +72,12 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
     [[nodiscard]] std::optional<raft::Term> term(raft::Index index) const override;
     [[nodiscard]] Result<std::vector<raft::Entry>> entries(raft::Index low, raft::Index high,
                                                            std::size_t max_bytes) const override;
-    /// Made of the tables as they are, so that none is ever stored.
+    /// Builds the snapshot from the current tables, so that snapshots never need to be stored.
     [[nodiscard]] Result<std::shared_ptr<const raft::Snapshot>> snapshot() const override;
 
   private:
-    DurableMeta(Opener opener, std::string mark_path)
-        : opener_(std::move(opener)), watermark_path_(std::move(mark_path)) {}
+    DurableMeta(Opener opener, std::string watermark_path)
+        : opener_(std::move(opener)), watermark_path_(std::move(watermark_path)) {}
     Status load_all();
     Status load();
     Status open_watermark();
@@ -91,7 +91,7 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
              std::string_view payload) const;
     void add_log(storage::WriteBatch& batch, const MetaWrite& change) const;
     void add_tables(storage::WriteBatch& batch, const MetaWrite& change) const;
-    Status commit(storage::WriteBatch& batch, bool sync, bool persist_mark);
+    Status commit(storage::WriteBatch& batch, bool sync, bool persist_watermark);
     void adopt(const MetaWrite& change);
 
     const Opener opener_;
@@ -106,16 +106,16 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
     std::optional<raft::HardState> hard_state_;
     IndexedMembership membership_;
     LogBase base_;
-    std::deque<raft::Term> terms_;  // of the entries behind base_
+    std::deque<raft::Term> terms_;  // The terms of the entries after base_.
     AddressBook address_book_;
     raft::Index applied_ = 0;
     meta::State state_;
-    mutable std::shared_ptr<const raft::Snapshot> snapshot_;  // the last one made
+    mutable std::shared_ptr<const raft::Snapshot> snapshot_;  // Caches the last snapshot built.
 };
 
-/// The database of a metadata store.
+/// Opens the RocksDB database of a metadata store.
 Result<std::unique_ptr<storage::KvStore>> open_meta_database(const std::string& directory,
-                                                      storage::SharedResources& shared,
-                                                      storage::OpenMode mode);
+                                                             storage::SharedResources& shared,
+                                                             storage::OpenMode mode);
 
 }  // namespace qdrantd::consensus

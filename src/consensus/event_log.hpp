@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes what the Raft core reports to the log. Thread safety: as raft::EventSink.
+// Logs the events of the Raft core.
+// Thread safety: see raft::EventSink.
 #pragma once
 
 #include <qdrantd/raft/event_sink.hpp>

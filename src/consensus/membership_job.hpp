@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A wish about the membership that is under way. It is looked at again after each applied entry and
-// takes the next step towards its goal, so that lost proposals and other leaders only delay it.
-// Thread safety: none. Ownership: owns the replies.
+// A membership request in progress. The job is re-evaluated after each applied entry and takes the
+// next step towards its goal, so lost proposals and leader changes only delay it.
+// Thread safety: none.
+// Ownership: owns the replies.
 #pragma once
 
 #include <vector>
@@ -23,12 +24,12 @@ struct MembershipJob {
     std::vector<Reply<JoinResult>> admitted;  // kAdmit
     Reply<bool> removed;                      // kRemove
 
-    bool passed_barrier = false;          // this peer has seen all that was committed before the wish
-    bool proposed = false;       // at least one step
-    bool added = false;          // kAdmit: it asked for the peer to be taken in
-    bool clearing = false;       // a proposal to forget who had the address is under way
-    bool announced = false;      // its proposal about the address is under way
-    std::uint64_t retry_tick = 0;  // tick
+    bool passed_barrier = false;  // This peer has applied everything committed before the request.
+    bool proposed = false;        // At least one step has been proposed.
+    bool added = false;           // kAdmit: the peer was added during this job.
+    bool clearing = false;        // The removal of the address's previous owner is proposed.
+    bool announced = false;       // The job's own metadata command is proposed.
+    std::uint64_t retry_tick = 0;
 
     void fail(const Error& error) {
         for (auto& reply : admitted)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the lane leaves the newest applied state for all readers.
-// Thread safety: all methods. Ownership: shares the state.
+// Holds the latest applied state, which the consensus thread publishes for all readers.
+// Thread safety: all methods are thread-safe.
 #pragma once
 
 #include <memory>
@@ -12,20 +12,21 @@ namespace qdrantd::consensus {
 
 class MetaSnapshotCell {
   public:
-    explicit MetaSnapshotCell(std::shared_ptr<const MetaSnapshot> first) : now_(std::move(first)) {}
+    explicit MetaSnapshotCell(std::shared_ptr<const MetaSnapshot> initial)
+        : current_(std::move(initial)) {}
 
     [[nodiscard]] std::shared_ptr<const MetaSnapshot> get() const {
         const std::lock_guard lock(mutex_);
-        return now_;
+        return current_;
     }
-    void set(std::shared_ptr<const MetaSnapshot> now) {
+    void set(std::shared_ptr<const MetaSnapshot> snapshot) {
         const std::lock_guard lock(mutex_);
-        now_.swap(now);
+        current_.swap(snapshot);
     }
 
   private:
     mutable std::mutex mutex_;
-    std::shared_ptr<const MetaSnapshot> now_;
+    std::shared_ptr<const MetaSnapshot> current_;
 };
 
 }  // namespace qdrantd::consensus

@@ -10,14 +10,14 @@
 namespace qdrantd::consensus {
 
 Result<std::unique_ptr<storage::KvStore>> open_meta_database(const std::string& directory,
-                                                      storage::SharedResources& shared,
-                                                      storage::OpenMode mode) {
+                                                             storage::SharedResources& shared,
+                                                             storage::OpenMode mode) {
     return storage::open_rocksdb(directory,
-                               {{"identity", storage::ColumnFamilyKind::kSmall},
-                                {"log", storage::ColumnFamilyKind::kLog},
-                                {"raft", storage::ColumnFamilyKind::kSmall},
-                                {"tables", storage::ColumnFamilyKind::kSmall}},
-                               shared, mode);
+                                 {{"identity", storage::ColumnFamilyKind::kSmall},
+                                  {"log", storage::ColumnFamilyKind::kLog},
+                                  {"raft", storage::ColumnFamilyKind::kSmall},
+                                  {"tables", storage::ColumnFamilyKind::kSmall}},
+                                 shared, mode);
 }
 
 Result<std::unique_ptr<MetaStore>> MetaStore::open(const std::string& directory,

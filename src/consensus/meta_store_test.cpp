@@ -36,21 +36,21 @@ class MetaStoreTest : public ::testing::Test {
     storage::SharedResources shared_{storage::SharedResources::Options{}};
 };
 
-TEST_F(MetaStoreTest, DrawsAnIdentityOnceAndHonoursAWantedOneOnlyThen) {
-    PeerId drawn;
+TEST_F(MetaStoreTest, ChoosesPeerIdOnlyOnFirstOpen) {
+    PeerId first_id;
     {
         auto store = open();
         ASSERT_TRUE(store.ok()) << describe(store.error());
-        drawn = (*store)->identity().peer;
-        EXPECT_GE(drawn.value, 1U);
-        EXPECT_LT(drawn.value, 1ULL << 53);
+        first_id = (*store)->identity().peer;
+        EXPECT_GE(first_id.value, 1U);
+        EXPECT_LT(first_id.value, 1ULL << 53);
         EXPECT_TRUE((*store)->is_new());
         EXPECT_FALSE((*store)->has_raft_state());
     }
-    auto again = open(PeerId(5));
-    ASSERT_TRUE(again.ok());
-    EXPECT_EQ((*again)->identity().peer, drawn);
-    EXPECT_FALSE((*again)->is_new());
+    auto second = open(PeerId(5));
+    ASSERT_TRUE(second.ok());
+    EXPECT_EQ((*second)->identity().peer, first_id);
+    EXPECT_FALSE((*second)->is_new());
     auto other = MetaStore::open(directory_ / "other", shared_, PeerId(5));
     ASSERT_TRUE(other.ok());
     EXPECT_EQ((*other)->identity().peer, PeerId(5));
@@ -58,10 +58,10 @@ TEST_F(MetaStoreTest, DrawsAnIdentityOnceAndHonoursAWantedOneOnlyThen) {
 }
 
 std::vector<raft::Entry> entries(raft::Index from, raft::Index to, raft::Term term) {
-    std::vector<raft::Entry> made;
+    std::vector<raft::Entry> result;
     for (auto index = from; index <= to; ++index)
-        made.push_back({index, term, raft::EntryKind::kData, "entry " + std::to_string(index)});
-    return made;
+        result.push_back({index, term, raft::EntryKind::kData, "entry " + std::to_string(index)});
+    return result;
 }
 
 void expect_same(const DurableMeta& a, const DurableMeta& b) {
@@ -77,14 +77,14 @@ void expect_same(const DurableMeta& a, const DurableMeta& b) {
     for (auto index = a.first_index() - 1; index <= a.last_index(); ++index)
         EXPECT_EQ(a.term(index), b.term(index)) << index;
     if (a.last_index() < a.first_index()) return;
-    const auto of_a = a.entries(a.first_index(), a.last_index() + 1, SIZE_MAX);
-    const auto of_b = b.entries(b.first_index(), b.last_index() + 1, SIZE_MAX);
-    ASSERT_TRUE(of_a.ok()) << describe(of_a.error());
-    ASSERT_TRUE(of_b.ok()) << describe(of_b.error());
-    EXPECT_EQ(*of_a, *of_b);
+    const auto entries_a = a.entries(a.first_index(), a.last_index() + 1, SIZE_MAX);
+    const auto entries_b = b.entries(b.first_index(), b.last_index() + 1, SIZE_MAX);
+    ASSERT_TRUE(entries_a.ok()) << describe(entries_a.error());
+    ASSERT_TRUE(entries_b.ok()) << describe(entries_b.error());
+    EXPECT_EQ(*entries_a, *entries_b);
 }
 
-TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
+TEST(DurableMeta, RandomHistorySurvivesReopening) {
     const auto seed = test_seed();
     SCOPED_TRACE("QDRANTD_SEED=" + std::to_string(seed));
     Random random(seed);
@@ -102,15 +102,15 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
     for (int step = 0; step < 2000 && !::testing::Test::HasFailure(); ++step) {
         MetaWrite change;
         change.sync = random.chance(0.5);
-        std::vector<raft::Entry> fresh;
+        std::vector<raft::Entry> new_entries;
         if (random.chance(0.6)) {
-            // Also over uncommitted ones that stand there.
-            const auto room = meta->last_index() - hard.commit;
-            const auto from = hard.commit + 1 + random.below(room + 1);
-            fresh = entries(from, from + random.below(4), ++hard.term);
-            change.entries = &fresh;
+            // The new entries may overwrite uncommitted ones.
+            const auto uncommitted = meta->last_index() - hard.commit;
+            const auto from = hard.commit + 1 + random.below(uncommitted + 1);
+            new_entries = entries(from, from + random.below(4), ++hard.term);
+            change.entries = &new_entries;
         }
-        const auto last = fresh.empty() ? meta->last_index() : fresh.back().index;
+        const auto last = new_entries.empty() ? meta->last_index() : new_entries.back().index;
         hard.commit += random.below(last - hard.commit + 1);
         hard.vote = PeerId(random.below(4));
         change.hard_state = hard;
@@ -129,9 +129,9 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
                 meta->applied() - random.below(meta->applied() - meta->first_index() + 2);
         }
         if (random.chance(0.02)) {
-            // A snapshot comes.
+            // Install a snapshot.
             change = {};
-            fresh.clear();
+            new_entries.clear();
             hard.commit += 10;
             change.base = LogBase{hard.commit, hard.term};
             change.applied = hard.commit;
@@ -172,7 +172,7 @@ TEST(DurableMeta, WhatARandomHistoryLeftIsThereAfterReopening) {
     }
 }
 
-TEST(DurableMeta, EveryDamagedRowIsFound) {
+TEST(DurableMeta, DetectsCorruptionInEveryRow) {
     auto memory = std::make_shared<storage::MemoryStore>(kFamilies);
     {
         auto meta = *DurableMeta::open(MemoryDisk::opener(memory), "", PeerId(3));
@@ -217,7 +217,7 @@ TEST(DurableMeta, EveryDamagedRowIsFound) {
     EXPECT_TRUE(DurableMeta::open(MemoryDisk::opener(memory), "", {}).ok());
 }
 
-TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
+TEST_F(MetaStoreTest, RejectsDeletedOrTruncatedStore) {
     {
         auto meta = reopened();
         ASSERT_NE(meta, nullptr);
@@ -228,8 +228,8 @@ TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
         }
     }
     const auto meta = directory_ / "meta";
-    const auto copy = directory_ / "copy";
-    fs::copy(meta, copy, fs::copy_options::recursive);
+    const auto backup = directory_ / "copy";
+    fs::copy(meta, backup, fs::copy_options::recursive);
     for (const auto& file : fs::directory_iterator(meta)) {
         if (file.path().extension() != ".log") continue;
         fs::resize_file(file.path(), fs::file_size(file.path()) - 8);
@@ -242,34 +242,34 @@ TEST_F(MetaStoreTest, ALostOrShortenedStoreIsRefused) {
     ASSERT_FALSE(lost.ok());
     EXPECT_EQ(lost.error().code, ErrorCode::kChecksum) << describe(lost.error());
     {
-        // Another store does not pass for it.
+        // A different store is rejected too.
         auto foreign = MetaStore::open(directory_ / "foreign", shared_, {});
         ASSERT_TRUE(foreign.ok());
     }
     fs::rename(directory_ / "foreign", meta);
     EXPECT_EQ(open().error().code, ErrorCode::kChecksum);
     fs::remove_all(meta);
-    fs::rename(copy, meta);
-    auto whole = reopened();
-    ASSERT_NE(whole, nullptr);
-    EXPECT_EQ(whole->hard_state().vote, PeerId(7));
-    EXPECT_EQ(whole->hard_state().term, 4U);
+    fs::rename(backup, meta);
+    auto restored = reopened();
+    ASSERT_NE(restored, nullptr);
+    EXPECT_EQ(restored->hard_state().vote, PeerId(7));
+    EXPECT_EQ(restored->hard_state().term, 4U);
 }
 
-TEST_F(MetaStoreTest, ADamagedMarkIsRefusedAndAMissingOneIsWrittenAgain) {
+TEST_F(MetaStoreTest, RejectsCorruptWatermarkAndRecreatesMissingOne) {
     { ASSERT_NE(reopened(), nullptr); }
-    const auto mark = directory_ / "meta.mark";
-    const auto whole = *storage::read_file(mark);
-    fs::remove(mark);
+    const auto watermark = directory_ / "meta.mark";
+    const auto intact = *storage::read_file(watermark);
+    fs::remove(watermark);
     { ASSERT_NE(reopened(), nullptr); }
-    EXPECT_TRUE(fs::exists(mark));
-    // One half may be torn.
-    auto torn = whole;
+    EXPECT_TRUE(fs::exists(watermark));
+    // One of the file's two halves may be torn.
+    auto torn = intact;
     torn[9] = static_cast<char>(torn[9] ^ 1);
-    std::ofstream(mark, std::ios::binary) << torn;
+    std::ofstream(watermark, std::ios::binary) << torn;
     { ASSERT_NE(reopened(), nullptr); }
     torn[4096 + 9] = static_cast<char>(torn[4096 + 9] ^ 1);
-    std::ofstream(mark, std::ios::binary) << torn;
+    std::ofstream(watermark, std::ios::binary) << torn;
     EXPECT_EQ(open().error().code, ErrorCode::kChecksum);
 }
 
@@ -281,9 +281,8 @@ std::string hex_of(const std::string& name, std::string_view bytes) {
 }
 
 TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
-    const auto sealed = [](storage::ColumnFamily family, std::string_view key, const std::string& payload) {
-        return seal(family, key, payload);
-    };
+    const auto sealed = [](storage::ColumnFamily family, std::string_view key,
+                           const std::string& payload) { return seal(family, key, payload); };
     std::string text;
     text += hex_of(
         "identity",
@@ -305,7 +304,8 @@ TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
     state.apply({{}, meta::AdmitPeer{PeerId(8), "v"}});
     state.apply({{}, meta::PeerStarted{PeerId(7), replication::ProcessStart(70)}});
     state.apply({{}, meta::RemovePeer{PeerId(8)}});
-    state.apply({{}, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {PeerId(7)}}}}});
+    state.apply(
+        {{}, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {PeerId(7)}}}}});
     state.apply({{}, meta::ChangeAliases{{meta::PutAlias{"a", "c"}}}});
     state.apply({{5, 6}, meta::SetClusterKey{"k", "1"}});
     for (const auto& row : state.rows_since({}))

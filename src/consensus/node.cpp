@@ -10,9 +10,9 @@ namespace qdrantd::consensus {
 
 namespace {
 
-/// A proposal of which nothing was seen for so many ticks is handed over again.
-constexpr std::uint32_t kProposeAgainTicks = 10;
-constexpr std::uint32_t kSnapshotElections = 5;
+/// A proposal that has not been applied after this many ticks is resubmitted.
+constexpr std::uint32_t kResubmitTicks = 10;
+constexpr std::uint32_t kSnapshotTimeoutElections = 5;
 
 bool passed(Deadline deadline, TimePoint now) {
     return !deadline.is_never() && deadline.when() <= now;
@@ -25,24 +25,24 @@ Status fault(std::string_view name) {
 
 }  // namespace
 
-Node::Node(NodeDependencies parts, const ConsensusOptions& options, std::uint64_t seed)
-    : deps_(parts),
+Node::Node(NodeDependencies deps, const ConsensusOptions& options, std::uint64_t seed)
+    : deps_(deps),
       options_(options),
-      self_(parts.store.identity().peer),
+      self_(deps.store.identity().peer),
       proposals_(Random(seed).next(), options.proposals_max) {}
 
-Result<std::unique_ptr<Node>> Node::create(NodeDependencies parts, const ConsensusOptions& options,
+Result<std::unique_ptr<Node>> Node::create(NodeDependencies deps, const ConsensusOptions& options,
                                            std::uint64_t seed) {
-    auto node = std::unique_ptr<Node>(new Node(parts, options, seed));
+    auto node = std::unique_ptr<Node>(new Node(deps, options, seed));
     auto config = options.raft;
     config.id = node->self_;
     config.seed = seed;
-    // The tables are small: one that did not arrive in this time is lost.
+    // The tables are small, so a snapshot that takes longer than this has been lost.
     config.snapshot_ticks =
-        std::min(config.snapshot_ticks, kSnapshotElections * config.election_ticks);
-    QD_ASSIGN(node->raft_, raft::RawNode::create(config, parts.store, node->events_));
+        std::min(config.snapshot_ticks, kSnapshotTimeoutElections * config.election_ticks);
+    QD_ASSIGN(node->raft_, raft::RawNode::create(config, deps.store, node->events_));
     node->removed_ =
-        !parts.store.hard_state().joining && node->state().removed_peers().contains(node->self_);
+        !deps.store.hard_state().joining && node->state().removed_peers().contains(node->self_);
     node->set_addresses();
     if (node->members().voters == std::vector{node->self_} && !node->removed_) {
         QD_TRY(node->raft_->campaign());
@@ -53,14 +53,14 @@ Result<std::unique_ptr<Node>> Node::create(NodeDependencies parts, const Consens
 void Node::tick() {
     ++ticks_;
     raft_->tick();
-    proposals_.tick(kProposeAgainTicks);
+    proposals_.tick(kResubmitTicks);
     proposals_.expire(now_);
     expire(unsent_reads_);
     for (auto& [id, waiters] : pending_reads_)
         expire(waiters);
     std::erase_if(step_downs_, [this](StepDown& waiter) {
         if (!passed(waiter.deadline, now_)) return false;
-        waiter.reply(Error{ErrorCode::kTimeout, "leadership was not handed over in time"});
+        waiter.reply(Error{ErrorCode::kTimeout, "the leadership transfer timed out"});
         return true;
     });
     std::erase_if(applied_waiters_, [this](AppliedWaiter& waiting) {
@@ -84,14 +84,14 @@ void Node::expire(Waiters& waiters) {
         if (!passed(waiter.deadline, now_)) return false;
         waiter.reply(soft_.leader == raft::kNoPeer
                          ? no_leader_error(waiter.seconds)
-                         : Error{ErrorCode::kTimeout, "the leader did not answer in time"});
+                         : Error{ErrorCode::kTimeout, "the leader did not respond in time"});
         return true;
     });
 }
 
 void Node::report_unreachable(PeerId peer) {
     raft_->report_unreachable(peer);
-    raft_->report_snapshot(peer, false);  // one on its way went the same way
+    raft_->report_snapshot(peer, false);  // Any snapshot in flight was lost too.
 }
 
 void Node::report_reachable(PeerId peer) {
@@ -109,12 +109,12 @@ void Node::receive(const raft::Message& message) {
         handle_snapshot_request(message);
         return;
     }
-    const auto done = raft_->step(message);
-    if (done.ok()) return;
+    const auto status = raft_->step(message);
+    if (status.ok()) return;
     const auto level =
-        done.error().code == ErrorCode::kInternal ? LogLevel::kWarn : LogLevel::kDebug;
-    log_at(level, "consensus", "message_refused", "message={} error={}", raft::describe(message),
-           qdrantd::describe(done.error()));
+        status.error().code == ErrorCode::kInternal ? LogLevel::kWarn : LogLevel::kDebug;
+    log_at(level, "consensus", "raft_message_rejected", "message={} error={}",
+           raft::describe(message), qdrantd::describe(status.error()));
 }
 
 void Node::propose(meta::Change change, Deadline deadline, Reply<bool> reply) {
@@ -173,8 +173,8 @@ void Node::request_snapshot() {
     deps_.transport.send(std::move(request));
 }
 
-/// A snapshot message without a snapshot is a request; the core knows none of them. What goes back
-/// is a leader's ordinary message, which the peer ignores if it has all that.
+/// A snapshot message without a snapshot is a request, which the Raft core does not know about. The
+/// response is an ordinary snapshot from the leader, which the peer ignores if it is up to date.
 void Node::handle_snapshot_request(const raft::Message& message) {
     const auto status = raft_->status();
     if (status.role != raft::Role::kLeader || !status.conf.contains(message.from)) return;
@@ -183,13 +183,13 @@ void Node::handle_snapshot_request(const raft::Message& message) {
     auto snapshot = deps_.store.snapshot();
     if (!snapshot.ok()) return;
     last = std::max<std::uint64_t>(ticks_, 1);
-    raft::Message answer;
-    answer.kind = raft::MessageKind::kSnapshot;
-    answer.from = self_;
-    answer.to = message.from;
-    answer.term = status.hard_state.term;
-    answer.snapshot = std::move(*snapshot);
-    deps_.transport.send(std::move(answer));
+    raft::Message response;
+    response.kind = raft::MessageKind::kSnapshot;
+    response.from = self_;
+    response.to = message.from;
+    response.term = status.hard_state.term;
+    response.snapshot = std::move(*snapshot);
+    deps_.transport.send(std::move(response));
 }
 
 Status Node::process_ready() {
@@ -208,7 +208,7 @@ void Node::start_work() {
     request_read_indexes();
 }
 
-/// All that wait share one question to the leader.
+/// All waiting reads share one read index request.
 void Node::request_read_indexes() {
     if (unsent_reads_.empty() || !retry_reads_) return;
     retry_reads_ = false;
@@ -220,8 +220,7 @@ Status Node::process_one_ready() {
     QD_ASSIGN(auto ready, raft_->ready());
     progress_ = true;
     send_all(std::move(ready.messages));
-    AppliedBatch batch{
-        deps_.store.applied(), state(), deps_.store.membership(), {}, {}, {}, false};
+    AppliedBatch batch{deps_.store.applied(), state(), deps_.store.membership(), {}, {}, {}, false};
     QD_TRY(apply_all(ready, batch));
     QD_TRY(write(ready, batch));
     send_all(std::move(ready.messages_after_sync));
@@ -244,8 +243,8 @@ Status Node::apply_all(const raft::Ready& ready, AppliedBatch& batch) const {
     return {};
 }
 
-/// Everything that this step makes durable is one batch. What application changed is synced, too,
-/// so that nobody is told of a change that a power loss would take back here.
+/// Writes everything from this step in one batch. Applied changes are synced too, so that no
+/// observer sees a change that a power loss could undo on this peer.
 Status Node::write(const raft::Ready& ready, const AppliedBatch& batch) {
     auto& store = deps_.store;
     MetaWrite write;
@@ -274,28 +273,29 @@ Status Node::write(const raft::Ready& ready, const AppliedBatch& batch) {
 
 void Node::publish(const raft::Ready& ready, AppliedBatch batch) {
     if (!ready.snapshot && ready.committed.empty()) return;
-    auto now = std::make_shared<const MetaSnapshot>(MetaSnapshot{batch.index, std::move(batch.state)});
-    deps_.published.set(now);
+    auto snapshot =
+        std::make_shared<const MetaSnapshot>(MetaSnapshot{batch.index, std::move(batch.state)});
+    deps_.published.set(snapshot);
     if (ready.snapshot) {
         history_since_ = ticks_;
-        deps_.observer.on_replaced(now);
-        proposals_.mark_all_due();  // some may be part of it
+        deps_.observer.on_replaced(snapshot);
+        proposals_.mark_all_due();  // The snapshot may include some of them.
     } else {
-        // Also where nothing changed: somebody may wait until this entry is seen.
-        deps_.observer.on_applied(now, std::move(batch.deltas));
+        // Notify even without deltas, because the observer may be waiting for this index.
+        deps_.observer.on_applied(snapshot, std::move(batch.deltas));
     }
-    if (now->state.removed_peers().contains(self_) || batch.left.contains(self_)) {
+    if (snapshot->state.removed_peers().contains(self_) || batch.left.contains(self_)) {
         removed_ = removed_ || is_own_removal_known();
     }
     record_removed_peers(batch);
     set_addresses();
-    for (const auto& [id, answer] : batch.answers)
-        proposals_.applied(id, answer);
+    for (const auto& [id, result] : batch.results)
+        proposals_.applied(id, result);
     notify_applied_waiters();
     jobs_due_ = true;
 }
 
-/// False where what was read is the removal of this peer's former self.
+/// Returns false if the applied removal was that of an earlier incarnation of this peer.
 bool Node::is_own_removal_known() const {
     return !deps_.store.hard_state().joining && !raft_->status().conf.contains(self_);
 }
@@ -326,23 +326,22 @@ void Node::handle_read_states(const raft::Ready& ready) {
 }
 
 void Node::handle_soft_state(const raft::SoftState& soft) {
-    const bool other_leader = soft.leader != soft_.leader;
+    const bool leader_changed = soft.leader != soft_.leader;
     soft_ = soft;
-    if (!other_leader) return;
-    log_info("consensus", "leader", "peer={} leader={} term={}", self_.value, soft.leader.value,
-             raft_->status().hard_state.term);
+    if (!leader_changed) return;
+    log_info("consensus", "leader_changed", "peer={} leader={} term={}", self_.value,
+             soft.leader.value, raft_->status().hard_state.term);
     proposals_.mark_all_due();
     jobs_due_ = retry_reads_ = true;
     for (auto& job : jobs_)
         job->retry_tick = 0;
-    // Only when another one leads can the others do without this peer.
+    // A step-down is complete only once another peer has become leader.
     if (soft.role == raft::Role::kLeader || soft.leader == raft::kNoPeer) return;
     for (auto& waiter : std::exchange(step_downs_, {}))
         waiter.reply(true);
 }
 
-/// Keeps the younger half of what may be kept, so that followers that are a little behind need no
-/// snapshot.
+/// Keeps the newer half of the limit, so that followers that lag slightly need no snapshot.
 Status Node::compact() {
     const auto keep = options_.compact_entries;
     const auto& store = deps_.store;
@@ -351,7 +350,7 @@ Status Node::compact() {
     MetaWrite write;
     write.compact_to = store.applied() - keep / 2;
     write.sync = false;
-    log_debug("consensus", "compacted", "to={}", *write.compact_to);
+    log_debug("consensus", "raft_log_compacted", "to={}", *write.compact_to);
     return deps_.store.write(write);
 }
 

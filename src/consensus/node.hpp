@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// One peer's consensus, step by step: inputs go in, process_ready() does what follows from them, in the
-// order that raft/ready.hpp demands. No thread, no clock and no chance of its own: the same seed
-// and inputs give the same outputs, so that tests drive several of them by hand.
-// How to use: create(); then for ever set_time(), tick() by the clock, inputs, process_ready(). Several
-// inputs before one process_ready() share its sync. After an error of process_ready() or when removed():
-// fail_all() and destroy it; after an error DurableMeta::reopen() and create another.
-// Thread safety: none. Ownership: borrows everything in NodeDependencies for life.
-// Errors: process_ready() gives those of the store, and kFormat for an entry that cannot be applied.
+// One peer's consensus as a step function: process_ready() performs the work that follows from the
+// inputs, in the order that raft/ready.hpp requires. A Node has no thread, clock or entropy of its
+// own, so tests can drive several of them deterministically.
+//
+// After create(), call set_time(), tick() and the other inputs, then process_ready(); inputs that
+// precede one process_ready() share its sync. If process_ready() fails or removed() is true, call
+// fail_all() and destroy the node. After a failure, call DurableMeta::reopen() and create a new
+// one.
+// Thread safety: none.
+// Ownership: everything in NodeDependencies must outlive the node.
+// Errors: process_ready() returns the store's errors, and kFormat for an entry that it cannot
+// apply.
 #pragma once
 
 #include <map>
@@ -21,8 +25,8 @@
 #include "consensus/durable_meta.hpp"
 #include "consensus/event_log.hpp"
 #include "consensus/membership_job.hpp"
-#include "consensus/proposals.hpp"
 #include "consensus/meta_snapshot_cell.hpp"
+#include "consensus/proposals.hpp"
 
 namespace qdrantd::consensus {
 
@@ -35,8 +39,9 @@ struct NodeDependencies {
 
 class Node {
   public:
-    /// REQUIRES: the store has Raft state. `seed` must differ at each start.
-    static Result<std::unique_ptr<Node>> create(NodeDependencies parts, const ConsensusOptions& options,
+    /// `seed` must differ at each start. REQUIRES: the store has Raft state.
+    static Result<std::unique_ptr<Node>> create(NodeDependencies deps,
+                                                const ConsensusOptions& options,
                                                 std::uint64_t seed);
 
     void set_time(TimePoint now) { now_ = now; }
@@ -58,9 +63,9 @@ class Node {
     Status process_ready();
     void fail_all(const Error& error);
 
-    /// This peer has applied its own removal.
+    /// Returns whether this peer has applied its own removal.
     [[nodiscard]] bool removed() const { return removed_; }
-    /// Something was done since the last call.
+    /// Returns whether a Ready was processed since the last call.
     bool take_progress() { return std::exchange(progress_, false); }
     void describe(ConsensusStatus& status) const;
     [[nodiscard]] raft::NodeStatus raft_status() const { return raft_->status(); }
@@ -80,7 +85,7 @@ class Node {
         Reply<bool> reply;
     };
 
-    Node(NodeDependencies parts, const ConsensusOptions& options, std::uint64_t seed);
+    Node(NodeDependencies deps, const ConsensusOptions& options, std::uint64_t seed);
 
     // node.cpp
     void start_work();
@@ -101,12 +106,12 @@ class Node {
 
     // node_membership.cpp
     void run_jobs();
-    /// True when the job has been answered.
+    /// Returns true once the job has replied.
     bool run(MembershipJob& job);
     bool run_admission(MembershipJob& job);
     bool run_removal(MembershipJob& job);
-    bool clear_address(MembershipJob& job, bool& waits);
-    /// True when it was proposed now.
+    bool clear_address(MembershipJob& job, bool& must_wait);
+    /// Returns true if this call proposed the change.
     bool change_membership(MembershipJob& job, const raft::ConfChange& change);
     void expire_jobs();
     void promote_learner();
@@ -116,7 +121,9 @@ class Node {
 
     [[nodiscard]] const meta::State& state() const { return deps_.store.state(); }
     [[nodiscard]] const raft::ConfState& members() const { return deps_.store.membership().conf; }
-    [[nodiscard]] bool exceeds_limit(std::size_t count) const { return count >= options_.proposals_max; }
+    [[nodiscard]] bool exceeds_limit(std::size_t count) const {
+        return count >= options_.proposals_max;
+    }
 
     const NodeDependencies deps_;
     const ConsensusOptions options_;
@@ -135,14 +142,15 @@ class Node {
     std::map<raft::ReadId, std::vector<ReadWaiter>> pending_reads_;
     std::vector<AppliedWaiter> applied_waiters_;
     std::vector<StepDown> step_downs_;
-    std::set<PeerId> down_peers_;  // whose ports refuse connections
+    std::set<PeerId> down_peers_;  // Peers whose ports refuse connections.
 
     std::vector<std::shared_ptr<MembershipJob>> jobs_;
     bool jobs_due_ = false;
-    /// Ticks at which the removal of a member was seen here, and since when removals are seen.
+    /// The tick at which each member's removal was applied here, and the tick since which that
+    /// record is complete.
     std::map<PeerId, std::uint64_t> removed_at_;
     std::uint64_t history_since_ = 0;
-    /// Peers that left, whom the transport still knows for a while: they are told so.
+    /// Removed peers stay known to the transport for a while, so that they learn of their removal.
     std::map<PeerId, std::pair<std::string, std::uint64_t>> departing_;
     std::map<PeerId, std::string> addresses_;
     std::map<PeerId, std::uint64_t> snapshot_requests_;

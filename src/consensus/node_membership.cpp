@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is in the cluster: taking peers in, promoting learners, removing peers, addresses.
-// Source: spec of the cluster, §1.4, §2.3.
+// Cluster membership: admitting peers, promoting learners, removing peers and tracking addresses.
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/raft/describe.hpp>
 
@@ -10,9 +9,9 @@ namespace qdrantd::consensus {
 
 namespace {
 
-/// A step of a job of which nothing was seen for so many ticks is proposed again.
-constexpr std::uint64_t kAgainTicks = 10;
-/// How long the transport knows a peer that left.
+/// A job's step is proposed again if it has had no effect after this many ticks.
+constexpr std::uint64_t kRetryTicks = 10;
+/// How long the transport keeps the address of a removed peer.
 constexpr std::uint64_t kDepartingTicks = 50;
 
 }  // namespace
@@ -23,7 +22,7 @@ void Node::admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply
         return;
     }
     for (auto& job : jobs_) {
-        // A retry: what it asks for is on its way, and must not be undone for its sake.
+        // A retry attaches to the running job, so that it does not undo that job's progress.
         if (job->kind != MembershipJob::Kind::kAdmit || job->peer != request.peer ||
             job->uri != request.uri || job->has_log != request.has_log) {
             continue;
@@ -39,10 +38,12 @@ void Node::admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply
     job->deadline = deadline;
     job->seconds = seconds_until(deadline, now_);
     job->admitted.push_back(std::move(reply));
-    // One that becomes a member meanwhile was taken in by another member, and is not to start over.
+    // If a new peer becomes a member meanwhile, another member admitted it, so it must not start
+    // over.
     job->added = !members().contains(job->peer);
     jobs_.push_back(job);
-    barrier(deadline, [job](const Result<std::uint64_t>& index) { job->passed_barrier = index.ok(); });
+    barrier(deadline,
+            [job](const Result<std::uint64_t>& index) { job->passed_barrier = index.ok(); });
 }
 
 void Node::remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) {
@@ -58,12 +59,13 @@ void Node::remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> r
     job->seconds = seconds_until(deadline, now_);
     job->removed = std::move(reply);
     jobs_.push_back(job);
-    barrier(deadline, [job](const Result<std::uint64_t>& index) { job->passed_barrier = index.ok(); });
+    barrier(deadline,
+            [job](const Result<std::uint64_t>& index) { job->passed_barrier = index.ok(); });
 }
 
 void Node::run_jobs() {
     jobs_due_ = false;
-    // By index: replies and barriers may bring further jobs.
+    // Iterate by index, because replies and barriers may add jobs.
     for (std::size_t i = 0; i < jobs_.size();) {
         const auto job = jobs_[i];
         if (job->passed_barrier && run(*job)) {
@@ -88,21 +90,22 @@ bool Node::run(MembershipJob& job) {
 }
 
 bool Node::run_admission(MembershipJob& job) {
-    bool waits = false;
-    // Members may have exchanged their addresses, and each tells only its own.
-    if (!job.has_log && clear_address(job, waits)) return true;
-    if (waits) return false;
+    bool must_wait = false;
+    // Members that have their logs may have swapped addresses, and each announces only its own.
+    if (!job.has_log && clear_address(job, must_wait)) return true;
+    if (must_wait) return false;
     const bool member = members().contains(job.peer);
     if (member && !job.has_log && !job.added) {
-        // It comes back with an empty log: what it acknowledged as this member is lost.
+        // The member has lost its log and everything that it acknowledged, so it is removed first.
         change_membership(job, {raft::ConfChangeKind::kRemove, job.peer,
                                 encode(ConfContext{.membership_only = true, .uri = ""})});
         return false;
     }
     if (!member && job.has_log) {
         job.fail({ErrorCode::kBadRequest,
-                  fmt::format("peer {} is not a member of this cluster; it has to start anew",
-                              job.peer.value)});
+                  fmt::format(
+                      "peer {} is not a member of this cluster; it must rejoin with empty storage",
+                      job.peer.value)});
         return true;
     }
     if (!member) {
@@ -121,17 +124,17 @@ bool Node::run_admission(MembershipJob& job) {
         propose(meta::PutPeer{job.peer, job.uri}, job.deadline, [](const Result<bool>&) {});
         return false;
     }
-    JoinResult answer;
-    answer.cluster_id = deps_.store.identity().cluster_id;
-    answer.founder = soft_.leader != raft::kNoPeer ? soft_.leader : members().voters.front();
-    answer.uris = state().peers();
+    JoinResult result;
+    result.cluster_id = deps_.store.identity().cluster_id;
+    result.founder = soft_.leader != raft::kNoPeer ? soft_.leader : members().voters.front();
+    result.uris = state().peers();
     for (auto& reply : job.admitted)
-        reply(answer);
+        reply(result);
     return true;
 }
 
-/// Makes room at the address that the new peer has. True when the job was refused.
-bool Node::clear_address(MembershipJob& job, bool& waits) {
+/// Removes any other peer that has the new peer's address. Returns true if the job was rejected.
+bool Node::clear_address(MembershipJob& job, bool& must_wait) {
     for (const auto& [peer, uri] : state().peers()) {
         if (uri != job.uri || peer == job.peer) continue;
         if (state().has_replicas(peer)) {
@@ -141,7 +144,7 @@ bool Node::clear_address(MembershipJob& job, bool& waits) {
                                   uri, peer.value)});
             return true;
         }
-        waits = true;
+        must_wait = true;
         if (members().contains(peer)) {
             change_membership(job, {raft::ConfChangeKind::kRemove, peer,
                                     encode(ConfContext{.membership_only = false, .uri = ""})});
@@ -156,7 +159,7 @@ bool Node::clear_address(MembershipJob& job, bool& waits) {
 
 bool Node::run_removal(MembershipJob& job) {
     const bool member = members().contains(job.peer);
-    // One that is not known any more may still be named by shards (after a reinit).
+    // After a reinit, shards may still refer to a peer that is no longer known.
     if (!member && !state().peers().contains(job.peer) && !state().has_replicas(job.peer)) {
         job.removed(true);
         return true;
@@ -174,7 +177,7 @@ bool Node::run_removal(MembershipJob& job) {
         }
         return false;
     }
-    // What is in the log and not applied yet may give it shards.
+    // Entries that are not applied yet may place shards on the peer.
     if (!job.force && raft_->status().last_index > deps_.store.applied()) return false;
     const raft::ConfChange change{raft::ConfChangeKind::kRemove, job.peer,
                                   encode(ConfContext{.membership_only = false, .uri = ""})};
@@ -193,17 +196,17 @@ bool Node::change_membership(MembershipJob& job, const raft::ConfChange& change)
     const auto proposed = raft_->propose_conf_change(change);
     if (proposed.ok()) {
         job.proposed = true;
-        job.retry_tick = ticks_ + kAgainTicks;
+        job.retry_tick = ticks_ + kRetryTicks;
         log_debug("consensus", "membership_proposed", "{}", raft::describe(change));
     } else {
         job.retry_tick = ticks_ + 1;
-        log_debug("consensus", "membership_waits", "change={} error={}", raft::describe(change),
-                  qdrantd::describe(proposed.error()));
+        log_debug("consensus", "membership_change_deferred", "change={} error={}",
+                  raft::describe(change), qdrantd::describe(proposed.error()));
     }
     return proposed.ok();
 }
 
-/// One at a time; the core refuses what has not caught up.
+/// Promotes one learner at a time. The Raft core rejects a learner that has not caught up.
 void Node::promote_learner() {
     if (soft_.role != raft::Role::kLeader || members().learners.empty()) return;
     const auto status = raft_->status();
@@ -215,7 +218,7 @@ void Node::promote_learner() {
             continue;
         }
         if (raft_->propose_conf_change({raft::ConfChangeKind::kPromote, learner, ""}).ok()) {
-            log_debug("consensus", "promoting", "peer={}", learner.value);
+            log_debug("consensus", "learner_promoting", "peer={}", learner.value);
             return;
         }
     }
@@ -223,8 +226,8 @@ void Node::promote_learner() {
 
 void Node::record_removed_peers(const AppliedBatch& batch) {
     if (batch.membership_changed) {
-        log_info("consensus", "members", "peer={} index={} {}", self_.value, batch.membership.index,
-                 raft::describe(batch.membership.conf));
+        log_info("consensus", "membership_changed", "peer={} index={} {}", self_.value,
+                 batch.membership.index, raft::describe(batch.membership.conf));
         for (auto& job : jobs_)
             job->retry_tick = 0;
     }
@@ -235,8 +238,8 @@ void Node::record_removed_peers(const AppliedBatch& batch) {
     }
 }
 
-/// From which tick on the id may be a member's again: messages to its former self, and leaders of
-/// its time, are gone by then.
+/// Returns the tick from which the id may be reused. By then, messages to its earlier incarnation
+/// and leaders from that time have expired.
 std::uint64_t Node::rejoin_allowed_at(PeerId peer) const {
     const auto pause = 2 * options_.raft.election_ticks;
     const auto seen = removed_at_.find(peer);
@@ -249,12 +252,12 @@ std::uint64_t Node::rejoin_allowed_at(PeerId peer) const {
 void Node::set_addresses() {
     auto addresses = state().peers();
     addresses.try_emplace(self_, deps_.store.identity().uri);
-    // A joining peer hears from leaders that its tables do not know yet.
+    // A joining peer must respond to leaders that are not in its tables yet.
     for (const auto& [peer, uri] : deps_.store.address_book()) {
         if (!state().removed_peers().contains(peer)) addresses.try_emplace(peer, uri);
     }
-    for (const auto& [peer, place] : departing_)
-        addresses.try_emplace(peer, place.first);
+    for (const auto& [peer, departure] : departing_)
+        addresses.try_emplace(peer, departure.first);
     if (addresses == addresses_) return;
     addresses_ = std::move(addresses);
     deps_.transport.set_peers(addresses_);

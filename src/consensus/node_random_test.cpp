@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random histories of several Nodes: lost, repeated and reordered messages, crashes at persisted
-// points, failing disks, changes of the membership. What was answered as done must be there.
+// Random histories of several Nodes with lost, duplicated and reordered messages, crashes around
+// writes, failing disks and membership changes. No acknowledged change may be lost.
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/fault_point.hpp>
@@ -31,11 +31,11 @@ class History {
         heal();
     }
 
-    [[nodiscard]] std::size_t answered() const { return answered_; }
+    [[nodiscard]] std::size_t acknowledged() const { return acknowledged_; }
 
   private:
     void form() {
-        cluster_.found(PeerId(1));
+        cluster_.bootstrap(PeerId(1));
         const auto peers = 2 + random_.below(3);
         for (std::uint64_t id = 2; id <= peers; ++id) {
             ASSERT_TRUE(cluster_.admit_and_join(PeerId(id), PeerId(1)));
@@ -47,22 +47,22 @@ class History {
 
     void one_step() {
         const auto up = cluster_.up();
-        const auto some = [this](const std::set<PeerId>& from) {
+        const auto pick = [this](const std::set<PeerId>& from) {
             return *std::next(from.begin(),
                               static_cast<std::ptrdiff_t>(random_.below(from.size())));
         };
         if (!up.empty() && random_.chance(0.7)) {
             const auto key = "k" + std::to_string(keys_.size());
-            keys_.emplace_back(key, cluster_.propose(some(up), meta::SetClusterKey{key, "1"}));
+            keys_.emplace_back(key, cluster_.propose(pick(up), meta::SetClusterKey{key, "1"}));
             return;
         }
         switch (random_.below(12)) {
             case 0:
-                if (!up.empty()) cluster_.crash(some(up));
+                if (!up.empty()) cluster_.crash(pick(up));
                 break;
             case 1:
                 if (!up.empty()) {
-                    cluster_.disk(some(up)).fail_writes(1, {ErrorCode::kIo, "simulated"});
+                    cluster_.disk(pick(up)).fail_writes(1, {ErrorCode::kIo, "simulated"});
                 }
                 break;
             case 2:
@@ -72,20 +72,20 @@ class History {
                 cluster_.cut = {};
                 break;
             case 4:
-                if (!up.empty()) cluster_.node(some(up)).request_snapshot();
+                if (!up.empty()) cluster_.node(pick(up)).request_snapshot();
                 break;
             default: {
-                const auto peer = some(members_);
+                const auto peer = pick(members_);
                 if (!cluster_.is_up(peer)) restart(peer);
             }
         }
     }
 
     void isolate() {
-        const auto lonely = PeerId(1 + random_.below(members_.size()));
+        const auto isolated = PeerId(1 + random_.below(members_.size()));
         const bool both = random_.chance(0.5);
-        cluster_.cut = [lonely, both](const raft::Message& message) {
-            return message.from == lonely || (both && message.to == lonely);
+        cluster_.cut = [isolated, both](const raft::Message& message) {
+            return message.from == isolated || (both && message.to == isolated);
         };
     }
 
@@ -98,20 +98,20 @@ class History {
         cluster_.cut = {};
         ASSERT_TRUE(cluster_.run_until([this] {
             for (const auto peer : members_) {
-                // A write that was to fail may still do so.
+                // An injected write failure may still be pending.
                 if (!cluster_.is_up(peer)) restart(peer);
             }
             return cluster_.up().size() == members_.size() && cluster_.converged();
         }));
         const auto& state = cluster_.published(cluster_.leader())->state;
-        std::size_t answered = 0;
+        std::size_t acknowledged = 0;
         for (const auto& [key, number] : keys_) {
-            const auto& answer = cluster_.answer(number);
-            if (!answer || !answer->ok()) continue;
-            ++answered;
+            const auto& result = cluster_.result_of(number);
+            if (!result || !result->ok()) continue;
+            ++acknowledged;
             EXPECT_TRUE(state.cluster_keys().contains(key)) << key << " is lost";
         }
-        answered_ = answered;
+        acknowledged_ = acknowledged;
         for (const auto peer : members_)
             EXPECT_EQ(cluster_.published(peer)->state.hash(), state.hash());
     }
@@ -120,26 +120,26 @@ class History {
     NodeCluster cluster_;
     std::set<PeerId> members_;
     std::vector<std::pair<std::string, std::size_t>> keys_;
-    std::size_t answered_ = 0;
+    std::size_t acknowledged_ = 0;
 };
 
-TEST(NodeRandom, NothingAnsweredIsLostAndAllPeersAgree) {
+TEST(NodeRandom, NothingAcknowledgedIsLostAndAllPeersAgree) {
     const bool replay = std::getenv("QDRANTD_SEED") != nullptr;
     Random seeds(test_seed());
-    std::size_t answered = 0;
+    std::size_t acknowledged = 0;
     for (int i = 0; i < (replay ? 1 : 40) && !HasFailure(); ++i) {
         const auto seed = replay ? test_seed() : seeds.next();
         SCOPED_TRACE("replay: QDRANTD_SEED=" + std::to_string(seed) +
-                     " consensus_test --gtest_filter=NodeRandom.NothingAnswered*");
+                     " consensus_test --gtest_filter=NodeRandom.NothingAcknowledged*");
         History history(seed);
         history.run();
-        answered += history.answered();
+        acknowledged += history.acknowledged();
     }
-    EXPECT_GT(answered, replay ? 0U : 1000U);
+    EXPECT_GT(acknowledged, replay ? 0U : 1000U);
 }
 
-/// Forms a cluster and changes things while the n-th persisted point kills the peer that reaches
-/// it; returns how many points there were.
+/// Forms a cluster and proposes changes, crashing the peer that reaches the n-th fault point.
+/// Returns the number of fault points reached.
 std::uint64_t run_with_crash_at(std::uint64_t seed, std::uint64_t n) {
     NodeCluster cluster(seed);
     cluster.options.compact_entries = 6;
@@ -153,7 +153,7 @@ std::uint64_t run_with_crash_at(std::uint64_t seed, std::uint64_t n) {
         }
         return false;
     };
-    cluster.found(PeerId(1));
+    cluster.bootstrap(PeerId(1));
     for (std::uint64_t id = 2; id <= 3; ++id) {
         for (int attempt = 0; attempt < 3 && !members.contains(PeerId(id)); ++attempt) {
             cluster.run_until([&] { return revive() || cluster.leader() != PeerId{}; });
@@ -182,8 +182,8 @@ std::uint64_t run_with_crash_at(std::uint64_t seed, std::uint64_t n) {
     const auto& keys = cluster.published(cluster.leader())->state.cluster_keys();
     for (std::size_t i = 0; i < numbers.size(); ++i) {
         if (numbers[i] == SIZE_MAX) continue;
-        const auto& answer = cluster.answer(numbers[i]);
-        if (answer && answer->ok()) {
+        const auto& result = cluster.result_of(numbers[i]);
+        if (result && result->ok()) {
             EXPECT_TRUE(keys.contains("k" + std::to_string(i))) << "crash at point " << n;
         }
     }

@@ -7,7 +7,7 @@ namespace qdrantd::consensus {
 
 namespace {
 
-/// Of all commands under way.
+/// Limits the total size of the pending commands.
 constexpr std::size_t kBytesMax = 64UL << 20;
 
 }  // namespace
@@ -26,20 +26,20 @@ Error not_committed_error(std::int64_t seconds) {
 
 std::int64_t seconds_until(Deadline deadline, TimePoint now) {
     if (deadline.is_never()) return std::numeric_limits<std::int32_t>::max();
-    const auto left = std::chrono::round<std::chrono::seconds>(deadline.when() - now).count();
-    return std::max<std::int64_t>(1, left);
+    const auto remaining = std::chrono::round<std::chrono::seconds>(deadline.when() - now).count();
+    return std::max<std::int64_t>(1, remaining);
 }
 
 void Proposals::add(meta::Change change, Deadline deadline, std::int64_t seconds,
                     Reply<bool> reply) {
     auto content = meta::encode({{}, change});
     if (waiters_ >= waiters_max_ || bytes_ + content.size() > kBytesMax) {
-        reply(Error{ErrorCode::kInternal, "too many changes of the metadata are waiting"});
+        reply(Error{ErrorCode::kInternal, "too many metadata changes are waiting"});
         return;
     }
     ++waiters_;
-    // One that is equal to an older proposal may be there to undo what came in between: by this
-    // peer, or by others once the older one has left here.
+    // A change that equals an older or submitted proposal may be meant to undo an intervening
+    // change, from this peer or another, so it needs its own entry.
     const bool is_key = std::holds_alternative<meta::SetClusterKey>(change);
     if (!is_key && !pending_.empty()) {
         auto& last = pending_.rbegin()->second;
@@ -49,18 +49,18 @@ void Proposals::add(meta::Change change, Deadline deadline, std::int64_t seconds
         }
     }
     const meta::ProposalId id{origin_, ++counter_};
-    Pending fresh;
-    fresh.command = meta::encode({id, std::move(change)});
-    fresh.content = std::move(content);
-    fresh.waiters.push_back({deadline, seconds, std::move(reply)});
-    bytes_ += fresh.command.size();
-    pending_.emplace(id, std::move(fresh));
+    Pending proposal;
+    proposal.command = meta::encode({id, std::move(change)});
+    proposal.content = std::move(content);
+    proposal.waiters.push_back({deadline, seconds, std::move(reply)});
+    bytes_ += proposal.command.size();
+    pending_.emplace(id, std::move(proposal));
 }
 
 void Proposals::submit_due(const Propose& propose) {
-    for (auto at = pending_.begin(); at != pending_.end();) {
-        const auto place = at++;
-        auto& pending = place->second;
+    for (auto it = pending_.begin(); it != pending_.end();) {
+        const auto current = it++;
+        auto& pending = current->second;
         if (!pending.due) continue;
         const auto submitted = propose(pending.command);
         if (submitted.ok()) {
@@ -68,7 +68,7 @@ void Proposals::submit_due(const Propose& propose) {
             pending.submitted = true;
             pending.age = 0;
         } else if (submitted.error().code != ErrorCode::kUnavailable) {
-            answer(place, submitted.error());
+            complete(current, submitted.error());
         }
     }
 }
@@ -78,48 +78,48 @@ void Proposals::mark_all_due() {
         pending.due = true;
 }
 
-void Proposals::tick(std::uint32_t again) {
+void Proposals::tick(std::uint32_t retry_ticks) {
     for (auto& [id, pending] : pending_) {
-        if (++pending.age >= again) pending.due = true;
+        if (++pending.age >= retry_ticks) pending.due = true;
     }
 }
 
 void Proposals::applied(const meta::ProposalId& id, const Result<bool>& result) {
-    const auto place = pending_.find(id);
-    if (place != pending_.end()) answer(place, result);
+    const auto it = pending_.find(id);
+    if (it != pending_.end()) complete(it, result);
 }
 
 void Proposals::expire(TimePoint now) {
-    for (auto at = pending_.begin(); at != pending_.end();) {
-        auto& pending = at->second;
+    for (auto it = pending_.begin(); it != pending_.end();) {
+        auto& pending = it->second;
         const auto passed = [now](const Waiter& waiter) {
             return !waiter.deadline.is_never() && waiter.deadline.when() <= now;
         };
-        const auto late = std::stable_partition(pending.waiters.begin(), pending.waiters.end(),
-                                                [&](const Waiter& w) { return !passed(w); });
-        for (auto waiter = late; waiter != pending.waiters.end(); ++waiter) {
+        const auto expired = std::stable_partition(pending.waiters.begin(), pending.waiters.end(),
+                                                   [&](const Waiter& w) { return !passed(w); });
+        for (auto waiter = expired; waiter != pending.waiters.end(); ++waiter) {
             waiter->reply(pending.submitted ? not_committed_error(waiter->seconds)
-                                         : no_leader_error(waiter->seconds));
+                                            : no_leader_error(waiter->seconds));
             --waiters_;
         }
-        pending.waiters.erase(late, pending.waiters.end());
-        at = pending.waiters.empty() ? remove(at) : std::next(at);
+        pending.waiters.erase(expired, pending.waiters.end());
+        it = pending.waiters.empty() ? remove(it) : std::next(it);
     }
 }
 
 void Proposals::fail_all(const Error& error) {
     while (!pending_.empty())
-        answer(pending_.begin(), error);
+        complete(pending_.begin(), error);
 }
 
-Proposals::Table::iterator Proposals::remove(Table::iterator place) {
-    bytes_ -= place->second.command.size();
-    return pending_.erase(place);
+Proposals::Table::iterator Proposals::remove(Table::iterator it) {
+    bytes_ -= it->second.command.size();
+    return pending_.erase(it);
 }
 
-void Proposals::answer(Table::iterator place, const Result<bool>& result) {
-    auto waiters = std::move(place->second.waiters);
-    remove(place);
+void Proposals::complete(Table::iterator it, const Result<bool>& result) {
+    auto waiters = std::move(it->second.waiters);
+    remove(it);
     waiters_ -= waiters.size();
     for (auto& waiter : waiters)
         waiter.reply(result);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Proposals under way and those who wait for them. A proposal is handed to the leader again, under
-// the same id, until it is applied here or nobody waits any more; meta applies an id once.
-// How to use: add(); submit_due() whenever a leader may take them; applied() for each applied
-// command; expire() by the clock. Thread safety: none. Ownership: owns the replies.
-// Errors: texts of the cluster's spec, §3.2. Units: ages in ticks.
+// Pending proposals and their waiters. A proposal is resubmitted to the leader under the same id
+// until it is applied here or has no waiters left; meta::State applies each id once. Call
+// submit_due() whenever there is a leader, applied() for each applied command, and expire()
+// periodically.
+// Thread safety: none.
+// Ownership: owns the replies.
+// Units: ages are in ticks.
 #pragma once
 
 #include <functional>
@@ -11,16 +13,16 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/meta/command.hpp>
 
 namespace qdrantd::consensus {
 
-/// No leader within the time, or nothing applied within it.
+/// Qdrant's errors for a proposal that found no leader, or was not applied, in time.
 Error no_leader_error(std::int64_t seconds);
 Error not_committed_error(std::int64_t seconds);
-/// Whole seconds from `now` to the deadline, at least one; for texts.
+/// Returns the whole seconds from `now` to the deadline, at least 1, for error messages.
 std::int64_t seconds_until(Deadline deadline, TimePoint now);
 
 class Proposals {
@@ -28,19 +30,20 @@ class Proposals {
     Proposals(std::uint64_t origin, std::size_t waiters_max)
         : origin_(origin), waiters_max_(waiters_max) {}
 
-    /// A change that is equal to the newest one under way shares it; cluster keys never do, so that
-    /// each write of one takes its place in the order. Answers at once when there are too many.
+    /// A change that equals the latest unsubmitted one shares its proposal. Cluster key writes
+    /// never do, so that each keeps its place in the order. Fails immediately if too many are
+    /// pending.
     void add(meta::Change change, Deadline deadline, std::int64_t seconds, Reply<bool> reply);
 
-    /// Calls `propose` for each one that is due: new, sent before mark_all_due(), or old.
+    /// Calls `propose` for each proposal that is new, overdue, or marked by mark_all_due().
     using Propose = std::function<Status(const std::string& command)>;
     void submit_due(const Propose& propose);
-    /// The leader changed: all are due again.
+    /// Makes all proposals due again, for example after a leader change.
     void mark_all_due();
-    /// One tick passed; a proposal of `again` ticks is due again.
-    void tick(std::uint32_t again);
+    /// Ages the proposals by one tick. One that is `retry_ticks` old becomes due again.
+    void tick(std::uint32_t retry_ticks);
 
-    void applied(const meta::ProposalId& id, const Result<bool>& answer);
+    void applied(const meta::ProposalId& id, const Result<bool>& result);
     void expire(TimePoint now);
     void fail_all(const Error& error);
     [[nodiscard]] std::size_t waiters() const { return waiters_; }
@@ -52,17 +55,17 @@ class Proposals {
         Reply<bool> reply;
     };
     struct Pending {
-        std::string content;  // the change alone: what makes two equal
+        std::string content;  // The encoded change without its id, for detecting duplicates.
         std::string command;
         std::vector<Waiter> waiters;
         bool due = true;
-        bool submitted = false;  // at least once
+        bool submitted = false;  // At least once.
         std::uint32_t age = 0;
     };
-    using Table = std::map<meta::ProposalId, Pending>;  // in the order of add()
+    using Table = std::map<meta::ProposalId, Pending>;  // In the order of add().
 
-    Table::iterator remove(Table::iterator place);
-    void answer(Table::iterator place, const Result<bool>& result);
+    Table::iterator remove(Table::iterator it);
+    void complete(Table::iterator it, const Result<bool>& result);
 
     const std::uint64_t origin_;
     const std::size_t waiters_max_;

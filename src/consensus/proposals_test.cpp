@@ -10,9 +10,9 @@ class ProposalsTest : public ::testing::Test {
   protected:
     void add(meta::Change change) {
         proposals_.add(std::move(change), Deadline::never(), 10,
-                       [this](const Result<bool>& result) { answers_ += result.ok() ? 1 : 0; });
+                       [this](const Result<bool>& result) { results_ += result.ok() ? 1 : 0; });
     }
-    /// The commands that the leader gets, in their order.
+    /// Returns the commands that the leader would receive, in order.
     std::vector<meta::Command> submit_due() {
         std::vector<meta::Command> commands;
         proposals_.submit_due([&](const std::string& command) -> Status {
@@ -23,10 +23,10 @@ class ProposalsTest : public ::testing::Test {
     }
 
     Proposals proposals_{7, 100};
-    int answers_ = 0;
+    int results_ = 0;
 };
 
-TEST_F(ProposalsTest, EachWriteOfAKeyTakesItsPlace) {
+TEST_F(ProposalsTest, ClusterKeyWritesAreNeverShared) {
     const std::vector<std::string> values = {"1", "2", "1", "1"};
     for (const auto& value : values)
         add(meta::SetClusterKey{"k", value});
@@ -35,7 +35,7 @@ TEST_F(ProposalsTest, EachWriteOfAKeyTakesItsPlace) {
     for (std::size_t i = 0; i < values.size(); ++i) {
         EXPECT_EQ(commands[i].change, meta::Change(meta::SetClusterKey{"k", values[i]}));
         proposals_.applied(commands[i].id, true);
-        EXPECT_EQ(answers_, static_cast<int>(i) + 1);
+        EXPECT_EQ(results_, static_cast<int>(i) + 1);
     }
 }
 
@@ -52,10 +52,10 @@ TEST_F(ProposalsTest, OnlyTheNewestIsShared) {
     EXPECT_EQ(commands[1].change, second);
     EXPECT_EQ(commands[2].change, first);
     proposals_.applied(commands[1].id, true);
-    EXPECT_EQ(answers_, 2);
+    EXPECT_EQ(results_, 2);
     proposals_.applied(commands[0].id, true);
     proposals_.applied(commands[2].id, true);
-    EXPECT_EQ(answers_, 4);
+    EXPECT_EQ(results_, 4);
     EXPECT_EQ(proposals_.waiters(), 0U);
 }
 

@@ -13,12 +13,13 @@ namespace {
 constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kChecksumBytes = 8;
 
-std::uint64_t sum_of(storage::ColumnFamily family, std::string_view key, std::string_view body) {
+std::uint64_t row_checksum(storage::ColumnFamily family, std::string_view key,
+                           std::string_view body) {
     return checksum64(body, checksum64(key, family));
 }
 
-/// A key for people: its printable bytes.
-std::string name_of(storage::ColumnFamily family, std::string_view key) {
+/// Formats a row's key for error messages, escaping unprintable bytes.
+std::string row_name(storage::ColumnFamily family, std::string_view key) {
     std::string name = fmt::format("{}:", family);
     for (const char byte : key) {
         if (byte >= ' ' && byte <= '~') {
@@ -30,9 +31,10 @@ std::string name_of(storage::ColumnFamily family, std::string_view key) {
     return name;
 }
 
-Status complete(const ByteReader& in) {
+Status check_fully_read(const ByteReader& in) {
     if (in.ok() && in.at_end()) return {};
-    return Error{ErrorCode::kChecksum, "a row of the metadata store is cut short or too long"};
+    return Error{ErrorCode::kChecksum,
+                 "a row of the metadata store is truncated or has trailing bytes"};
 }
 
 void write_peers(ByteWriter& out, const std::vector<PeerId>& peers) {
@@ -43,7 +45,7 @@ void write_peers(ByteWriter& out, const std::vector<PeerId>& peers) {
 
 std::vector<PeerId> read_peers(ByteReader& in) {
     std::vector<PeerId> peers;
-    for (auto left = in.varint(); left > 0 && in.ok(); --left)
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining)
         peers.emplace_back(in.u64());
     return peers;
 }
@@ -56,7 +58,7 @@ std::string seal(storage::ColumnFamily family, std::string_view key, std::string
     ByteWriter out(bytes);
     out.u8(kVersion);
     out.raw(payload.data(), payload.size());
-    out.u64(sum_of(family, key, bytes));
+    out.u64(row_checksum(family, key, bytes));
     return bytes;
 }
 
@@ -65,17 +67,17 @@ Result<std::string_view> unseal(storage::ColumnFamily family, std::string_view k
     if (bytes.size() >= 1 + kChecksumBytes) {
         const auto body = bytes.substr(0, bytes.size() - kChecksumBytes);
         ByteReader tail(bytes.substr(body.size()));
-        if (tail.u64() == sum_of(family, key, body)) {
+        if (tail.u64() == row_checksum(family, key, body)) {
             const auto version = static_cast<std::uint8_t>(body.front());
             if (version == kVersion) return body.substr(1);
             return Error{ErrorCode::kFormat,
                          fmt::format("row {} of the metadata store has version {}, this build "
                                      "reads {}",
-                                     name_of(family, key), version, kVersion)};
+                                     row_name(family, key), version, kVersion)};
         }
     }
     return Error{ErrorCode::kChecksum,
-                 fmt::format("row {} of the metadata store is damaged", name_of(family, key))};
+                 fmt::format("row {} of the metadata store is corrupt", row_name(family, key))};
 }
 
 std::string log_key(raft::Index index) {
@@ -87,7 +89,7 @@ std::string log_key(raft::Index index) {
 Result<raft::Index> index_of_log_key(std::string_view key) {
     ByteReader in(key);
     const auto index = in.u64_be();
-    QD_TRY(complete(in));
+    QD_TRY(check_fully_read(in));
     return index;
 }
 
@@ -107,7 +109,7 @@ Status decode(std::string_view bytes, StoredIdentity& out) {
     out.identity.peer = PeerId(in.u64());
     out.identity.cluster_id = in.u64();
     out.identity.uri = in.str();
-    return complete(in);
+    return check_fully_read(in);
 }
 
 std::string encode(const raft::Entry& value) {
@@ -124,7 +126,7 @@ Status decode(std::string_view bytes, raft::Entry& out) {
     out.term = in.varint();
     out.kind = static_cast<raft::EntryKind>(in.u8());
     out.data = in.take(in.left());
-    return complete(in);
+    return check_fully_read(in);
 }
 
 std::string encode(const raft::HardState& value) {
@@ -143,7 +145,7 @@ Status decode(std::string_view bytes, raft::HardState& out) {
     out.vote = PeerId(in.u64());
     out.commit = in.u64();
     out.joining = in.u8() != 0;
-    return complete(in);
+    return check_fully_read(in);
 }
 
 std::string encode(const IndexedMembership& value) {
@@ -160,7 +162,7 @@ Status decode(std::string_view bytes, IndexedMembership& out) {
     out.index = in.u64();
     out.conf.voters = read_peers(in);
     out.conf.learners = read_peers(in);
-    return complete(in);
+    return check_fully_read(in);
 }
 
 std::string encode(const LogBase& value) {
@@ -175,7 +177,7 @@ Status decode(std::string_view bytes, LogBase& out) {
     ByteReader in(bytes);
     out.index = in.u64();
     out.term = in.u64();
-    return complete(in);
+    return check_fully_read(in);
 }
 
 std::string encode(const AddressBook& value) {
@@ -191,11 +193,11 @@ std::string encode(const AddressBook& value) {
 
 Status decode(std::string_view bytes, AddressBook& out) {
     ByteReader in(bytes);
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         const PeerId peer(in.u64());
         out[peer] = in.str();
     }
-    return complete(in);
+    return check_fully_read(in);
 }
 
 std::string encode(std::uint64_t value) {
@@ -207,7 +209,7 @@ std::string encode(std::uint64_t value) {
 Status decode(std::string_view bytes, std::uint64_t& out) {
     ByteReader in(bytes);
     out = in.u64();
-    return complete(in);
+    return check_fully_read(in);
 }
 
 }  // namespace qdrantd::consensus

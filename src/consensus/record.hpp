@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes of the rows of the metadata store (docs/formats/meta-store.md): every value has a version
-// and a checksum that covers its family and key, so that no row passes for another.
-// How to use: seal() what the encoders give, unseal() before decoding. Thread safety: functions.
-// Errors: kChecksum for damaged bytes, kFormat for another version; both name the row.
+// The row encoding of the metadata store (docs/formats/meta-store.md). Every value has a version
+// and a checksum that also covers its column family and key, so no row can pass for another. Call
+// seal() on an encoded value, and unseal() before decoding.
+// Errors: kChecksum for corrupt bytes and kFormat for an unknown version. Both name the row.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace qdrantd::consensus {
 
-// Families of the store, in its order. On disk: do not renumber.
+// The store's column families, in order. These values are stored on disk. Do not renumber them.
 inline constexpr storage::ColumnFamily kIdentityFamily = 0;
 inline constexpr storage::ColumnFamily kLogFamily = 1;
 inline constexpr storage::ColumnFamily kRaftFamily = 2;
@@ -23,27 +23,28 @@ inline constexpr storage::ColumnFamily kTablesFamily = 3;
 inline constexpr std::size_t kFamilies = 4;
 
 std::string seal(storage::ColumnFamily family, std::string_view key, std::string_view payload);
-/// A view into `bytes`.
-Result<std::string_view> unseal(storage::ColumnFamily family, std::string_view key, std::string_view bytes);
+/// Returns a view into `bytes`.
+Result<std::string_view> unseal(storage::ColumnFamily family, std::string_view key,
+                                std::string_view bytes);
 
 std::string log_key(raft::Index index);
 Result<raft::Index> index_of_log_key(std::string_view key);
 
-/// What the identity row holds.
+/// The contents of the identity row.
 struct StoredIdentity {
     Identity identity;
-    std::uint64_t store_number = 0;  // drawn for this store; its mark names it
+    std::uint64_t store_number = 0;  // Random; ties the store to its watermark file.
     bool operator==(const StoredIdentity&) const = default;
 };
 
-/// A membership and the index of the entry that brought it.
+/// A membership and the index of its entry.
 struct IndexedMembership {
     raft::Index index = 0;
     raft::ConfState conf;
     bool operator==(const IndexedMembership&) const = default;
 };
 
-/// The place behind which the log begins.
+/// The position after which the log begins.
 struct LogBase {
     raft::Index index = 0;
     raft::Term term = 0;
@@ -53,7 +54,7 @@ struct LogBase {
 using AddressBook = std::map<PeerId, std::string>;
 
 std::string encode(const StoredIdentity& value);
-std::string encode(const raft::Entry& value);  // without its index, which is the key
+std::string encode(const raft::Entry& value);  // The index is the key and is not encoded.
 std::string encode(const raft::HardState& value);
 std::string encode(const IndexedMembership& value);
 std::string encode(const LogBase& value);

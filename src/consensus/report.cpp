@@ -19,8 +19,8 @@ std::string_view role_name(raft::Role role) {
     return "Follower";
 }
 
-std::string_view thread_state_name(ConsensusStatus::ThreadState lane) {
-    switch (lane) {
+std::string_view thread_state_name(ConsensusStatus::ThreadState state) {
+    switch (state) {
         case ConsensusStatus::ThreadState::kWorking:
             return "working";
         case ConsensusStatus::ThreadState::kStopped:

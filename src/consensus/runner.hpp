@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Consensus in the real world: one thread, a bounded inbox and a clock around a Node. Inputs that
-// wait share one sync. After a storage error the Node is made anew from the disk.
-// Thread safety: all methods of Consensus. Ownership: as Consensus says.
-// Errors: as Consensus says.
+// The implementation of Consensus: a Node with a thread, a bounded inbox and a clock. Queued inputs
+// share one sync. After a storage error, the Node is recreated from the disk. See Consensus for
+// thread safety, ownership and errors.
 #pragma once
 
 #include <condition_variable>
@@ -20,7 +19,7 @@ class Runner final : public Consensus {
            MetaObserver& observer);
     ~Runner() override;
 
-    /// Once, before start().
+    /// Call this once, before start().
     Status make_node();
 
     [[nodiscard]] std::shared_ptr<const MetaSnapshot> published() const override {
@@ -44,7 +43,7 @@ class Runner final : public Consensus {
     void wait_applied(std::uint64_t index, Deadline deadline, Reply<std::uint64_t> reply) override;
 
   private:
-    /// Called on the lane with the node, or anywhere with none and the reason.
+    /// Runs on the consensus thread with the node, or on any thread with null and the reason.
     using Task = UniqueFunction<void(Node*, const Error&)>;
     struct Inbox {
         std::deque<raft::Message> messages;
@@ -57,18 +56,19 @@ class Runner final : public Consensus {
     void post(Reply<T> reply, Work work);
     bool post_task(Task& task);
     void run();
-    /// False when it is time to end.
-    bool wait_for_input(Inbox& taken);
-    void work(Inbox& taken);
+    /// Returns false when the thread should exit.
+    bool wait_for_input(Inbox& input);
+    void work(Inbox& input);
     void run_ticks(TimePoint now);
-    void check_join_progress(TimePoint now, bool heard);
+    void check_join_progress(TimePoint now, bool contacted);
     void restart(TimePoint now);
     void publish_recovered_state();
     void fail(const Error& error);
-    void stop_with_state(ConsensusStatus::ThreadState lane, const Error& why,
-                  TimePoint retry_at = TimePoint::max());
+    void stop_with_state(ConsensusStatus::ThreadState state, const Error& reason,
+                         TimePoint retry_at = TimePoint::max());
     void publish_status();
-    [[nodiscard]] ConsensusStatus status_at(const std::shared_ptr<const MetaSnapshot>& now) const;
+    [[nodiscard]] ConsensusStatus status_at(
+        const std::shared_ptr<const MetaSnapshot>& snapshot) const;
     [[nodiscard]] TimePoint next_wake() const;
 
     const ConsensusOptions options_;
@@ -76,10 +76,10 @@ class Runner final : public Consensus {
     MetaObserver& observer_;
     MetaSnapshotCell published_;
 
-    // Of the lane.
+    // State of the consensus thread.
     const std::unique_ptr<DurableMeta> store_;
     std::unique_ptr<Node> node_;
-    Error rejection_;  // why there is no node
+    Error rejection_;  // The reason why node_ is null.
     TimePoint next_tick_{};
     TimePoint retry_at_ = TimePoint::max();
     TimePoint healthy_since_{};
@@ -90,7 +90,7 @@ class Runner final : public Consensus {
     std::condition_variable inbox_changed_;
     Inbox inbox_;
 
-    mutable std::mutex status_mutex_;  // never held together with inbox_mutex_
+    mutable std::mutex status_mutex_;  // Never held together with inbox_mutex_.
     ConsensusStatus status_;
     TimePoint status_retry_at_ = TimePoint::max();
     std::uint32_t status_attempt_ = 0;

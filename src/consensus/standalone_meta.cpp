@@ -25,25 +25,27 @@ class StandaloneMeta final : public MetaLog {
     }
 
     void propose(meta::Change change, Deadline deadline, Reply<bool> reply) override {
-        auto answer = run(std::move(change), deadline);
-        reply(std::move(answer));
+        auto result = run(std::move(change), deadline);
+        reply(std::move(result));
     }
 
     void barrier(Deadline /*deadline*/, Reply<std::uint64_t> reply) override {
-        // Every change that was answered is published.
+        // Every acknowledged change is already published.
         reply(published()->index);
     }
 
   private:
     [[nodiscard]] std::shared_ptr<const MetaSnapshot> make_published() const {
-        return std::make_shared<const MetaSnapshot>(MetaSnapshot{store_->applied(), store_->state()});
+        return std::make_shared<const MetaSnapshot>(
+            MetaSnapshot{store_->applied(), store_->state()});
     }
 
     Result<bool> run(meta::Change change, Deadline deadline) {
         const std::lock_guard lock(mutex_);
         if (!failure_.empty()) return Error{ErrorCode::kUnavailable, failure_};
         if (deadline.passed()) {
-            return Error{ErrorCode::kTimeout, "the change waited past its deadline"};
+            return Error{ErrorCode::kTimeout,
+                         "the metadata change timed out waiting for earlier changes"};
         }
         auto state = store_->state();
         auto outcome = state.apply({{}, std::move(change)});
@@ -52,30 +54,30 @@ class StandaloneMeta final : public MetaLog {
         write.applied = store_->applied() + 1;
         write.state = &state;
         if (const auto written = store_->write(write); !written.ok()) {
-            // It may be on the disk or not; only a start finds out.
+            // Only a restart can find out whether the write reached the disk.
             failure_ = fmt::format(
                 "the metadata cannot be changed until a restart, since writing "
                 "it failed: {}",
                 written.error().message);
-            log_error("consensus", "metadata_stopped", "error={}", describe(written.error()));
+            log_error("consensus", "metadata_write_failed", "error={}", describe(written.error()));
             return written.error();
         }
-        auto now = make_published();
+        auto snapshot = make_published();
         {
             const std::lock_guard publishing(published_mutex_);
-            published_ = now;
+            published_ = snapshot;
         }
-        observer_.on_applied(std::move(now), std::move(outcome.deltas));
+        observer_.on_applied(std::move(snapshot), std::move(outcome.deltas));
         return outcome.answer;
     }
 
     MetaObserver& observer_;
 
-    std::mutex mutex_;  // held while a change runs
+    std::mutex mutex_;  // Held while a change runs.
     std::unique_ptr<DurableMeta> store_;
     std::string failure_;
 
-    mutable std::mutex published_mutex_;  // taken after mutex_
+    mutable std::mutex published_mutex_;  // Acquired after mutex_.
     std::shared_ptr<const MetaSnapshot> published_;
 };
 
@@ -83,7 +85,7 @@ class StandaloneMeta final : public MetaLog {
 
 Result<std::unique_ptr<MetaLog>> make_standalone_meta(std::unique_ptr<MetaStore> store,
                                                       MetaObserver& observer) {
-    // Only MetaStore::open() makes one.
+    // MetaStore::open() is the only factory, and it creates a DurableMeta.
     auto durable = std::unique_ptr<DurableMeta>(static_cast<DurableMeta*>(store.release()));
     QD_TRY(leave_cluster(*durable));
     return std::unique_ptr<MetaLog>(std::make_unique<StandaloneMeta>(std::move(durable), observer));

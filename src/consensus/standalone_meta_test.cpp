@@ -6,17 +6,17 @@
 #include <qdrantd/storage/memory_store.hpp>
 
 #include "consensus/durable_meta.hpp"
-#include "consensus/testing/meta_commands.hpp"
 #include "consensus/start.hpp"
+#include "consensus/testing/meta_commands.hpp"
 
 namespace qdrantd::consensus {
 namespace {
 
 class Observer final : public MetaObserver {
   public:
-    void on_applied(std::shared_ptr<const MetaSnapshot> now,
+    void on_applied(std::shared_ptr<const MetaSnapshot> snapshot,
                     std::vector<meta::Delta> deltas) override {
-        seen.emplace_back(now->index, std::move(deltas));
+        seen.emplace_back(snapshot->index, std::move(deltas));
     }
     void on_replaced(std::shared_ptr<const MetaSnapshot>) override { ADD_FAILURE() << "replaced"; }
 
@@ -24,13 +24,13 @@ class Observer final : public MetaObserver {
 };
 
 Result<bool> propose(MetaLog& log, meta::Change change) {
-    std::optional<Result<bool>> answer;
+    std::optional<Result<bool>> result;
     log.propose(std::move(change), Deadline::never(),
-                [&answer](Result<bool> given) { answer = std::move(given); });
-    return answer ? *answer : Result<bool>(Error{ErrorCode::kInternal, "no answer"});
+                [&result](Result<bool> outcome) { result = std::move(outcome); });
+    return result ? *result : Result<bool>(Error{ErrorCode::kInternal, "no reply"});
 }
 
-TEST(StandaloneMeta, AppliesPublishesTellsAndKeeps) {
+TEST(StandaloneMeta, AppliesPublishesNotifiesAndPersists) {
     const TestFolder directory("standalone");
     storage::SharedResources shared{storage::SharedResources::Options{}};
     Observer observer;
@@ -77,16 +77,17 @@ TEST(StandaloneMeta, AfterAStorageErrorNothingIsChangedUntilARestart) {
     EXPECT_EQ(observer.seen.size(), 1U);
 }
 
-/// A peer that founded a cluster; nothing but its store.
-class LeavingTest : public ::testing::Test {
+/// The store of a peer that has bootstrapped a cluster.
+class LeaveClusterTest : public ::testing::Test {
   protected:
-    LeavingTest() {
+    LeaveClusterTest() {
         meta::State state;
-        state.apply({{}, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kSelf}}}}});
+        state.apply(
+            {{}, meta::CreateCollection{"c", make_test_config(4), {{ShardId(0), {kSelf}}}}});
         EXPECT_TRUE(store_->write({.state = &state}).ok());
         EXPECT_TRUE(prepare_start(*store_, Bootstrap{"http://a/"}).ok());
     }
-    /// Logs `change`; `commit` tells how far the peer knows the log to be committed.
+    /// Appends `change` and sets the stored commit index to `commit`.
     void log(const meta::Change& change, raft::Index commit) {
         const std::vector<raft::Entry> entries{
             {.index = store_->last_index() + 1,
@@ -96,34 +97,35 @@ class LeavingTest : public ::testing::Test {
         const raft::HardState hard{1, raft::kNoPeer, commit, false};
         ASSERT_TRUE(store_->write({.entries = &entries, .hard_state = hard}).ok());
     }
-    Result<std::unique_ptr<MetaLog>> stand_alone() {
+    Result<std::unique_ptr<MetaLog>> open_standalone() {
         return make_standalone_meta(std::move(store_), observer_);
     }
 
     static constexpr PeerId kSelf{1};
     std::unique_ptr<DurableMeta> store_ = *DurableMeta::open(
         [](storage::OpenMode) -> Result<std::unique_ptr<storage::KvStore>> {
-            return std::unique_ptr<storage::KvStore>(std::make_unique<storage::MemoryStore>(kFamilies));
+            return std::unique_ptr<storage::KvStore>(
+                std::make_unique<storage::MemoryStore>(kFamilies));
         },
         "", kSelf);
     Observer observer_;
     std::uint64_t proposals_ = 0;
 };
 
-TEST_F(LeavingTest, TheOnlyMemberTakesAllThatItHasLogged) {
+TEST_F(LeaveClusterTest, OnlyMemberAppliesItsWholeLog) {
     log(meta::SetClusterKey{"k", "1"}, 2);
     log(meta::SetClusterKey{"l", "1"}, 2);
-    const auto left = stand_alone();
-    ASSERT_TRUE(left.ok()) << describe(left.error());
-    const auto now = (*left)->published();
-    EXPECT_EQ(now->index, 3U);
-    EXPECT_EQ(now->state.cluster_keys().size(), 2U);
-    EXPECT_TRUE(now->state.peers().empty());
-    EXPECT_TRUE(now->state.collection("c")->shards.front().is_only_on(kSelf));
-    EXPECT_TRUE(*propose(**left, meta::SetClusterKey{"m", "1"}));
+    const auto standalone = open_standalone();
+    ASSERT_TRUE(standalone.ok()) << describe(standalone.error());
+    const auto snapshot = (*standalone)->published();
+    EXPECT_EQ(snapshot->index, 3U);
+    EXPECT_EQ(snapshot->state.cluster_keys().size(), 2U);
+    EXPECT_TRUE(snapshot->state.peers().empty());
+    EXPECT_TRUE(snapshot->state.collection("c")->shards.front().is_only_on(kSelf));
+    EXPECT_TRUE(*propose(**standalone, meta::SetClusterKey{"m", "1"}));
 }
 
-TEST_F(LeavingTest, ItFoundsAClusterAgain) {
+TEST_F(LeaveClusterTest, CanBootstrapAgainAfterLeaving) {
     ASSERT_TRUE(leave_cluster(*store_).ok());
     EXPECT_FALSE(store_->has_raft_state());
     EXPECT_EQ(store_->identity(), (Identity{kSelf, 0, ""}));
@@ -133,19 +135,19 @@ TEST_F(LeavingTest, ItFoundsAClusterAgain) {
     EXPECT_NE(store_->state().collection("c"), nullptr);
 }
 
-TEST_F(LeavingTest, AMemberAmongOthersStays) {
+TEST_F(LeaveClusterTest, RejectsLeavingWhileOtherMembersExist) {
     const IndexedMembership both{1, {{kSelf, PeerId(2)}, {}}};
     ASSERT_TRUE(store_->write({.membership = both}).ok());
-    const auto refused = leave_cluster(*store_);
-    EXPECT_EQ(refused.error().code, ErrorCode::kBadRequest);
+    const auto rejected = leave_cluster(*store_);
+    EXPECT_EQ(rejected.error().code, ErrorCode::kBadRequest);
     EXPECT_TRUE(store_->has_raft_state());
 }
 
-TEST_F(LeavingTest, AShardElsewhereIsNotForgotten) {
+TEST_F(LeaveClusterTest, RejectsLeavingWhileShardIsElsewhere) {
     log(meta::CreateCollection{"d", make_test_config(4), {{ShardId(3), {PeerId(9)}}}}, 2);
-    const auto refused = leave_cluster(*store_);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_NE(refused.error().message.find("shard 3 of collection `d`"), std::string::npos);
+    const auto rejected = leave_cluster(*store_);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_NE(rejected.error().message.find("shard 3 of collection `d`"), std::string::npos);
     EXPECT_TRUE(store_->has_raft_state());
     EXPECT_EQ(store_->applied(), 1U);
 }

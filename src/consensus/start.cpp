@@ -12,13 +12,14 @@ namespace qdrantd::consensus {
 
 namespace {
 
-/// JSON numbers hold it exactly.
-std::uint64_t draw_cluster_id() { return 1 + Random(Random::entropy()).below((1ULL << 53) - 1); }
+/// The id is below 2^53, so that a JSON number represents it exactly.
+std::uint64_t random_cluster_id() { return 1 + Random(Random::entropy()).below((1ULL << 53) - 1); }
 
-Status begin(DurableMeta& store, const std::string& uri, LogBase base, const meta::State& state) {
+Status init_single_voter(DurableMeta& store, const std::string& uri, LogBase base,
+                         const meta::State& state) {
     const auto self = store.identity().peer;
     MetaWrite write;
-    write.identity = Identity{self, draw_cluster_id(), uri};
+    write.identity = Identity{self, random_cluster_id(), uri};
     write.base = base;
     write.applied = base.index;
     write.state = &state;
@@ -28,25 +29,25 @@ Status begin(DurableMeta& store, const std::string& uri, LogBase base, const met
     return store.write(write);
 }
 
-Status found(DurableMeta& store, const Bootstrap& how) {
+Status bootstrap(DurableMeta& store, const Bootstrap& options) {
     if (store.has_raft_state()) {
-        return Error{ErrorCode::kBadRequest, "this peer is a member of a cluster already"};
+        return Error{ErrorCode::kBadRequest, "this peer is already a member of a cluster"};
     }
     auto state = store.state();
-    state.found_cluster(store.identity().peer, how.uri);
-    return begin(store, how.uri, {1, 1}, state);
+    state.found_cluster(store.identity().peer, options.uri);
+    return init_single_voter(store, options.uri, {1, 1}, state);
 }
 
-Status join(DurableMeta& store, const Join& how) {
+Status join(DurableMeta& store, const Join& options) {
     MetaWrite write;
     write.forget_raft = true;
-    write.identity = Identity{store.identity().peer, how.answer.cluster_id, how.uri};
+    write.identity = Identity{store.identity().peer, options.answer.cluster_id, options.uri};
     write.hard_state = raft::HardState{0, raft::kNoPeer, 0, true};
-    write.address_book = how.answer.uris;
+    write.address_book = options.answer.uris;
     return store.write(write);
 }
 
-Status apply_logged(const DurableMeta& store, raft::Index last, AppliedBatch& batch) {
+Status apply_log_through(const DurableMeta& store, raft::Index last, AppliedBatch& batch) {
     while (batch.index < last) {
         QD_ASSIGN(const auto page, store.entries(batch.index + 1, last + 1, 1U << 20));
         for (const auto& entry : page)
@@ -55,21 +56,21 @@ Status apply_logged(const DurableMeta& store, raft::Index last, AppliedBatch& ba
     return {};
 }
 
-/// What was committed is kept, and applied first; what was not is dropped. The cluster goes on
-/// under another id and in a later term, so that those who are left behind have no part in it.
-Status reinit(DurableMeta& store, const Reinit& how) {
+/// Applies the committed entries and drops the uncommitted ones. The cluster continues under a new
+/// id and in a later term, which locks out the former members.
+Status reinit(DurableMeta& store, const Reinit& options) {
     const auto hard = store.hard_state();
     AppliedBatch batch{store.applied(), store.state(), store.membership(), {}, {}, {}, false};
-    QD_TRY(apply_logged(store, hard.commit, batch));
-    batch.state.become_only_peer(store.identity().peer, how.uri);
-    return begin(store, how.uri, {hard.commit + 1, hard.term + 1}, batch.state);
+    QD_TRY(apply_log_through(store, hard.commit, batch));
+    batch.state.become_only_peer(store.identity().peer, options.uri);
+    return init_single_voter(store, options.uri, {hard.commit + 1, hard.term + 1}, batch.state);
 }
 
-Error cannot_leave(const std::string& why) {
+Error cannot_leave(const std::string& reason) {
     return {ErrorCode::kBadRequest,
             "the storage belongs to a peer of a cluster; it cannot be used with cluster mode off, "
             "since " +
-                why};
+                reason};
 }
 
 Status check_only_member(const AppliedBatch& batch, PeerId self) {
@@ -95,7 +96,7 @@ Status check_has_all_shards(const meta::State& state, PeerId self) {
         for (const auto& placement : record->shards) {
             if (placement.set.in_sync(self)) continue;
             return cannot_leave(
-                fmt::format("shard {} of collection `{}` has no active copy here. Start it with "
+                fmt::format("shard {} of collection `{}` has no active replica here. Start it with "
                             "cluster.enabled and recover the shard, or delete the collection",
                             placement.shard.value, name));
         }
@@ -109,10 +110,10 @@ Status leave_cluster(DurableMeta& store) {
     if (!store.has_raft_state()) return {};
     const auto self = store.identity().peer;
     AppliedBatch batch{store.applied(), store.state(), store.membership(), {}, {}, {}, false};
-    QD_TRY(apply_logged(store, store.hard_state().commit, batch));
+    QD_TRY(apply_log_through(store, store.hard_state().commit, batch));
     QD_TRY(check_only_member(batch, self));
-    // What its only member has logged is committed.
-    QD_TRY(apply_logged(store, store.last_index(), batch));
+    // With a single member, every appended entry is effectively committed.
+    QD_TRY(apply_log_through(store, store.last_index(), batch));
     QD_TRY(check_only_member(batch, self));
     QD_TRY(check_has_all_shards(batch.state, self));
     batch.state.become_standalone(self);
@@ -128,12 +129,12 @@ Status leave_cluster(DurableMeta& store) {
 }
 
 Status prepare_start(DurableMeta& store, const Start& start) {
-    if (const auto* how = std::get_if<Bootstrap>(&start)) return found(store, *how);
-    if (const auto* how = std::get_if<Join>(&start)) return join(store, *how);
+    if (const auto* options = std::get_if<Bootstrap>(&start)) return bootstrap(store, *options);
+    if (const auto* options = std::get_if<Join>(&start)) return join(store, *options);
     if (!store.has_raft_state()) {
         return Error{ErrorCode::kBadRequest, "this peer is not a member of a cluster"};
     }
-    if (const auto* how = std::get_if<Reinit>(&start)) return reinit(store, *how);
+    if (const auto* options = std::get_if<Reinit>(&start)) return reinit(store, *options);
     return {};
 }
 

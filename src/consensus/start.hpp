@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The ways a peer's Raft state begins, each one synced batch. Thread safety: none.
-// Errors: kBadRequest where the state on the disk does not fit the start, else those of the store.
+// Initializes a peer's Raft state for each kind of start, in one synced batch.
+// Thread safety: none.
+// Errors: kBadRequest if the stored state does not allow that start, and the store's errors.
 #pragma once
 
 #include <qdrantd/consensus/consensus.hpp>
@@ -11,9 +12,9 @@ namespace qdrantd::consensus {
 
 Status prepare_start(DurableMeta& store, const Start& start);
 
-/// Makes the metadata of a cluster's only member those of a process that stands alone, which may
-/// found a cluster again. Without Raft state there is nothing to do. kBadRequest, with the remedy,
-/// where others are members or have the only copies of a shard; then nothing is changed.
+/// Converts the metadata of a cluster's only member to standalone metadata, from which a cluster
+/// may be bootstrapped again. Does nothing without Raft state. If there are other members, or a
+/// shard has no in-sync replica here, it returns kBadRequest with a remedy and changes nothing.
 Status leave_cluster(DurableMeta& store);
 
 }  // namespace qdrantd::consensus

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A small file beside the metadata store that says how many of its writes are durable. RocksDB
-// takes damage in the middle of its log for the end of it and opens happily; a store that comes
-// back with less than the mark may have forgotten a vote and must not be used.
-// How to use: create() for a new store, advance() after each synced write; persist() where even a
-// power loss must not age the mark. Format: docs/formats/meta-store.md. Thread safety: none.
-// Ownership: owns its file. Errors: those of storage::WatermarkFile.
+// A small file beside the metadata store that records how many of the store's writes are durable.
+// RocksDB mistakes corruption in the middle of its WAL for the end of the WAL and opens without an
+// error. A store that comes back behind the watermark may have forgotten a vote and must not be
+// used. Call advance() after each synced write, and persist() if the watermark itself must survive
+// a power loss.
+// Thread safety: none.
+// Errors: those of storage::WatermarkFile.
+// Format: docs/formats/meta-store.md.
 #pragma once
 
 #include <cstdint>
@@ -19,18 +21,19 @@ namespace qdrantd::consensus {
 class StoreWatermark {
   public:
     static Result<std::unique_ptr<StoreWatermark>> create(const std::string& path,
-                                                     std::uint64_t store_number,
-                                                     std::uint64_t writes);
+                                                          std::uint64_t store_number,
+                                                          std::uint64_t writes);
     static Result<std::unique_ptr<StoreWatermark>> open(const std::string& path);
 
-    /// Which store it speaks of.
+    /// Identifies the store that the watermark belongs to.
     [[nodiscard]] std::uint64_t store_number() const { return file_->numbers()[1]; }
     [[nodiscard]] std::uint64_t writes() const { return file_->numbers()[2]; }
     Status advance(std::uint64_t writes);
     Status persist() { return file_->persist(); }
 
   private:
-    explicit StoreWatermark(std::unique_ptr<storage::WatermarkFile> file) : file_(std::move(file)) {}
+    explicit StoreWatermark(std::unique_ptr<storage::WatermarkFile> file)
+        : file_(std::move(file)) {}
 
     std::unique_ptr<storage::WatermarkFile> file_;
 };

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A peer's part in the cluster's consensus: drives raft and meta with disk, time and transport on
-// one lane (a thread of its own).
-// How to use: open() with how this peer starts, start(), feed receive() and admit() from p2p;
-// stop(). Thread safety: all methods. Ownership: owns the store; borrows transport and observer
-// until stop(). Errors: open() says what makes a start impossible. Storage errors later restart the
-// lane from the disk with a growing pause (1 s doubling to 300 s) and show in status().
-// Source of the joining rules: spec of the cluster, §1; of proposals, §3.2.
+// A peer's part in the cluster's consensus. It connects the raft and meta state machines to the
+// disk, the clock and the transport, on a dedicated thread. Call open() and start(), pass incoming
+// messages to receive() and join requests to admit(), and finally call stop().
+// Thread safety: all methods are thread-safe.
+// Ownership: owns the store. The transport and the observer must live until stop().
+// Errors: open() reports why the peer cannot start. A later storage error shows in status() and
+// restarts consensus from the disk, with a backoff that doubles from 1 s to 300 s.
 #pragma once
 
 #include <cstdint>
@@ -24,36 +24,35 @@
 
 namespace qdrantd::consensus {
 
-/// Asks a member to take a peer in.
+/// Asks a member to admit a peer.
 struct JoinRequest {
     PeerId peer;
-    std::string uri;  // as others will dial it
-    /// True: it has its Raft log and only tells its address. False: it starts with an empty log.
-    /// A member that does so is taken out of the membership first, and in again after two election
-    /// timeouts.
+    std::string uri;  // The address at which the other peers connect to it.
+    /// True if the peer has its Raft log and only announces its address. If a current member joins
+    /// with an empty log, it is first removed and then admitted again after two election timeouts.
     bool has_log = false;
-    std::uint32_t metadata_level = 0;  // that it reads; not asked of one that has its log
+    std::uint32_t metadata_level = 0;  // Its feature version; not checked if has_log is set.
 };
 struct JoinResult {
     std::uint64_t cluster_id = 0;
-    PeerId founder;                      // a voter; the leader where one is known
-    std::map<PeerId, std::string> uris;  // the address book
+    PeerId founder;                      // A voter; the leader if one is known.
+    std::map<PeerId, std::string> uris;  // The addresses of all members.
 };
 
-/// The first peer of a new cluster. Metadata that this process had alone becomes the cluster's.
+/// Starts a new cluster. Any standalone metadata becomes the cluster's.
 struct Bootstrap {
     std::string uri;
 };
-/// A new member, already admitted by another. Raft state that is there is discarded, the peer id
-/// stays. published() is empty, at index 0, until the leader's snapshot has come.
+/// Starts as a new member that another peer has already admitted. Existing Raft state is discarded,
+/// but the peer id is kept. published() is empty, at index 0, until the leader's snapshot arrives.
 struct Join {
     JoinResult answer;
     std::string uri;
 };
-/// Raft state is there: go on as the member that it tells of.
+/// Resumes from the stored Raft state.
 struct Restart {};
-/// Raft state is there: become the only voter of a cluster that knows only this peer. Collections
-/// stay.
+/// Replaces the stored Raft state with a cluster in which this peer is the only member. Collections
+/// are kept.
 struct Reinit {
     std::string uri;
 };
@@ -61,10 +60,10 @@ using Start = std::variant<Bootstrap, Join, Restart, Reinit>;
 
 struct ConsensusOptions {
     Duration tick = std::chrono::milliseconds(100);
-    std::uint64_t compact_entries =
-        128;                           // applied entries kept before the log is cut; 0: never cut
-    std::size_t proposals_max = 4096;  // waiting for their answer; beyond it kInternal
-    raft::Config raft;                 // id and seed are filled in by open()
+    // The log is compacted when it holds this many applied entries; 0 disables compaction.
+    std::uint64_t compact_entries = 128;
+    std::size_t proposals_max = 4096;  // Further proposals fail with kInternal.
+    raft::Config raft;                 // open() sets the id and the seed.
 };
 
 struct ConsensusStatus {
@@ -72,14 +71,14 @@ struct ConsensusStatus {
     Identity identity;
     raft::Term term = 0;
     raft::Index commit = 0;
-    std::uint64_t pending = 0;  // committed, not applied
-    PeerId leader;              // 0: none known
+    std::uint64_t pending = 0;  // Entries that are committed but not applied.
+    PeerId leader;              // 0 if unknown.
     std::optional<raft::Role> role;
     bool is_voter = false;
     ThreadState lane = ThreadState::kStopped;
-    std::string lane_error;  // number of the attempt, seconds until the next
+    std::string lane_error;  // Includes the attempt number and the time until the next attempt.
     std::int64_t last_update_unix_ms = 0;
-    std::uint64_t state_hash = 0;  // of meta::State at `applied`; 0: not asked for
+    std::uint64_t state_hash = 0;  // The hash of meta::State at `applied`; 0 if not requested.
     std::uint64_t applied = 0;
 };
 
@@ -90,32 +89,31 @@ class Consensus : public MetaLog {
                                                    Transport& transport, MetaObserver& observer);
 
     virtual void start() = 0;
-    /// Refuses new work, answers all waiters, joins the lane. May be called more than once.
+    /// Rejects new work, fails all waiters and joins the thread. It may be called more than once.
     virtual void stop() = 0;
-    /// Hands leadership to another voter, if this peer has it and another is there.
+    /// Transfers leadership if this peer is the leader and another voter is available.
     virtual void step_down(Deadline deadline, Reply<bool> reply) = 0;
 
-    /// Without the hash of the state.
+    /// Returns the status without the state hash.
     [[nodiscard]] virtual ConsensusStatus status() const = 0;
-    /// With it; takes time that grows with the state, once for each state.
+    /// Returns the status with the state hash, which is computed once per state in linear time.
     [[nodiscard]] virtual ConsensusStatus hashed_status() const = 0;
 
-    /// A message of another peer. False when the inbox is full: the message is dropped.
+    /// Queues a message from another peer. Drops it and returns false if the inbox is full.
     virtual bool receive(raft::Message message) = 0;
     virtual void report_unreachable(PeerId peer) = 0;
     virtual void report_reachable(PeerId peer) = 0;
-    /// Its port refuses connections: nobody need wait for it.
+    /// Reports that the peer's port refuses connections, so there is no need to wait for a timeout.
     virtual void report_peer_down(PeerId peer) = 0;
 
-    /// Takes a peer in (spec §1.4 with its refusals): learner first, voter when it has caught up.
-    /// Works on any member. kPreconditionFailed when the address belongs to another peer with
-    /// shards.
+    /// Admits a peer as a learner, which is promoted to voter once it has caught up. Any member can
+    /// handle this. Returns kPreconditionFailed if the address belongs to another peer with shards.
     virtual void admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply) = 0;
-    /// Removes a member. Refused while it has shards, unless `force`, which drops its replicas.
+    /// Removes a member. One that has shards is rejected, unless `force` drops its replicas.
     virtual void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) = 0;
-    /// This peer's address changed.
+    /// Announces this peer's new address.
     virtual void announce(std::string uri, Deadline deadline, Reply<bool> reply) = 0;
-    /// Asks the leader for a whole snapshot (POST /cluster/recover). Lost when no leader is known.
+    /// Requests a snapshot from the leader (POST /cluster/recover). Does nothing without a leader.
     virtual void request_snapshot() = 0;
     /// Replies with the applied index once it is at least `index`.
     virtual void wait_applied(std::uint64_t index, Deadline deadline,

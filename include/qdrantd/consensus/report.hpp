@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer's consensus status looks like to others: the words of GET /cluster, and the report
-// that peers give each other. Thread safety: pure functions.
+// Converts a peer's consensus status to the strings of GET /cluster and to the report that peers
+// exchange.
+// Thread safety: pure functions.
 #pragma once
 
 #include <string>
@@ -11,7 +12,7 @@
 namespace qdrantd::consensus {
 
 std::string_view role_name(raft::Role role);
-std::string_view thread_state_name(ConsensusStatus::ThreadState lane);
+std::string_view thread_state_name(ConsensusStatus::ThreadState state);
 
 PeerReport make_report(const ConsensusStatus& status, std::string version);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// MetaLog of a process that stands alone: every change is applied at once, in one synced batch.
-// Errors: those of the store; after one nothing is applied until the process starts again.
+// The MetaLog of a standalone process, which applies each change immediately in one synced batch.
+// Errors: those of the store. After an error, nothing is applied until the process restarts.
 #pragma once
 
 #include <memory>
@@ -10,9 +10,10 @@
 
 namespace qdrantd::consensus {
 
-/// The only member of a cluster leaves it: its Raft state goes, collections and keys stay. Where it
-/// is not, or lacks a shard, kBadRequest with the remedy. The observer hears of changes only, not
-/// of what is there. Changes run on the caller's thread, one at a time.
+/// If the store belongs to the only member of a cluster, its Raft state is dropped and its
+/// collections and keys are kept. If there are other members or a shard is missing, the result is
+/// kBadRequest with a remedy. The observer is notified of changes only, not of the initial state.
+/// Changes run on the caller's thread, one at a time.
 Result<std::unique_ptr<MetaLog>> make_standalone_meta(std::unique_ptr<MetaStore> store,
                                                       MetaObserver& observer);
 

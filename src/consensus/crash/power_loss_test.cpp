@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Power loss of a whole cluster, in process: its power goes at a random step of its disk, unsynced
-// data is dropped or torn. In what a restart finds no peer votes twice in a term (NodeCluster
-// watches all votes, over all lives), and no change that was answered as done is missing.
+// Simulates a power loss of the whole cluster at a random disk operation, which drops or tears
+// unsynced data. After the restart, no peer may vote twice in a term (NodeCluster tracks votes
+// across restarts), and no acknowledged change may be missing.
 #include <filesystem>
 
 #include <gtest/gtest.h>
@@ -31,13 +31,13 @@ class PowerLoss {
     }
 
     void run(Totals& totals) {
-        cluster_.found(PeerId(1));
+        cluster_.bootstrap(PeerId(1));
         for (std::uint64_t id = 2; id <= 3; ++id)
             ASSERT_TRUE(cluster_.admit_and_join(PeerId(id), PeerId(1)));
         ASSERT_TRUE(cluster_.run_until([this] { return cluster_.converged(); }));
-        for (int life = 0; life < 3 && !::testing::Test::HasFailure(); ++life) {
+        for (int cycle = 0; cycle < 3 && !::testing::Test::HasFailure(); ++cycle) {
             disk_->power_off_at(random_.below(random_.chance(0.3) ? 60 : 600));
-            live();
+            run_workload();
             cut_power();
             ++totals.cuts;
             recover();
@@ -51,7 +51,9 @@ class PowerLoss {
   private:
     std::pair<DurableMeta::Opener, std::string> disk_of(PeerId peer) {
         const auto path = directory_ / "disk/peer" + std::to_string(peer.value);
-        return {[this, path](storage::OpenMode mode) { return open_meta_database(path, *shared_, mode); },
+        return {[this, path](storage::OpenMode mode) {
+                    return open_meta_database(path, *shared_, mode);
+                },
                 path + ".mark"};
     }
 
@@ -61,8 +63,8 @@ class PowerLoss {
             storage::SharedResources::Options{.env = disk_->env()});
     }
 
-    /// Works until the power goes.
-    void live() {
+    /// Runs the workload until the power fails.
+    void run_workload() {
         for (int step = 0; step < 400 && !disk_->is_off(); ++step) {
             const auto up = cluster_.up();
             if (!up.empty()) {
@@ -106,8 +108,8 @@ class PowerLoss {
         const auto& keys = cluster_.published(PeerId(1))->state.cluster_keys();
         acknowledged_ = 0;
         for (const auto& [key, number] : keys_) {
-            const auto& answer = cluster_.answer(number);
-            if (!answer || !answer->ok()) continue;
+            const auto& result = cluster_.result_of(number);
+            if (!result || !result->ok()) continue;
             ++acknowledged_;
             EXPECT_TRUE(keys.contains(key)) << key << " was acknowledged and is lost";
         }
@@ -122,7 +124,7 @@ class PowerLoss {
     std::size_t acknowledged_ = 0;
 };
 
-TEST(ConsensusPowerLoss, NobodyVotesTwiceAndNothingCommittedIsForgotten) {
+TEST(ConsensusPowerLoss, NoDoubleVoteAndNoLostCommit) {
     const bool replay = std::getenv("QDRANTD_SEED") != nullptr;
     Random seeds(test_seed());
     Totals totals;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Consensus of several peers in one process, each with its store in a folder; messages go straight
-// from one inbox to the next. For tests and benches. Thread safety: as its peers; peers come and go
-// on one thread. Ownership: owns the peers.
+// Runs the consensus of several peers in one process, for tests and benchmarks. Each peer has its
+// store in a directory, and messages go directly into the recipient's inbox.
+// Thread safety: as for Consensus, but peers must be started and stopped from one thread.
+// Ownership: owns the peers.
 #pragma once
 
 #include <future>
@@ -25,50 +26,52 @@ class LocalNetwork {
         options_.raft.election_ticks = 10;
     }
     ~LocalNetwork() {
-        for (auto& [id, place] : endpoints_)
-            place->close();
+        for (auto& [id, endpoint] : endpoints_)
+            endpoint->close();
     }
 
     class Observer final : public MetaObserver {
       public:
-        void on_applied(std::shared_ptr<const MetaSnapshot> now, std::vector<meta::Delta>) override {
-            last_.set(std::move(now));
+        void on_applied(std::shared_ptr<const MetaSnapshot> snapshot,
+                        std::vector<meta::Delta>) override {
+            last_.set(std::move(snapshot));
         }
-        void on_replaced(std::shared_ptr<const MetaSnapshot> now) override {
-            last_.set(std::move(now));
+        void on_replaced(std::shared_ptr<const MetaSnapshot> snapshot) override {
+            last_.set(std::move(snapshot));
         }
         [[nodiscard]] bool notified() const { return last() != nullptr; }
-        /// What it was told of last; none at first.
+        /// Returns the state in the last notification, or null.
         [[nodiscard]] std::shared_ptr<const MetaSnapshot> last() const { return last_.get(); }
 
       private:
         MetaSnapshotCell last_{nullptr};
     };
 
-    Consensus& found(PeerId peer) { return restart(peer, Bootstrap{uri_of(peer)}); }
+    Consensus& bootstrap(PeerId peer) { return restart(peer, Bootstrap{uri_of(peer)}); }
     bool join(PeerId peer, PeerId by) {
-        std::promise<Result<JoinResult>> answer;
-        auto future = answer.get_future();
-        this->peer(by).admit({peer, uri_of(peer), false}, Deadline::after(std::chrono::seconds(30)),
-                             [&](Result<JoinResult> given) { answer.set_value(std::move(given)); });
-        auto given = future.get();
-        if (!given.ok()) return false;
-        restart(peer, Join{std::move(*given), uri_of(peer)});
+        std::promise<Result<JoinResult>> promise;
+        auto future = promise.get_future();
+        this->peer(by).admit(
+            {peer, uri_of(peer), false}, Deadline::after(std::chrono::seconds(30)),
+            [&](Result<JoinResult> result) { promise.set_value(std::move(result)); });
+        auto result = future.get();
+        if (!result.ok()) return false;
+        restart(peer, Join{std::move(*result), uri_of(peer)});
         return true;
     }
     Consensus& restart(PeerId peer, const Start& start) {
         auto opened = try_open(peer, start);
-        auto& place = endpoint_of(peer);
-        const std::unique_lock lock(place.mutex);
-        place.peer = std::move(opened).value();
-        place.peer->start();
-        return *place.peer;
+        auto& endpoint = endpoint_of(peer);
+        const std::unique_lock lock(endpoint.mutex);
+        endpoint.peer = std::move(opened).value();
+        endpoint.peer->start();
+        return *endpoint.peer;
     }
     Result<std::unique_ptr<Consensus>> try_open(PeerId peer, const Start& start) {
         QD_ASSIGN(auto store,
                   MetaStore::open(directory_ + "/" + std::to_string(peer.value), shared_, peer));
-        auto& place = endpoint_of(peer);
-        return Consensus::open(std::move(store), start, options_, place, place.observer);
+        auto& endpoint = endpoint_of(peer);
+        return Consensus::open(std::move(store), start, options_, endpoint, endpoint.observer);
     }
     void stop(PeerId peer) { endpoint_of(peer).close(); }
 
@@ -89,12 +92,12 @@ class LocalNetwork {
     struct Endpoint final : Transport {
         explicit Endpoint(LocalNetwork& owner) : network(owner) {}
         void close() {
-            std::unique_ptr<Consensus> gone;
+            std::unique_ptr<Consensus> stopped;
             {
                 const std::unique_lock lock(mutex);
-                gone = std::move(peer);
+                stopped = std::move(peer);
             }
-            if (gone) gone->stop();
+            if (stopped) stopped->stop();
         }
         void set_peers(const std::map<PeerId, std::string>&) override {}
         void send(raft::Message message) override {
@@ -127,9 +130,9 @@ class LocalNetwork {
     }
     Endpoint& endpoint_of(PeerId peer) {
         const std::lock_guard lock(endpoints_mutex_);
-        auto& place = endpoints_[peer];
-        if (!place) place = std::make_unique<Endpoint>(*this);
-        return *place;
+        auto& endpoint = endpoints_[peer];
+        if (!endpoint) endpoint = std::make_unique<Endpoint>(*this);
+        return *endpoint;
     }
 
     const std::string directory_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A store in memory that outlives those who open it, as a disk does; for tests.
-// Thread safety: as MemoryStore.
+// An in-memory store for tests that, like a disk, keeps its data across reopening.
+// Thread safety: see MemoryStore.
 #pragma once
 
 #include <qdrantd/storage/memory_store.hpp>
@@ -11,7 +11,8 @@ namespace qdrantd::consensus {
 
 class MemoryDisk final : public storage::KvStore {
   public:
-    explicit MemoryDisk(std::shared_ptr<storage::MemoryStore> memory) : memory_(std::move(memory)) {}
+    explicit MemoryDisk(std::shared_ptr<storage::MemoryStore> memory)
+        : memory_(std::move(memory)) {}
 
     static DurableMeta::Opener opener(const std::shared_ptr<storage::MemoryStore>& memory) {
         return [memory](storage::OpenMode) -> Result<std::unique_ptr<storage::KvStore>> {
@@ -35,18 +36,24 @@ class MemoryDisk final : public storage::KvStore {
     [[nodiscard]] std::uint64_t unflushed_bytes() const override {
         return memory_->unflushed_bytes();
     }
-    [[nodiscard]] std::unique_ptr<storage::Iterator> iterate(storage::ColumnFamily family, std::string lower,
-                                                           std::string upper) const override {
+    [[nodiscard]] std::unique_ptr<storage::Iterator> iterate(storage::ColumnFamily family,
+                                                             std::string lower,
+                                                             std::string upper) const override {
         return memory_->iterate(family, std::move(lower), std::move(upper));
     }
-    Status reclaim(storage::ColumnFamily, std::string_view, std::string_view) override { return {}; }
-    Status create_checkpoint(const std::string& path) override { return memory_->create_checkpoint(path); }
+    Status reclaim(storage::ColumnFamily, std::string_view, std::string_view) override {
+        return {};
+    }
+    Status create_checkpoint(const std::string& path) override {
+        return memory_->create_checkpoint(path);
+    }
     [[nodiscard]] std::uint64_t disk_bytes() const override { return memory_->disk_bytes(); }
     [[nodiscard]] std::size_t open_files() const override { return memory_->open_files(); }
     [[nodiscard]] std::uint64_t estimated_bytes(storage::ColumnFamily family) const override {
         return memory_->estimated_bytes(family);
     }
-    [[nodiscard]] storage::ColumnFamilyUsage family_usage(storage::ColumnFamily family) const override {
+    [[nodiscard]] storage::ColumnFamilyUsage family_usage(
+        storage::ColumnFamily family) const override {
         return memory_->family_usage(family);
     }
 

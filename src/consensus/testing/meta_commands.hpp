@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random changes of the metadata, and a folder of a test's own; for tests of this module.
+// Test helpers: random metadata changes and a temporary directory.
 // Thread safety: none.
 #pragma once
 
@@ -15,10 +15,10 @@
 namespace qdrantd::consensus {
 
 inline model::CollectionConfig make_test_config(std::uint32_t size) {
-    model::CollectionConfig made;
-    made.params.vectors.single = true;
-    made.params.vectors.by_name[""] = {.size = size, .distance = model::Distance::kDot};
-    return made;
+    model::CollectionConfig config;
+    config.params.vectors.single = true;
+    config.params.vectors.by_name[""] = {.size = size, .distance = model::Distance::kDot};
+    return config;
 }
 
 inline meta::Change random_change(Random& random) {
@@ -43,13 +43,13 @@ inline meta::Change random_change(Random& random) {
     }
 }
 
-/// Of the environment, or drawn; say it on failure: SCOPED_TRACE("QDRANTD_SEED=" + …).
+/// Returns QDRANTD_SEED or a random seed. Tests should print it through SCOPED_TRACE.
 inline std::uint64_t test_seed() {
     const char* given = std::getenv("QDRANTD_SEED");
     return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
 }
 
-/// Empty, and removed with it. In memory where the machine has such a place.
+/// An empty directory that the destructor removes. It is in /dev/shm if that exists.
 class TestFolder {
   public:
     explicit TestFolder(const std::string& name) {

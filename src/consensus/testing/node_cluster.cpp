@@ -3,22 +3,23 @@
 
 #include <qdrantd/base/assert.hpp>
 
-#include "consensus/testing/memory_disk.hpp"
 #include "consensus/start.hpp"
+#include "consensus/testing/memory_disk.hpp"
 
 namespace qdrantd::consensus {
 
 struct NodeCluster::Peer final : Transport, MetaObserver {
     PeerId id;
     NodeCluster* cluster = nullptr;
-    std::shared_ptr<storage::MemoryStore> memory = std::make_shared<storage::MemoryStore>(kFamilies);
+    std::shared_ptr<storage::MemoryStore> memory =
+        std::make_shared<storage::MemoryStore>(kFamilies);
     std::unique_ptr<DurableMeta> store;
     std::unique_ptr<MetaSnapshotCell> published;
     std::unique_ptr<Node> node;
     std::optional<Error> failure;
     std::map<PeerId, std::string> addresses;
     std::size_t replacements = 0;
-    raft::Index told = 0;
+    raft::Index notified_index = 0;
 
     // Transport
     void set_peers(const std::map<PeerId, std::string>& uris) override { addresses = uris; }
@@ -35,15 +36,15 @@ struct NodeCluster::Peer final : Transport, MetaObserver {
     std::map<std::string, SendFailure> send_failures() const override { return {}; }
 
     // MetaObserver
-    void on_applied(std::shared_ptr<const MetaSnapshot> now,
+    void on_applied(std::shared_ptr<const MetaSnapshot> snapshot,
                     std::vector<meta::Delta> /*deltas*/) override {
-        EXPECT_GT(now->index, told);
-        EXPECT_EQ(published->get(), now);
-        told = now->index;
+        EXPECT_GT(snapshot->index, notified_index);
+        EXPECT_EQ(published->get(), snapshot);
+        notified_index = snapshot->index;
     }
-    void on_replaced(std::shared_ptr<const MetaSnapshot> now) override {
-        EXPECT_GT(now->index, told);
-        told = now->index;
+    void on_replaced(std::shared_ptr<const MetaSnapshot> snapshot) override {
+        EXPECT_GT(snapshot->index, notified_index);
+        notified_index = snapshot->index;
         ++replacements;
     }
 };
@@ -63,13 +64,13 @@ NodeCluster::~NodeCluster() {
 std::string NodeCluster::uri_of(PeerId peer) { return "http://peer" + std::to_string(peer.value); }
 
 NodeCluster::Peer& NodeCluster::at(PeerId peer) {
-    auto& place = peers_[peer];
-    if (!place) {
-        place = std::make_unique<Peer>();
-        place->id = peer;
-        place->cluster = this;
+    auto& slot = peers_[peer];
+    if (!slot) {
+        slot = std::make_unique<Peer>();
+        slot->id = peer;
+        slot->cluster = this;
     }
-    return *place;
+    return *slot;
 }
 const NodeCluster::Peer& NodeCluster::at(PeerId peer) const { return *peers_.at(peer); }
 
@@ -94,9 +95,9 @@ bool NodeCluster::begin(Peer& peer, const Start& start) {
     };
     if (const auto prepared = prepare_start(*peer.store, start); !prepared.ok())
         return fail(prepared.error());
-    peer.told = peer.store->applied();
-    peer.published = std::make_unique<MetaSnapshotCell>(
-        std::make_shared<const MetaSnapshot>(MetaSnapshot{peer.store->applied(), peer.store->state()}));
+    peer.notified_index = peer.store->applied();
+    peer.published = std::make_unique<MetaSnapshotCell>(std::make_shared<const MetaSnapshot>(
+        MetaSnapshot{peer.store->applied(), peer.store->state()}));
     auto node = Node::create({*peer.store, peer, peer, *peer.published}, options, random_.next());
     if (!node.ok()) return fail(node.error());
     peer.node = std::move(*node);
@@ -105,19 +106,20 @@ bool NodeCluster::begin(Peer& peer, const Start& start) {
     return true;
 }
 
-void NodeCluster::found(PeerId peer) {
+void NodeCluster::bootstrap(PeerId peer) {
     ASSERT_TRUE(open_store(at(peer)));
     ASSERT_TRUE(begin(at(peer), Bootstrap{uri_of(peer)}));
 }
 
-bool NodeCluster::join(PeerId peer, const JoinResult& answer, const std::string& uri) {
-    return open_store(at(peer)) && begin(at(peer), Join{answer, uri.empty() ? uri_of(peer) : uri});
+bool NodeCluster::join(PeerId peer, const JoinResult& admission, const std::string& uri) {
+    return open_store(at(peer)) &&
+           begin(at(peer), Join{admission, uri.empty() ? uri_of(peer) : uri});
 }
 
 bool NodeCluster::admit_and_join(PeerId peer, PeerId by) {
     auto result = std::make_shared<std::optional<Result<JoinResult>>>();
     node(by).admit({peer, uri_of(peer), false}, in_ticks(100),
-                   [result](Result<JoinResult> answer) { *result = std::move(answer); });
+                   [result](Result<JoinResult> outcome) { *result = std::move(outcome); });
     if (!run_until([&] { return result->has_value(); }, 120) || !(*result)->ok()) {
         if (result->has_value()) at(peer).failure = (*result)->error();
         return false;
@@ -126,10 +128,10 @@ bool NodeCluster::admit_and_join(PeerId peer, PeerId by) {
 }
 
 void NodeCluster::crash(PeerId peer) {
-    auto& place = at(peer);
-    if (place.node) place.node->fail_all({ErrorCode::kUnavailable, "crashed"});
-    place.node.reset();
-    place.store.reset();
+    auto& crashed = at(peer);
+    if (crashed.node) crashed.node->fail_all({ErrorCode::kUnavailable, "crashed"});
+    crashed.node.reset();
+    crashed.store.reset();
 }
 
 bool NodeCluster::restart(PeerId peer, const Start& start) {
@@ -154,13 +156,13 @@ void NodeCluster::tick() {
 }
 
 void NodeCluster::deliver() {
-    // What comes of it is delivered, too, up to a bound: a tick is long for a network.
+    // Responses are delivered too, up to a bound, because a tick spans many round trips.
     for (int round = 0; round < 12 && !network_.empty(); ++round) {
         auto messages = std::exchange(network_, {});
         std::set<PeerId> touched;
         while (!messages.empty()) {
-            const auto place = random_.chance(reordering) ? random_.below(messages.size()) : 0;
-            const auto chosen = messages.begin() + static_cast<std::ptrdiff_t>(place);
+            const auto position = random_.chance(reordering) ? random_.below(messages.size()) : 0;
+            const auto chosen = messages.begin() + static_cast<std::ptrdiff_t>(position);
             auto message = std::move(*chosen);
             messages.erase(chosen);
             if (random_.chance(loss) || (cut && cut(message))) continue;
@@ -190,24 +192,24 @@ void NodeCluster::process_ready(Peer& peer) {
 
 void NodeCluster::watch(const raft::Message& message) {
     if (message.kind == raft::MessageKind::kVote) {
-        const auto [place, is_new] = votes_.try_emplace({message.from, message.term}, message.from);
-        EXPECT_EQ(place->second, message.from) << "peer votes twice in term " << message.term;
+        const auto [it, is_new] = votes_.try_emplace({message.from, message.term}, message.from);
+        EXPECT_EQ(it->second, message.from) << "peer votes twice in term " << message.term;
     }
     if (message.kind == raft::MessageKind::kVoteResponse && !message.reject) {
-        const auto [place, is_new] = votes_.try_emplace({message.from, message.term}, message.to);
-        EXPECT_EQ(place->second, message.to) << "peer votes twice in term " << message.term;
+        const auto [it, is_new] = votes_.try_emplace({message.from, message.term}, message.to);
+        EXPECT_EQ(it->second, message.to) << "peer votes twice in term " << message.term;
     }
 }
 
 void NodeCluster::check(Peer& peer) {
-    const auto now = peer.published->get();
-    EXPECT_EQ(now->index, peer.store->applied());
-    EXPECT_LE(now->index, peer.store->hard_state().commit);
-    if (now->index == 0) return;
-    const auto [place, is_new] = hashes_.try_emplace(now->index, now->state.hash());
+    const auto snapshot = peer.published->get();
+    EXPECT_EQ(snapshot->index, peer.store->applied());
+    EXPECT_LE(snapshot->index, peer.store->hard_state().commit);
+    if (snapshot->index == 0) return;
+    const auto [it, is_new] = hashes_.try_emplace(snapshot->index, snapshot->state.hash());
     if (!is_new) {
-        EXPECT_EQ(place->second, now->state.hash())
-            << "peer " << peer.id.value << " differs at index " << now->index;
+        EXPECT_EQ(it->second, snapshot->state.hash())
+            << "peer " << peer.id.value << " differs at index " << snapshot->index;
     }
 }
 
@@ -225,11 +227,11 @@ void NodeCluster::run(int ticks) {
 }
 
 std::size_t NodeCluster::propose(PeerId by, meta::Change change, int ticks) {
-    const auto number = answers_.size();
-    answers_.emplace_back();
-    node(by).propose(std::move(change), in_ticks(ticks), [this, number](Result<bool> answer) {
-        EXPECT_FALSE(answers_[number].has_value()) << "answered twice";
-        answers_[number] = std::move(answer);
+    const auto number = results_.size();
+    results_.emplace_back();
+    node(by).propose(std::move(change), in_ticks(ticks), [this, number](Result<bool> outcome) {
+        EXPECT_FALSE(results_[number].has_value()) << "replied twice";
+        results_[number] = std::move(outcome);
     });
     process_ready(at(by));
     return number;
@@ -237,53 +239,53 @@ std::size_t NodeCluster::propose(PeerId by, meta::Change change, int ticks) {
 
 Result<bool> NodeCluster::change(PeerId by, meta::Change change) {
     const auto number = propose(by, std::move(change));
-    if (!run_until([&] { return answers_[number].has_value(); }, 120))
-        return Error{ErrorCode::kInternal, "never answered"};
-    return *answers_[number];
+    if (!run_until([&] { return results_[number].has_value(); }, 120))
+        return Error{ErrorCode::kInternal, "no reply"};
+    return *results_[number];
 }
 
 Result<bool> NodeCluster::remove(PeerId by, PeerId peer, bool force) {
     auto result = std::make_shared<std::optional<Result<bool>>>();
     node(by).remove_peer(peer, force, in_ticks(100),
-                         [result](Result<bool> answer) { *result = std::move(answer); });
+                         [result](Result<bool> outcome) { *result = std::move(outcome); });
     if (!run_until([&] { return result->has_value(); }, 120))
-        return Error{ErrorCode::kInternal, "never answered"};
+        return Error{ErrorCode::kInternal, "no reply"};
     return **result;
 }
 
 Result<std::uint64_t> NodeCluster::barrier(PeerId by) {
     auto result = std::make_shared<std::optional<Result<std::uint64_t>>>();
     node(by).barrier(in_ticks(100),
-                     [result](Result<std::uint64_t> answer) { *result = std::move(answer); });
+                     [result](Result<std::uint64_t> outcome) { *result = std::move(outcome); });
     if (!run_until([&] { return result->has_value(); }, 120))
-        return Error{ErrorCode::kInternal, "never answered"};
+        return Error{ErrorCode::kInternal, "no reply"};
     return **result;
 }
 
 PeerId NodeCluster::leader() const {
-    PeerId found;
+    PeerId result;
     raft::Term newest = 0;
     for (const auto& [id, peer] : peers_) {
         if (!peer->node) continue;
         const auto status = peer->node->raft_status();
         if (status.role != raft::Role::kLeader || status.hard_state.term < newest) continue;
-        found = id;
+        result = id;
         newest = status.hard_state.term;
     }
-    return found;
+    return result;
 }
 
 bool NodeCluster::is_up(PeerId peer) const {
-    const auto place = peers_.find(peer);
-    return place != peers_.end() && place->second->node != nullptr;
+    const auto it = peers_.find(peer);
+    return it != peers_.end() && it->second->node != nullptr;
 }
 
 std::set<PeerId> NodeCluster::up() const {
-    std::set<PeerId> found;
+    std::set<PeerId> result;
     for (const auto& [id, peer] : peers_) {
-        if (peer->node) found.insert(id);
+        if (peer->node) result.insert(id);
     }
-    return found;
+    return result;
 }
 
 Node& NodeCluster::node(PeerId peer) { return *at(peer).node; }
@@ -295,18 +297,18 @@ std::shared_ptr<const MetaSnapshot> NodeCluster::published(PeerId peer) const {
 std::size_t NodeCluster::replacements(PeerId peer) const { return at(peer).replacements; }
 const std::optional<Error>& NodeCluster::failure(PeerId peer) const {
     static const std::optional<Error> none;
-    const auto place = peers_.find(peer);
-    return place == peers_.end() ? none : place->second->failure;
+    const auto it = peers_.find(peer);
+    return it == peers_.end() ? none : it->second->failure;
 }
 
 bool NodeCluster::converged() const {
-    const auto who = leader();
-    if (who == PeerId{}) return false;
-    const auto status = peers_.at(who)->node->raft_status();
+    const auto leader_id = leader();
+    if (leader_id == PeerId{}) return false;
+    const auto status = peers_.at(leader_id)->node->raft_status();
     for (const auto& [id, peer] : peers_) {
         if (!peer->node) continue;
         if (peer->published->get()->index != status.last_index) return false;
-        if (peer->node->raft_status().leader != who) return false;
+        if (peer->node->raft_status().leader != leader_id) return false;
     }
     return status.conf.learners.empty() && status.hard_state.commit == status.last_index;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Several Nodes over a network in memory, driven by hand from a seed; for tests. After every step
-// it checks what must always hold: one vote per peer and term, equal states at equal index, an
-// applied index that never falls in one life.
-// How to use: found() the first peer, join() others, tick() or run_until(). Thread safety: none.
+// Several Nodes on an in-memory network, driven deterministically from a seed, for tests. After
+// every step it checks the invariants: one vote per peer and term, equal states at equal indexes,
+// and an applied index that never decreases while a peer runs. Call bootstrap() for the first peer
+// and join() for the others, then tick() or run_until().
+// Thread safety: none.
 #pragma once
 
 #include <deque>
@@ -22,38 +23,38 @@ namespace qdrantd::consensus {
 
 class NodeCluster {
   public:
-    /// Gives the opener of a peer's store and the path of its mark.
+    /// Returns the opener of a peer's store and the path of its watermark.
     using Disks = std::function<std::pair<DurableMeta::Opener, std::string>(PeerId)>;
 
-    /// Without `disks` every peer has one in memory.
+    /// Without `disks`, every peer has an in-memory store.
     explicit NodeCluster(std::uint64_t seed, Disks disks = {});
     ~NodeCluster();
 
     struct Peer;
 
-    void found(PeerId peer);
-    /// Opens the store anew and joins; false when that failed.
-    bool join(PeerId peer, const JoinResult& answer, const std::string& uri = "");
-    /// Asks `by` until it has answered; then the peer joins. False when refused or too slow.
+    void bootstrap(PeerId peer);
+    /// Reopens the store and joins. Returns false on failure.
+    bool join(PeerId peer, const JoinResult& admission, const std::string& uri = "");
+    /// Has `by` admit the peer, which then joins. Returns false on rejection or timeout.
     bool admit_and_join(PeerId peer, PeerId by);
     void crash(PeerId peer);
-    /// From its disk. False when that failed.
+    /// Restarts the peer from its disk. Returns false on failure.
     bool restart(PeerId peer, const Start& start = Restart{});
-    /// Forgets the disk of a peer that is down.
+    /// Erases the disk of a peer that is down.
     void wipe(PeerId peer);
 
-    /// One tick of every peer that is up, and all messages that the network delivers meanwhile.
+    /// Ticks every running peer once and delivers the resulting messages.
     void tick();
-    /// True when `done` came true within `ticks`.
+    /// Returns whether `done` became true within `ticks`.
     bool run_until(const std::function<bool()>& done, int ticks = 600);
     void run(int ticks);
 
-    /// Answers are kept under the returned number.
+    /// Returns a number under which result_of() provides the result.
     std::size_t propose(PeerId by, meta::Change change, int ticks = 100);
-    [[nodiscard]] const std::optional<Result<bool>>& answer(std::size_t number) const {
-        return answers_[number];
+    [[nodiscard]] const std::optional<Result<bool>>& result_of(std::size_t number) const {
+        return results_[number];
     }
-    /// Proposes, runs, and gives the answer.
+    /// Proposes the change and runs until it has a result.
     Result<bool> change(PeerId by, meta::Change change);
     Result<bool> remove(PeerId by, PeerId peer, bool force = false);
     Result<std::uint64_t> barrier(PeerId by);
@@ -66,18 +67,18 @@ class NodeCluster {
     [[nodiscard]] std::set<PeerId> up() const;
     [[nodiscard]] std::shared_ptr<const MetaSnapshot> published(PeerId peer) const;
     [[nodiscard]] std::size_t replacements(PeerId peer) const;
-    /// What stopped the peer's lane.
+    /// Returns the error that stopped the peer, if any.
     [[nodiscard]] const std::optional<Error>& failure(PeerId peer) const;
-    /// All that are up have applied the same and agree on a leader.
+    /// Returns whether all running peers have applied the same entries and agree on a leader.
     [[nodiscard]] bool converged() const;
     static std::string uri_of(PeerId peer);
     Deadline in_ticks(int ticks) const { return Deadline::at(now_ + tick_ * ticks); }
 
-    /// Of messages: lost, delivered twice, delivered out of order.
+    /// The probabilities that a message is lost, duplicated or reordered.
     double loss = 0;
     double duplication = 0;
     double reordering = 0;
-    std::function<bool(const raft::Message&)> cut;  // true: never arrives
+    std::function<bool(const raft::Message&)> cut;  // Drops the messages for which it is true.
     ConsensusOptions options;
 
   private:
@@ -98,7 +99,7 @@ class NodeCluster {
     std::deque<raft::Message> network_;
     std::map<std::pair<PeerId, raft::Term>, PeerId> votes_;
     std::map<raft::Index, std::uint64_t> hashes_;
-    std::deque<std::optional<Result<bool>>> answers_;
+    std::deque<std::optional<Result<bool>>> results_;
 };
 
 }  // namespace qdrantd::consensus
