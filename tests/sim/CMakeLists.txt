@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# qd_mutants(<module>): a second copy of a pure library, with the switch for planted bugs; the product's copy has none.
+# qd_mutants(<module>): builds a pure library a second time with its mutants compiled in. The product has none.
 function(qd_mutants module)
   get_target_property(sources qd_${module} SOURCES)
   list(FILTER sources INCLUDE REGEX "\\.cpp$")
@@ -33,7 +33,7 @@ set_tests_properties(raft_sim_deterministic PROPERTIES LABELS sim TIMEOUT 300)
 add_test(NAME raft_sim_mutants COMMAND raft_sim --mutants --seeds 10000)
 set_tests_properties(raft_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
 
-# The same for replication.
+# The replication protocol.
 qd_mutants(replication)
 qd_simulation(replication_sim qd_replication_mutants
   SOURCES replication_checker.cpp replication_consensus.cpp replication_disk.cpp replication_load.cpp
@@ -41,24 +41,24 @@ qd_simulation(replication_sim qd_replication_mutants
 
 add_test(NAME replication_sim COMMAND replication_sim --seeds 500 --start 1 --threads 2)
 set_tests_properties(replication_sim PROPERTIES LABELS sim TIMEOUT 300)
-add_test(NAME replication_sim_resting COMMAND replication_sim --seeds 150 --start 1000000 --threads 2)
-set_tests_properties(replication_sim_resting PROPERTIES LABELS sim TIMEOUT 300)
+add_test(NAME replication_sim_quiescing COMMAND replication_sim --seeds 150 --start 1000000 --threads 2)
+set_tests_properties(replication_sim_quiescing PROPERTIES LABELS sim TIMEOUT 300)
 add_test(NAME replication_sim_deterministic COMMAND replication_sim --seeds 20 --start 1 --twice)
 set_tests_properties(replication_sim_deterministic PROPERTIES LABELS sim TIMEOUT 120)
 add_test(NAME replication_sim_mutants COMMAND replication_sim --mutants --seeds 10000)
 set_tests_properties(replication_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
 
-# Copies that take writes without a majority.
-qd_simulation(stand_in_sim qd_replication_mutants
+# Writes without quorum (degraded mode).
+qd_simulation(degraded_sim qd_replication_mutants
   SOURCES replication_consensus.cpp seed_sim.cpp degraded_checker.cpp degraded_disk.cpp degraded_load.cpp
           degraded_network.cpp degraded_rules.cpp degraded_sim.cpp degraded_world.cpp)
 
-add_test(NAME stand_in_sim COMMAND stand_in_sim --seeds 400 --start 1 --threads 2)
-set_tests_properties(stand_in_sim PROPERTIES LABELS sim TIMEOUT 300)
-add_test(NAME stand_in_sim_deterministic COMMAND stand_in_sim --seeds 20 --start 1 --twice)
-set_tests_properties(stand_in_sim_deterministic PROPERTIES LABELS sim TIMEOUT 120)
-add_test(NAME stand_in_sim_mutants COMMAND stand_in_sim --mutants --seeds 10000)
-set_tests_properties(stand_in_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
+add_test(NAME degraded_sim COMMAND degraded_sim --seeds 400 --start 1 --threads 2)
+set_tests_properties(degraded_sim PROPERTIES LABELS sim TIMEOUT 300)
+add_test(NAME degraded_sim_deterministic COMMAND degraded_sim --seeds 20 --start 1 --twice)
+set_tests_properties(degraded_sim_deterministic PROPERTIES LABELS sim TIMEOUT 120)
+add_test(NAME degraded_sim_mutants COMMAND degraded_sim --mutants --seeds 10000)
+set_tests_properties(degraded_sim_mutants PROPERTIES LABELS mutants TIMEOUT 7200)
 
 qd_simulation(replication_model qd_replication_mutants
   SOURCES replication_disk.cpp replication_model.cpp replication_model_main.cpp)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What clients were told, and whether a copy still holds it although two lines of the shard went
-// on. How to use: on_done() for each acknowledged write; check() a copy that must have them. Thread
-// safety: none. Errors: Violation, with the number of the invariant in
-// docs/replication-simulation.md.
+// Records the acknowledged writes and checks that a replica still holds them after a split brain.
+// Call on_done() for each acknowledged write, and check() on each replica that must have them.
+// Thread safety: none.
+// Errors: throws Violation, starting with the number of the invariant.
 #pragma once
 
 #include <set>
@@ -14,12 +14,13 @@ namespace qdrantd::replication::sim::degraded {
 class Checker {
   public:
     void on_issued(const ClientOperation& client_op);
-    /// `time`: with which it was logged where it was acknowledged.
+    /// `time` is the write's time in the log of the replica that acknowledged it.
     void on_done(const ClientOperation& client_op, WriteTime time);
     void on_primary_elected(Epoch epoch, PeerId peer, ProcessStart start);
     [[nodiscard]] std::size_t acknowledged() const { return done_.size(); }
     [[nodiscard]] bool knows(std::uint64_t operation) const;
-    /// The first `count` acknowledged writes are in the state, or a later one to the same point is.
+    /// Checks that `rows` has each of the first `count` acknowledged writes, or a later write to
+    /// the same point.
     void check(const Rows& rows, std::size_t count, const char* invariant) const;
 
   private:
@@ -28,8 +29,8 @@ class Checker {
         WriteTime time;
     };
     std::vector<Done> done_;
-    std::set<char> removed_;  // points that a client asked to remove
+    std::set<char> removed_;  // The points that a client has asked to delete.
     std::map<Epoch, std::pair<PeerId, ProcessStart>> primaries_;
 };
 
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

@@ -12,7 +12,7 @@
 
 namespace qdrantd::replication::sim::degraded {
 namespace {
-constexpr std::string_view kLetters = "scd";  // by ActionKind
+constexpr std::string_view kLetters = "scd";  // Indexed by ActionKind.
 }
 
 Mutation encode(const ClientOperation& client_op) {
@@ -49,7 +49,7 @@ bool Disk::point_exists(char point) const {
 
 void Disk::write(const Write& write) {
     if (write.truncate_after) {
-        if (*write.truncate_after < applied) throw Violation("0 an applied entry is cut");
+        if (*write.truncate_after < applied) throw Violation("0 an applied entry is truncated");
         while (!log.empty() && log.back().position.seq > *write.truncate_after) {
             ids.erase(log.back().id);
             log.pop_back();
@@ -68,19 +68,19 @@ void Disk::write(const Write& write) {
 }
 
 void Disk::apply_through(OpSeq seq) {
-    for (auto now = next(applied); now <= seq; now = next(now)) {
-        const auto& entry = at(now);
+    for (auto current = next(applied); current <= seq; current = next(current)) {
+        const auto& entry = at(current);
         if (!entry.mutation) continue;
         const auto client_op = decode(entry.mutation);
         for (const auto& action : client_op.actions) {
             if (action.kind == ActionKind::kChange && !point_exists(action.point)) continue;
             auto& row = rows[action.point];
-            // What was merged twice, or with a time that is not its own, shows here.
+            // This catches a write that was merged twice or with the wrong time.
             if (row.operation != 0 && entry.time <= row.time)
-                throw Violation(fmt::format("S2 point {}: operation {} of {} overrules {} of {}",
+                throw Violation(fmt::format("S2 point {}: operation {} of {} overwrites {} of {}",
                                             action.point, client_op.operation, entry.time.value,
                                             row.operation, row.time.value));
-            row = {client_op.operation, entry.time, now, action.kind == ActionKind::kRemove};
+            row = {client_op.operation, entry.time, current, action.kind == ActionKind::kRemove};
         }
     }
     applied = std::max(applied, seq);
@@ -95,35 +95,36 @@ void Disk::compact_before(OpSeq seq) {
     }
 }
 
-void Disk::install(const SnapshotPosition& mark, const Disk& source) {
+void Disk::install(const SnapshotPosition& position, const Disk& source) {
     auto own = hard;
     *this = source;
     log.clear();
-    first = next(mark.at.seq);
-    history = EpochHistory(mark.history);
-    std::erase_if(ids, [&](const auto& item) { return item.second > mark.at.seq; });
-    own.epoch = std::max(own.epoch, mark.at.epoch);
+    first = next(position.at.seq);
+    history = EpochHistory(position.history);
+    std::erase_if(ids, [&](const auto& item) { return item.second > position.at.seq; });
+    own.epoch = std::max(own.epoch, position.at.epoch);
     hard = own;
-    latest = mark.latest;
+    latest = position.latest;
 }
 
 std::vector<MergedEntry> Disk::decide(const std::vector<Entry>& divergence) const {
     std::vector<MergedEntry> merged;
     auto after = rows;
     for (const auto& entry : divergence) {
-        const bool here =
+        const bool is_local =
             log_contains(history.starts(), entry.position) && !mutant(Mutant::kCommonKnownByTime);
-        if (!entry.mutation || here) continue;
+        if (!entry.mutation || is_local) continue;
         auto client_op = decode(entry.mutation);
         std::erase_if(client_op.actions, [&](const Action& action) {
             const auto row = after.find(action.point);
-            const bool there = row != after.end();
-            const bool old = there && row->second.seq <= forgotten;
-            const bool alive = there && !row->second.removed;
+            const bool has_row = row != after.end();
+            const bool expired = has_row && row->second.seq <= forgotten;
+            const bool alive = has_row && !row->second.removed;
             std::optional<WriteTime> last;
-            if (there && !old) last = row->second.time;
-            if (alive && old) last = WriteTime(0);
-            if (!last_write_wins(entry.time, last) || (action.kind == ActionKind::kChange && !alive))
+            if (has_row && !expired) last = row->second.time;
+            if (alive && expired) last = WriteTime(0);
+            if (!last_write_wins(entry.time, last) ||
+                (action.kind == ActionKind::kChange && !alive))
                 return true;
             after[action.point] = {client_op.operation, entry.time, next(applied),
                                    action.kind == ActionKind::kRemove};
@@ -136,4 +137,4 @@ std::vector<MergedEntry> Disk::decide(const std::vector<Entry>& divergence) cons
     return merged;
 }
 
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer keeps of a shard whose copies may stand in: log, hard state, and for every point its
-// last write and the time of that. How to use: write() and apply_through() as ready.hpp says;
-// decide() is the primary's part of a merge. Thread safety: none; a value, copied as a whole state.
-// Errors: Violation, where a write is overruled by one that it knew. Source: docs/replication.md,
-// standing in.
+// The durable state of a replica in the degraded mode simulation: the log, the hard state, and the
+// last write to every point with its time. Call write() and apply_through() as ready.hpp
+// prescribes. decide() is the primary's part of a merge.
+// Thread safety: none. A Disk is a value, and copying it takes a snapshot.
+// Errors: throws Violation if an older write overwrites a newer one.
 #pragma once
 
 #include <map>
@@ -18,14 +18,14 @@ namespace qdrantd::replication::sim::degraded {
 
 enum class ActionKind : std::uint8_t {
     kPut,
-    kChange,  // of a point that is there
+    kChange,  // Applies only to an existing point.
     kRemove,
 };
 struct Action {
     ActionKind kind = ActionKind::kPut;
     char point = 'a';
 };
-/// What a client asks for, and what is left of it in a log. As an effect: "17 sa cb dc".
+/// A client's request, or the part of it that reaches a log. Encoded as "17 sa cb dc".
 struct ClientOperation {
     std::uint64_t operation = 0;
     std::vector<Action> actions;
@@ -51,8 +51,8 @@ struct Disk {
     std::map<OperationId, OpSeq> ids;
     OpSeq applied;
     WriteTime latest;
-    Rows rows;        // nothing is ever taken out, for the checks
-    OpSeq forgotten;  // the times of these operations are forgotten, and their removals
+    Rows rows;        // Deleted points keep their rows, for the checks.
+    OpSeq forgotten;  // The times and tombstones of operations up to this one have expired.
 
     [[nodiscard]] LogPosition last() const;
     [[nodiscard]] const Entry& at(OpSeq seq) const;
@@ -61,10 +61,10 @@ struct Disk {
     void write(const Write& write);
     void apply_through(OpSeq seq);
     void compact_before(OpSeq seq);
-    /// `source`: the disk of the copy that gave the state, as it was then.
-    void install(const SnapshotPosition& mark, const Disk& source);
-    /// What is to be logged of another copy's branch, by what is applied here.
+    /// `source` is the disk of the snapshot's source at the time of the snapshot.
+    void install(const SnapshotPosition& position, const Disk& source);
+    /// Returns the entries of a divergent log that must be appended, given the applied state.
     [[nodiscard]] std::vector<MergedEntry> decide(const std::vector<Entry>& divergence) const;
 };
 
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What one seed draws for copies that may stand in: peers, limits, and which faults happen how
-// often. Half of the seeds are "ordinary": all peers but one are killed again and again, and no
-// link fails for long, so that the survivor's writes must never be missed. Units: turns of 50 ms;
-// rates are per turn. Thread safety: value.
+// The random parameters of one degraded mode seed: peers, limits and fault rates. In "ordinary"
+// seeds, all peers but one are killed repeatedly and no link fails for long, so no read may miss
+// the survivor's writes.
+// Units: turns of 50 ms; rates are per turn.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +15,15 @@ namespace qdrantd::replication::sim::degraded {
 inline constexpr std::uint64_t kTurnMs = 50;
 
 struct Plan {
-    std::uint64_t turns = 0;  // of the phase with faults
+    std::uint64_t turns = 0;  // The length of the fault phase.
     std::uint64_t peers = 3;
     std::uint64_t replicas = 3;
     bool ordinary = false;
     bool reads_miss_nothing = false;
     Config limits;
-    std::uint64_t no_lease_turns = 200;  // without a lease, until a copy may stand in
-    std::uint64_t refused_turns = 60;  // the same, where ports refuse connections
-    std::size_t merge_entries = 3;     // of one call
+    std::uint64_t no_lease_turns = 200;  // Without a lease, before degraded mode may start.
+    std::uint64_t refused_turns = 60;    // The same, if the other peers refuse connections.
+    std::size_t merge_entries = 3;       // Per merge request.
     double loss = 0;
     double duplication = 0;
     std::uint64_t delay = 1;
@@ -34,19 +34,19 @@ struct Plan {
     double crash = 0;
     std::uint64_t crash_turns = 200;
     double leader_change = 0;
-    double consensus_lag = 0;  // of the peers and turns: applies nothing
-    double slow_disk = 0;      // of the writes
-    double slow_apply = 0;     // of the applications
+    double consensus_lag = 0;  // Per peer and turn: the peer applies nothing.
+    double slow_disk = 0;      // Per write.
+    double slow_apply = 0;     // Per apply.
     double cut_log = 0.05;
-    double any_time = 0;  // a copy stands in whatever its peer sees
+    double any_time = 0;  // A replica enters degraded mode unconditionally.
     double operation = 0.2;
-    double remove = 0.2;  // of the actions
-    double change = 0.2;  // of the operations
+    double remove = 0.2;  // Per action.
+    double change = 0.2;  // Per operation.
     double read = 0.3;
     std::uint64_t points = 40;
     double clock_skew_s = 0;
 
-    /// Nothing happens by itself.
+    /// Returns a plan without random faults or writes.
     static Plan calm(std::uint64_t peers) {
         Plan plan;
         plan.peers = plan.replicas = peers;
@@ -56,8 +56,8 @@ struct Plan {
 
     static Plan draw(Random& random, std::uint64_t turns) {
         Plan plan;
-        const auto maybe = [&](double most) {
-            return random.chance(0.5) ? random.unit() * most : 0.0;
+        const auto maybe = [&](double rate_max) {
+            return random.chance(0.5) ? random.unit() * rate_max : 0.0;
         };
         plan.turns = turns;
         plan.peers = 2 + random.below(3);
@@ -99,4 +99,4 @@ struct Plan {
     }
 };
 
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

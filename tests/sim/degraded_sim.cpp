@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs the simulation of copies that take writes without a majority over many seeds.
-//   stand_in_sim --seeds 2000 --start 1 [--turns 1200] [--threads 2] [--mutant NAME] [--trace]
-//   [--twice]
-//   stand_in_sim --mutants [--seeds 10000]         every planted bug: how many seeds until it is
-//   found
+// Runs the simulation of writes without quorum over many seeds.
+//   degraded_sim --seeds 2000 --start 1 [--turns 1200] [--threads 2]
+//                [--mutant NAME] [--trace] [--twice]
+//   degraded_sim --mutants [--seeds 10000]   prints how many seeds it takes to detect each mutant
+#include "tests/sim/degraded_world.hpp"
 #include "tests/sim/replication_mutant_names.hpp"
 #include "tests/sim/seed_sim.hpp"
-#include "tests/sim/degraded_world.hpp"
 
 int main(int argc, char** argv) {
     using namespace qdrantd;
     using replication::Mutant;
     sim::SeedSim sim;
-    sim.program = "stand_in_sim";
+    sim.program = "degraded_sim";
     sim.turn = "turn";
     sim.turns = 1200;
     sim.mutant_names = replication::sim::kMutantNames;
     sim.must_detect = [](std::size_t i) {
         const auto which = static_cast<Mutant>(i);
-        // A merge decides as other operations do that depend on the state.
+        // A merge is a state-dependent operation, so that mutant affects it too.
         return which == Mutant::kDependentTooEarly ||
-               (replication::sim::is_degraded_mode_mutant(which) && !replication::sim::is_redundant_guard(which));
+               (replication::sim::is_degraded_mode_mutant(which) &&
+                !replication::sim::is_redundant_guard(which));
     };
     sim.run = [](const sim::SeedRun& run) {
         replication::active_mutant = static_cast<Mutant>(run.mutant);

@@ -30,32 +30,32 @@ void World::begin() {
     std::vector<PeerId> ids;
     peers_.resize(plan_.peers);
     for (std::uint64_t i = 1; i <= plan_.peers; ++i) {
-        auto& one = peer(PeerId(i));
-        one.id = PeerId(i);
-        one.wall_us = (random_.unit() * 2 - 1) * plan_.clock_skew_s * 1e6;
-        ids.push_back(one.id);
+        auto& node = peer(PeerId(i));
+        node.id = PeerId(i);
+        node.wall_us = (random_.unit() * 2 - 1) * plan_.clock_skew_s * 1e6;
+        ids.push_back(node.id);
         if (i > plan_.replicas) continue;
-        ReplicaRecord copy;
-        copy.peer = one.id;
-        copy.in_sync = true;
-        copy.state = ReplicaState::kActive;
-        set.replicas.push_back(copy);
+        ReplicaRecord replica;
+        replica.peer = node.id;
+        replica.in_sync = true;
+        replica.state = ReplicaState::kActive;
+        set.replicas.push_back(replica);
     }
-    Consensus::Environment around;
-    around.running = [this](PeerId id) { return running(id); };
-    around.linked = [this](PeerId from, PeerId to) { return linked(from, to); };
-    around.clock = [this](PeerId) { return clock(); };
-    around.applied = [this](PeerId id) { return peer(id).index; };
-    around.committed = [this](const SetChange& change, bool done) {
+    Consensus::Environment environment;
+    environment.running = [this](PeerId id) { return running(id); };
+    environment.linked = [this](PeerId from, PeerId to) { return linked(from, to); };
+    environment.clock = [this](PeerId) { return clock(); };
+    environment.applied = [this](PeerId id) { return peer(id).index; };
+    environment.committed = [this](const SetChange& change, bool done) {
         trace_line(fmt::format("consensus {} {}", describe(change), done ? "done" : "void"));
     };
-    around.was_partitioned = [this](PeerId id) {
-        const auto& one = peer(id);
-        return !one.leased_at || now_ - *one.leased_at >= 60;
+    environment.was_partitioned = [this](PeerId id) {
+        const auto& node = peer(id);
+        return !node.leased_at || now_ - *node.leased_at >= 60;
     };
-    consensus_.emplace(ids, set, random_, around);
-    for (auto& one : peers_)
-        start(one);
+    consensus_.emplace(ids, set, random_, environment);
+    for (auto& node : peers_)
+        start(node);
 }
 
 void World::trace_line(const std::string& line) const {
@@ -66,149 +66,149 @@ TimePoint World::clock() const {
     return TimePoint(std::chrono::milliseconds(static_cast<std::int64_t>(10'000 + now_ * kTurnMs)));
 }
 
-bool World::reaches(PeerId one, PeerId other) const {
-    return one == other || (running(other) && linked(one, other) && linked(other, one));
+bool World::reaches(PeerId from, PeerId to) const {
+    return from == to || (running(to) && linked(from, to) && linked(to, from));
 }
 
-void World::start(Peer& one) {
+void World::start(Peer& node) {
     auto config = plan_.limits;
-    config.self = one.id;
-    one.start = config.start = ProcessStart(next_start_++);
+    config.self = node.id;
+    node.start = config.start = ProcessStart(next_start_++);
     StartState state;
-    state.hard_state = one.disk.hard;
-    state.log_first = one.disk.first;
-    state.log_last = one.disk.last();
-    state.history = one.disk.history.starts();
-    state.applied = one.disk.applied;
-    state.latest = one.disk.latest;
-    state.set = consensus_->state(one.index);
-    one.lease = LeaseHolder();
-    one.leased_at.reset();
-    one.ahead_us.reset();
-    one.leader_contact_at = now_;
-    one.asked = 0;
-    one.forget_next = OpSeq(0);
-    one.replica.emplace(config, state);
-    one.replica->set_cluster_time(time_of(one));
-    trace_line(fmt::format("start {}", describe(*one.replica)));
+    state.hard_state = node.disk.hard;
+    state.log_first = node.disk.first;
+    state.log_last = node.disk.last();
+    state.history = node.disk.history.starts();
+    state.applied = node.disk.applied;
+    state.latest = node.disk.latest;
+    state.set = consensus_->state(node.index);
+    node.lease = LeaseHolder();
+    node.leased_at.reset();
+    node.ahead_us.reset();
+    node.leader_contact_at = now_;
+    node.last_lease_request = 0;
+    node.forget_next = OpSeq(0);
+    node.replica.emplace(config, state);
+    node.replica->set_cluster_time(cluster_time_of(node));
+    trace_line(fmt::format("start {}", describe(*node.replica)));
 }
 
-/// A write that was out may have become durable or not.
-void World::crash(Peer& one, std::uint64_t turns) {
-    if (!one.replica) return;
-    if (one.write && random_.chance(0.5)) one.disk.write(*one.write);
+/// An outstanding write may or may not have become durable.
+void World::crash(Peer& node, std::uint64_t turns) {
+    if (!node.replica) return;
+    if (node.write && random_.chance(0.5)) node.disk.write(*node.write);
     for (auto& transfer : transfers_) {
-        // The swap to the new state is atomic, before or after the crash.
-        if (transfer.target != one.id || transfer.end_at == 0) continue;
+        // The snapshot is installed atomically, either before the crash or not at all.
+        if (transfer.target != node.id || transfer.end_at == 0) continue;
         if (random_.chance(0.5)) {
-            one.disk.install(transfer.mark, transfer.state);
-            one.was_degraded_primary = false;
+            node.disk.install(transfer.position, transfer.state);
+            node.was_degraded_primary = false;
         }
         transfer.end_at = 0;
     }
-    one.replica.reset();
-    one.write.reset();
-    one.apply.reset();
-    one.resolve.reset();
-    one.merging.reset();
-    one.tickets.clear();
-    one.reads.clear();
-    one.up_at = now_ + turns;
-    trace_line(fmt::format("crash {} until {}", one.id.value, one.up_at));
+    node.replica.reset();
+    node.write.reset();
+    node.apply.reset();
+    node.resolve.reset();
+    node.merging.reset();
+    node.tickets.clear();
+    node.reads.clear();
+    node.up_at = now_ + turns;
+    trace_line(fmt::format("crash {} until {}", node.id.value, node.up_at));
 }
 
-void World::apply_consensus(Peer& one) {
-    if (one.index >= consensus_->commit()) return;
+void World::apply_consensus(Peer& node) {
+    if (node.index >= consensus_->commit()) return;
     const auto leader = consensus_->leader();
-    if (leader == kNoPeer || (leader != one.id && (!running(leader) || !linked(leader, one.id))))
+    if (leader == kNoPeer || (leader != node.id && (!running(leader) || !linked(leader, node.id))))
         return;
     if (faults_ && random_.chance(plan_.consensus_lag)) return;
-    ++one.index;
-    one.replica->on_replica_set_changed(consensus_->state(one.index));
-    for (auto& message :
-         release_messages(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
-        send(one.id, message.to, message);
-    pump(one);
+    ++node.index;
+    node.replica->on_replica_set_changed(consensus_->state(node.index));
+    for (auto& message : release_messages(consensus_->state(node.index - 1),
+                                          consensus_->state(node.index), node.id))
+        send(node.id, message.to, message);
+    pump(node);
 }
 
-void World::finish_write(Peer& one) {
-    one.disk.write(*std::exchange(one.write, std::nullopt));
-    one.replica->written();
+void World::finish_write(Peer& node) {
+    node.disk.write(*std::exchange(node.write, std::nullopt));
+    node.replica->written();
 }
 
-void World::process_ready(Peer& one, Ready& ready) {
+void World::process_ready(Peer& node, Ready& ready) {
     steps_ += 1;
     if (ready.write) {
-        if (one.write) throw Violation("0 two writes are out");
-        trace_line(fmt::format("{} {}", one.id.value, describe(*ready.write)));
-        one.write = std::move(ready.write);
+        if (node.write) throw Violation("0 two writes are outstanding");
+        trace_line(fmt::format("{} {}", node.id.value, describe(*ready.write)));
+        node.write = std::move(ready.write);
         const bool slow = faults_ && random_.chance(plan_.slow_disk);
-        one.write_at = now_ + (slow ? 1 + random_.below(20) : random_.below(2));
+        node.write_at = now_ + (slow ? 1 + random_.below(20) : random_.below(2));
     }
     if (ready.apply) {
-        one.apply = std::move(ready.apply);
+        node.apply = std::move(ready.apply);
         const bool slow = faults_ && random_.chance(plan_.slow_apply);
-        one.apply_at = now_ + random_.below(slow ? 40 : 2);
+        node.apply_at = now_ + random_.below(slow ? 40 : 2);
     }
-    if (ready.resolve) one.resolve = ready.resolve;
+    if (ready.resolve) node.resolve = ready.resolve;
     for (auto& message : ready.messages) {
         if (message.fill_through.value != 0) {
             auto seq = next(message.previous.seq);
-            if (!one.disk.has(seq)) continue;
-            for (; seq <= message.fill_through && one.disk.has(seq); seq = next(seq))
-                message.entries.push_back(one.disk.at(seq));
+            if (!node.disk.has(seq)) continue;
+            for (; seq <= message.fill_through && node.disk.has(seq); seq = next(seq))
+                message.entries.push_back(node.disk.at(seq));
             message.fill_through = OpSeq(0);
         }
-        send(one.id, message.to, message);
+        send(node.id, message.to, message);
     }
     for (const auto& change : ready.proposals)
-        send(one.id, kNoPeer, change);
-    for (const auto& need : ready.transfers)
-        make_transfer(one.id, need);
-    answer(one, ready);
+        send(node.id, kNoPeer, change);
+    for (const auto& resync : ready.transfers)
+        make_transfer(node.id, resync);
+    handle_responses(node, ready);
 }
 
-void World::answer(Peer& one, const Ready& ready) {
-    for (const auto& answer : ready.responses) {
-        const auto at = one.tickets.find(answer.ticket);
-        if (at == one.tickets.end()) throw Violation("0 a ticket is answered twice");
-        const auto ticket = at->second;
-        one.tickets.erase(at);
-        const bool done = answer.kind == WriteStatus::kDone;
+void World::handle_responses(Peer& node, const Ready& ready) {
+    for (const auto& response : ready.responses) {
+        const auto it = node.tickets.find(response.ticket);
+        if (it == node.tickets.end()) throw Violation("0 a ticket gets two responses");
+        const auto ticket = it->second;
+        node.tickets.erase(it);
+        const bool done = response.kind == WriteStatus::kDone;
         if (ticket.merge) {
-            send(one.id, ticket.from, MergeReply{ticket.merge->caller, ticket.id, done});
+            send(node.id, ticket.from, MergeReply{ticket.merge->caller, ticket.id, done});
             continue;
         }
         const auto write = writes_.find(ticket.id);
-        if (done && write != writes_.end() && one.disk.has(answer.seq)) {
-            trace_line(fmt::format("{} acknowledges {} at {}", one.id.value, write->second.client_op.operation,
-                            answer.seq.value));
-            // What a change found there, or a merge left of it.
-            const auto& entry = one.disk.at(answer.seq);
+        if (done && write != writes_.end() && node.disk.has(response.seq)) {
+            trace_line(fmt::format("{} acknowledges {} at {}", node.id.value,
+                                   write->second.client_op.operation, response.seq.value));
+            // The entry holds what remained of the operation after it was resolved or merged.
+            const auto& entry = node.disk.at(response.seq);
             if (entry.mutation) checker_.on_done(decode(entry.mutation), entry.time);
             if (!faults_) ++done_after_heal_;
         }
-        send(one.id, ticket.from, WriteReply{ticket.id, answer.kind});
+        send(node.id, ticket.from, WriteReply{ticket.id, response.kind});
     }
     for (const auto& read : ready.reads) {
-        const auto at = one.reads.find(read.ticket);
-        if (at == one.reads.end()) continue;
-        if (read.settled) checker_.check(one.disk.rows, at->second.acknowledged, "S7");
-        one.reads.erase(at);
+        const auto it = node.reads.find(read.ticket);
+        if (it == node.reads.end()) continue;
+        if (read.settled) checker_.check(node.disk.rows, it->second.acknowledged, "S7");
+        node.reads.erase(it);
     }
 }
 
-/// Evaluated by the state that is applied.
-void World::resolve(Peer& one) {
-    const auto number = *std::exchange(one.resolve, std::nullopt);
-    const auto ticket = one.tickets.find(number);
-    // It may have been answered meanwhile, with the end of the reign.
-    if (ticket == one.tickets.end()) return;
+/// Evaluates a state-dependent operation against the applied state.
+void World::resolve(Peer& node) {
+    const auto number = *std::exchange(node.resolve, std::nullopt);
+    const auto ticket = node.tickets.find(number);
+    // The operation may have failed meanwhile, when the primary stepped down.
+    if (ticket == node.tickets.end()) return;
     if (ticket->second.merge) {
-        auto merged = one.disk.decide(ticket->second.merge->entries);
-        trace_line(fmt::format("{} merges {} of {}", one.id.value, merged.size(),
-                        ticket->second.merge->entries.size()));
-        one.replica->merged(number, std::move(merged));
+        auto merged = node.disk.decide(ticket->second.merge->entries);
+        trace_line(fmt::format("{} merges {} of {}", node.id.value, merged.size(),
+                               ticket->second.merge->entries.size()));
+        node.replica->merged(number, std::move(merged));
         return;
     }
     const auto write = writes_.find(ticket->second.id);
@@ -216,86 +216,87 @@ void World::resolve(Peer& one) {
     if (write != writes_.end()) {
         auto client_op = write->second.client_op;
         std::erase_if(client_op.actions,
-                      [&](const Action& action) { return !one.disk.point_exists(action.point); });
+                      [&](const Action& action) { return !node.disk.point_exists(action.point); });
         if (!client_op.actions.empty()) mutation = encode(client_op);
     }
-    one.replica->resolved(number, mutation);
+    node.replica->resolved(number, mutation);
 }
 
-void World::pump(Peer& one) {
-    for (int i = 0; one.replica && one.replica->has_ready() && i < 50; ++i) {
-        auto ready = one.replica->ready();
-        process_ready(one, ready);
-        const auto& core = one.replica->core();
-        if (core.primary_term() && core.primary_term()->epoch != one.last_primary_epoch) {
-            one.last_primary_epoch = core.primary_term()->epoch;
-            checker_.on_primary_elected(one.last_primary_epoch, one.id, one.start);
+void World::pump(Peer& node) {
+    for (int i = 0; node.replica && node.replica->has_ready() && i < 50; ++i) {
+        auto ready = node.replica->ready();
+        process_ready(node, ready);
+        const auto& core = node.replica->core();
+        if (core.primary_term() && core.primary_term()->epoch != node.last_primary_epoch) {
+            node.last_primary_epoch = core.primary_term()->epoch;
+            checker_.on_primary_elected(node.last_primary_epoch, node.id, node.start);
         }
         if (core.applied() > core.committed() || core.committed() > core.log().durable())
-            throw Violation("0 applied <= confirmed <= logged does not hold");
+            throw Violation("0 applied <= committed <= durable does not hold");
     }
 }
 
-void World::step_peer(Peer& one) {
-    if (!one.replica) {
-        if (one.up_at > now_) return;
-        start(one);
+void World::step_peer(Peer& node) {
+    if (!node.replica) {
+        if (node.up_at > now_) return;
+        start(node);
     }
-    one.replica->set_cluster_time(time_of(one));
-    if (one.write && one.write_at <= now_) finish_write(one);
-    pump(one);
-    if (one.apply && one.apply_at <= now_) {
-        const auto through = std::exchange(one.apply, std::nullopt)->last;
-        one.disk.apply_through(through);
-        one.replica->applied(through);
+    node.replica->set_cluster_time(cluster_time_of(node));
+    if (node.write && node.write_at <= now_) finish_write(node);
+    pump(node);
+    if (node.apply && node.apply_at <= now_) {
+        const auto through = std::exchange(node.apply, std::nullopt)->last;
+        node.disk.apply_through(through);
+        node.replica->applied(through);
     }
-    pump(one);
-    if (one.resolve && random_.chance(0.7)) resolve(one);
-    apply_consensus(one);
-    one.replica->set_quorum_available(consensus_->majority());
-    if (now_ % 2 == 0) one.replica->tick();
+    pump(node);
+    if (node.resolve && random_.chance(0.7)) resolve(node);
+    apply_consensus(node);
+    node.replica->set_quorum_available(consensus_->majority());
+    if (now_ % 2 == 0) node.replica->tick();
     const auto leader = consensus_->leader();
-    if (now_ % 5 == one.id.value && leader != kNoPeer && running(leader) &&
-        linked(leader, one.id)) {
-        send(one.id, kNoPeer, Report{one.replica->report()});
-        const auto request = one.lease.make_request(one.id, clock(), one.index);
-        one.asked = request.number;
-        send(one.id, kNoPeer, TimedLeaseRequest{request, time_of(one)});
-        if (!mutant(Mutant::kDegradedRightAfterReport)) one.leader_contact_at = now_;
+    if (now_ % 5 == node.id.value && leader != kNoPeer && running(leader) &&
+        linked(leader, node.id)) {
+        send(node.id, kNoPeer, Report{node.replica->report()});
+        const auto request = node.lease.make_request(node.id, clock(), node.index);
+        node.last_lease_request = request.number;
+        send(node.id, kNoPeer, TimedLeaseRequest{request, cluster_time_of(node)});
+        if (!mutant(Mutant::kDegradedRightAfterReport)) node.leader_contact_at = now_;
     }
-    if (one.lease.valid(clock(), one.index)) one.leader_contact_at = *(one.leased_at = now_);
-    pump(one);
-    merge(one);
-    if (!one.write && random_.chance(plan_.cut_log)) {
-        one.disk.compact_before(one.replica->retain_log_from());
-        one.replica->on_log_compacted(one.disk.first);
+    if (node.lease.valid(clock(), node.index)) node.leader_contact_at = *(node.leased_at = now_);
+    pump(node);
+    merge(node);
+    if (!node.write && random_.chance(plan_.cut_log)) {
+        node.disk.compact_before(node.replica->retain_log_from());
+        node.replica->on_log_compacted(node.disk.first);
     }
-    if (mutant(Mutant::kForgottenByOldSet) && all_in_set(one))
-        one.disk.forgotten = one.disk.applied;
-    if (random_.chance(plan_.read / static_cast<double>(plan_.peers))) read(one);
-    pump(one);
+    if (mutant(Mutant::kForgottenByOldSet) && all_in_set(node))
+        node.disk.forgotten = node.disk.applied;
+    if (random_.chance(plan_.read / static_cast<double>(plan_.peers))) read(node);
+    pump(node);
 }
 
 void World::turn() {
     ++now_;
     if (faults_) inject_faults();
     deliver_due();
-    for (auto& one : peers_)
-        step_peer(one);
+    for (auto& node : peers_)
+        step_peer(node);
     consensus_->turn(now_, [this](PeerId to, LeaseGrant grant) {
         const auto leader = consensus_->leader();
-        if (leader != kNoPeer) send(leader, to, TimedLeaseGrant{grant, time_of(peer(leader))});
+        if (leader != kNoPeer)
+            send(leader, to, TimedLeaseGrant{grant, cluster_time_of(peer(leader))});
     });
     controller();
     step_transfers();
     clients();
-    // Later writes would hide what is lost.
+    // Check now, because later writes would hide lost ones.
     if (now_ % 10 == 0 && convergence_problem().empty()) check_all();
 }
 
 void World::check_all() {
-    for (const auto& copy : consensus_->newest().replicas)
-        checker_.check(peer(copy.peer).disk.rows, checker_.acknowledged(), "S1");
+    for (const auto& replica : consensus_->newest().replicas)
+        checker_.check(peer(replica.peer).disk.rows, checker_.acknowledged(), "S1");
 }
 
 void World::run() {
@@ -314,4 +315,4 @@ void World::settle() {
     check_all();
 }
 
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// One shard's copies in one thread, which lose their majority again and again: disks, network,
-// clocks, consensus, adoptions, merges, transfers and clients, all from one seed. Use: World
-// world(seed, turns, trace); world.run(); it returns when all is well and throws Violation
-// otherwise. First a phase with faults, then all copies must become equal members without a mark
-// that hold every acknowledged write. Thread safety: none. Same seed and turns, same run:
-// fingerprint() must agree.
+// Simulates, on one thread and from one seed, the replicas of a shard that repeatedly lose quorum:
+// disks, network, clocks, consensus, adoptions, merges, transfers and clients. run() throws
+// Violation if an invariant fails. After a fault phase, all replicas must become identical and in
+// sync, without divergence markers and with every acknowledged write.
+// Thread safety: none. The same seed and turns produce the same fingerprint().
 #pragma once
 
 #include <variant>
 
-#include "tests/sim/replication_consensus.hpp"
 #include "tests/sim/degraded_checker.hpp"
 #include "tests/sim/degraded_plan.hpp"
+#include "tests/sim/replication_consensus.hpp"
 
 namespace qdrantd::replication::sim::degraded {
 
@@ -33,10 +32,10 @@ struct TimedLeaseGrant {
     LeaseGrant grant;
     WriteTime time;
 };
-/// Entries behind a mark, for the shard's primary.
+/// Entries after a divergence marker, sent to the shard's primary.
 struct MergeRequest {
-    ProcessStart caller;  // a call ends with the process that makes it
-    OperationId id;       // the same in every try
+    ProcessStart caller;  // A request ends with the process that made it.
+    OperationId id;       // The same in every retry.
     std::vector<Entry> entries;
 };
 struct MergeReply {
@@ -44,43 +43,44 @@ struct MergeReply {
     OperationId id;
     bool done = false;
 };
-using Payload = std::variant<Message, WriteRequest, WriteReply, SetChange, Report, TimedLeaseRequest,
-                             TimedLeaseGrant, MergeRequest, MergeReply>;
+using Payload = std::variant<Message, WriteRequest, WriteReply, SetChange, Report,
+                             TimedLeaseRequest, TimedLeaseGrant, MergeRequest, MergeReply>;
 struct Packet {
     PeerId from;
-    PeerId to;  // none: the consensus leader
+    PeerId to;  // If unset, the packet goes to the consensus leader.
     Payload payload;
 };
 
-/// What a primary is to answer.
+/// A request that the primary has to respond to.
 struct Ticket {
     PeerId from;
     OperationId id;
     std::optional<MergeRequest> merge;
 };
-/// The branch of a copy on its way to the primary.
+/// The progress of merging a replica's divergent log into the primary.
 struct Merging {
     DivergentRange divergence;
-    OpSeq done;  // answered up to here
+    OpSeq done;  // Acknowledged up to here.
     std::optional<MergeRequest> out;
-    std::uint64_t again_at = 0;
+    std::uint64_t retry_at = 0;
 };
 struct Read {
-    std::size_t acknowledged = 0;  // when it began
+    std::size_t acknowledged = 0;  // The number of acknowledged writes when the read began.
 };
 
 struct Peer {
     PeerId id;
     Disk disk;
-    std::uint64_t index = 0;  // consensus entries applied
+    std::uint64_t index = 0;  // The number of consensus entries applied.
     std::optional<Replica> replica;
     ProcessStart start;
     std::uint64_t up_at = 0;
     LeaseHolder lease;
-    std::uint64_t leader_contact_at = 0;  // turn in which it last had a lease, or told a leader what it has
-    std::optional<std::uint64_t> leased_at;  // by this process
-    double wall_us = 0;                      // beyond the true time
-    std::optional<double> ahead_us;          // of the latest time that was heard
+    // The last turn with a valid lease or a report to a leader.
+    std::uint64_t leader_contact_at = 0;
+    std::optional<std::uint64_t> leased_at;  // The last turn in which this process had a lease.
+    double wall_us = 0;                      // The offset of the wall clock from true time.
+    std::optional<double> ahead_us;  // The offset of the latest time observed from any peer.
     std::optional<Write> write;
     std::uint64_t write_at = 0;
     std::optional<Apply> apply;
@@ -89,11 +89,11 @@ struct Peer {
     std::map<std::uint64_t, Ticket> tickets;
     std::map<std::uint64_t, Read> reads;
     std::optional<Merging> merging;
-    bool was_degraded_primary = false;  // since its files came from another copy
-    // What was applied at a time, and the first lease that was asked for afterwards.
+    bool was_degraded_primary = false;  // Since its last snapshot installation.
+    // An earlier applied position, and the first lease request after that point.
     OpSeq forget_next;
     std::uint64_t forget_from = 0;
-    std::uint64_t asked = 0;  // number of the last lease that was asked for
+    std::uint64_t last_lease_request = 0;  // The number of the last lease request.
     Epoch last_primary_epoch;
 };
 
@@ -101,18 +101,18 @@ struct Transfer {
     PeerId source;
     PeerId target;
     ProcessStart target_start;
-    SnapshotPosition mark;
+    SnapshotPosition position;
     Disk state;
     std::uint64_t done_at = 0;
-    std::uint64_t end_at = 0;  // the state is being made durable
+    std::uint64_t end_at = 0;  // Non-zero while the snapshot is being made durable.
 };
 
 struct ClientWrite {
     ClientOperation client_op;
     bool change = false;
-    PeerId at;  // who is asked; none: anybody
+    PeerId at;  // The coordinator; if unset, a random peer.
     std::uint64_t attempts = 0;
-    std::uint64_t again_at = 0;
+    std::uint64_t retry_at = 0;
 };
 
 class World {
@@ -120,31 +120,32 @@ class World {
     World(std::uint64_t seed, std::uint64_t turns, bool trace);
     World(const Plan& plan, std::uint64_t seed, bool trace = false);
     void run();
-    /// The faults stop, and the copies become equal.
+    /// Stops the faults and runs until the replicas converge.
     void settle();
 
-    // For tests that tell a story of their own, with a calm plan.
+    // The following functions let scenario tests inject their own faults into a calm plan.
     void run_turns(std::uint64_t turns);
-    /// The process of the peer is killed; it is back after so many turns.
+    /// Kills the peer's process, which restarts after `turns`.
     void kill_peer(std::uint64_t peer, std::uint64_t turns);
-    /// Neither side hears the other.
+    /// Partitions `side` from the other peers in both directions.
     void partition_peers(const std::set<std::uint64_t>& side, std::uint64_t turns);
-    /// Asks that peer, again and again for some seconds. Gives the number of the operation; one
-    /// that was given before is asked for again.
-    std::uint64_t write(std::uint64_t peer, const std::string& actions, std::uint64_t again = 0);
+    /// Sends a write to `peer` and retries it for a few seconds. Returns the operation's number.
+    /// Passing an earlier number as `repeat_of` repeats that operation.
+    std::uint64_t write(std::uint64_t peer, const std::string& actions,
+                        std::uint64_t repeat_of = 0);
     [[nodiscard]] bool acknowledged(std::uint64_t operation) const {
         return checker_.knows(operation);
     }
-    /// Which operation wrote the point last; 0: it is not there.
+    /// Returns the operation that last wrote the point, or 0 if the point does not exist.
     [[nodiscard]] std::uint64_t holds(std::uint64_t peer, char point) const;
     [[nodiscard]] const ReplicaSet& set() const { return consensus_->newest(); }
-    [[nodiscard]] std::uint64_t resync_count() const { return resync_count_; }  // by whole states
+    [[nodiscard]] std::uint64_t resync_count() const { return resync_count_; }
     [[nodiscard]] std::uint64_t now() const { return now_; }
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
     [[nodiscard]] std::uint64_t fingerprint() { return random_.next() ^ steps_; }
 
   private:
-    // stand_in_world.cpp: peers, time, disks
+    // degraded_world.cpp: peers, time and disks
     void begin();
     void start(Peer& peer);
     void crash(Peer& peer, std::uint64_t turns);
@@ -155,42 +156,42 @@ class World {
     void process_ready(Peer& peer, Ready& ready);
     void finish_write(Peer& peer);
     void apply_consensus(Peer& peer);
-    void answer(Peer& peer, const Ready& ready);
+    void handle_responses(Peer& peer, const Ready& ready);
     void resolve(Peer& peer);
     Peer& peer(PeerId id) { return peers_.at(id.value - 1); }
     [[nodiscard]] const Peer& peer(PeerId id) const { return peers_.at(id.value - 1); }
     [[nodiscard]] bool running(PeerId id) const { return peer(id).replica.has_value(); }
     [[nodiscard]] bool linked(PeerId from, PeerId to) const { return !cut_.contains({from, to}); }
-    [[nodiscard]] bool reaches(PeerId one, PeerId other) const;
+    [[nodiscard]] bool reaches(PeerId from, PeerId to) const;
     [[nodiscard]] TimePoint clock() const;
     void trace_line(const std::string& line) const;
 
-    // stand_in_rules.cpp: who stands in, the peers' time, merges, what is forgotten
-    [[nodiscard]] PeerId chosen_by(const Peer& peer) const;
+    // degraded_rules.cpp: choosing a degraded primary, cluster time, merges and tombstone expiry
+    [[nodiscard]] PeerId degraded_primary_for(const Peer& peer) const;
     void become_degraded_primary(Peer& peer);
-    [[nodiscard]] WriteTime time_of(const Peer& peer) const;
+    [[nodiscard]] WriteTime cluster_time_of(const Peer& peer) const;
     void observe_time(Peer& peer, WriteTime theirs) const;
     void merge(Peer& peer);
-    void on_merge_reply(Peer& peer, const MergeReply& answer);
+    void on_merge_reply(Peer& peer, const MergeReply& reply);
     [[nodiscard]] bool all_in_set(const Peer& peer) const;
-    void forget(Peer& peer, const LeaseGrant& grant) const;
+    void expire_tombstones(Peer& peer, const LeaseGrant& grant) const;
 
-    // stand_in_network.cpp: packets, faults, transfers
+    // degraded_network.cpp: packets, faults and transfers
     void send(PeerId from, PeerId to, const Payload& payload);
     void deliver_due();
-    void take(Peer& peer, const Packet& packet);
-    void take_write(Peer& peer, PeerId from, const WriteRequest& request);
-    void take_merge(Peer& peer, PeerId from, const MergeRequest& call);
+    void receive(Peer& peer, const Packet& packet);
+    void receive_write(Peer& peer, PeerId from, const WriteRequest& request);
+    void receive_merge(Peer& peer, PeerId from, const MergeRequest& call);
     void inject_faults();
-    void cut(PeerId one, PeerId other, std::uint64_t turns);
+    void cut(PeerId from, PeerId to, std::uint64_t turns);
     void crash_all_but_one();
-    void make_transfer(PeerId source, const ResyncRequest& need);
+    void make_transfer(PeerId source, const ResyncRequest& resync);
     void step_transfers();
     bool finish_transfer(Transfer& transfer);
 
-    // stand_in_load.cpp: stories, clients, the controller, the end
+    // degraded_load.cpp: scenarios, clients, the controller and convergence
     void clients();
-    void ask(ClientWrite& write, OperationId id);
+    void send_write(ClientWrite& write, OperationId id);
     void read(Peer& peer);
     void controller();
     void heal();
@@ -205,8 +206,8 @@ class World {
     std::vector<Peer> peers_;
     std::optional<Consensus> consensus_;
     Checker checker_;
-    std::multimap<std::uint64_t, Packet> packets_;            // by turn of arrival
-    std::map<std::pair<PeerId, PeerId>, std::uint64_t> cut_;  // link -> turn of healing
+    std::multimap<std::uint64_t, Packet> packets_;            // By turn of arrival.
+    std::map<std::pair<PeerId, PeerId>, std::uint64_t> cut_;  // The turn when a link heals.
     std::vector<Transfer> transfers_;
     std::map<OperationId, ClientWrite> writes_;
     std::map<PeerId, std::uint64_t> dead_since_;
@@ -214,13 +215,13 @@ class World {
     std::uint64_t next_ticket_ = 1;
     std::uint64_t next_start_ = 1;
     std::uint64_t next_call_ = 1;
-    std::uint64_t no_crash_until_ = 0;    // ordinary seeds: no further loss of peers before
-    std::uint64_t no_writes_until_ = 0;   // nobody writes
-    std::uint64_t no_partition_until_ = 0;  // no link fails again
+    std::uint64_t no_crash_until_ = 0;      // Ordinary seeds: no further crashes.
+    std::uint64_t no_writes_until_ = 0;     // Clients pause.
+    std::uint64_t no_partition_until_ = 0;  // No further link fails.
     PeerId survivor_;
-    std::uint64_t back_at_ = 0;  // the others
+    std::uint64_t back_at_ = 0;  // When the other peers return.
     std::size_t done_after_heal_ = 0;
     std::uint64_t resync_count_ = 0;
 };
 
-}  // namespace qdrantd::replication::sim::alone
+}  // namespace qdrantd::replication::sim::degraded

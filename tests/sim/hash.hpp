@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A small mixing hash for chains of entries. Not for anything outside the simulators. Thread
-// safety: pure.
+// A small mixing hash for chains of entries, only for use in the simulators.
+// Thread safety: pure functions.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds a planted bug by its name. Thread safety: pure.
+// Looks up a mutant by its name.
+// Thread safety: pure functions.
 #pragma once
 
 #include <span>
@@ -7,7 +8,7 @@
 
 namespace qdrantd::sim {
 
-/// In the names of an enumeration, which starts with "none"; 0 if there is no such name.
+/// Returns the index of `name` in `names`, which starts with "none", or 0 if it is not listed.
 inline std::size_t mutant_index(std::span<const char* const> names, std::string_view name) {
     for (std::size_t i = 1; i < names.size(); ++i) {
         if (names[i] == name) return i;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names of the planted bugs, for the command line and tables. Thread safety: pure.
+// The names of the Raft mutants, for the command line and for reports.
 #pragma once
 
 #include <array>

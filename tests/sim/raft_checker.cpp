@@ -27,8 +27,8 @@ void Checker::link(ShadowLog& shadow, const Entry& entry) {
     const auto hash = hash_entry(shadow.chain.back(), entry);
     shadow.chain.push_back(hash);
     const auto key = entry.index << 20U | entry.term;
-    const auto [place, is_new] = chain_at_.try_emplace(key, hash);
-    if (!is_new && place->second != hash) {
+    const auto [it, is_new] = chain_at_.try_emplace(key, hash);
+    if (!is_new && it->second != hash) {
         fail(fmt::format("2 log matching: two histories end in {}/{}", entry.term, entry.index));
     }
     if (entry.kind == EntryKind::kConfig) {
@@ -52,7 +52,7 @@ void Checker::started(const Core& core, ShadowLog& shadow, const DiskImage& stor
     }
     shadow.commit = core.log().committed();
     shadow.conf_index = core.history().latest().index;
-    // A term nobody was told of may be forgotten; sent() sees to those that were told.
+    // A term that was never announced may be forgotten. sent() checks the announced ones.
     shadow.term = core.term();
     if (shadow.confs.rbegin()->second != core.history().latest().conf) {
         fail(fmt::format("8 membership of {} after its start", core.id().value));
@@ -60,8 +60,8 @@ void Checker::started(const Core& core, ShadowLog& shadow, const DiskImage& stor
 }
 
 void Checker::stepped(const Core& core, ShadowLog& shadow) {
-    if (core.term() < shadow.term) fail("6 a term fell");
-    if (core.log().committed() < shadow.commit) fail("6 a commit index fell");
+    if (core.term() < shadow.term) fail("6 a term decreased");
+    if (core.log().committed() < shadow.commit) fail("6 a commit index decreased");
     const bool is_leader = core.role() == Role::kLeader;
     const bool was_leader = shadow.role == Role::kLeader && shadow.term == core.term();
     if (is_leader && !was_leader) {
@@ -79,7 +79,7 @@ void Checker::stepped(const Core& core, ShadowLog& shadow) {
     shadow.confirmed_round = core.reads().confirmed();
     const auto& history = core.history();
     if (is_leader && history.latest_is_committed() && !history.latest().conf.is_voter(core.id())) {
-        fail("7 a leader stays that is no voter any more");
+        fail("7 a peer remains leader although it is no longer a voter");
     }
     if (core.pending_reads() > 2 * core.config().max_pending_reads)
         fail("12 reads are not bounded");
@@ -90,12 +90,12 @@ void Checker::stepped(const Core& core, ShadowLog& shadow) {
 }
 
 void Checker::check_leader_elected(const Core& core) {
-    const auto [place, is_new] = leaders_.try_emplace(core.term(), core.id());
+    const auto [it, is_new] = leaders_.try_emplace(core.term(), core.id());
     if (!is_new) {
-        fail(fmt::format("1 election safety: {} and {} lead term {}", place->second.value,
+        fail(fmt::format("1 election safety: {} and {} lead term {}", it->second.value,
                          core.id().value, core.term()));
     }
-    // A leader that is elected late may not know what leaders of higher terms have committed.
+    // A leader that is elected late may lack entries that leaders of higher terms have committed.
     Index known = committed_.size();
     while (known > 0 && committed_[known - 1].claimed_in >= core.term())
         --known;
@@ -128,16 +128,16 @@ void Checker::check_commit(const Core& core, Index from, bool is_leader) {
     check_commit_quorum(core);
 }
 
-// What a leader commits must be on the disks of a majority now.
+// An entry that a leader commits must be durable on a majority at that moment.
 void Checker::check_commit_quorum(const Core& core) {
     const Index index = core.log().committed();
     const Term term = core.log().term(index).value();
     const auto& conf = core.history().latest().conf;
     std::size_t holding = 0;
     for (const auto peer : conf.voters) {
-        const auto place = durable_->find(peer);
-        const bool has = place != durable_->end() && (place->second->log.first_index() > index ||
-                                                      place->second->log.term(index) == term);
+        const auto it = durable_->find(peer);
+        const bool has = it != durable_->end() && (it->second->log.first_index() > index ||
+                                                   it->second->log.term(index) == term);
         if (has || wiped_.contains(peer)) ++holding;
     }
     if (holding < majority(conf.voters.size())) {
@@ -146,18 +146,19 @@ void Checker::check_commit_quorum(const Core& core) {
     }
 }
 
-// A read is confirmed by a majority of the voters of now, the leader among them if it is one.
+// A read must be confirmed by a majority of the current voters, which may include the leader.
 void Checker::check_read_quorum(const Core& core) {
     const auto& voters = core.history().latest().conf.voters;
-    std::size_t answered = 0;
+    std::size_t acknowledged = 0;
     for (const auto peer : voters) {
         const auto* progress = core.tracker().find(peer);
-        const bool did = peer == core.id() ||
-                         (progress != nullptr && progress->acked_round >= core.reads().confirmed());
-        if (did) ++answered;
+        const bool has_acknowledged =
+            peer == core.id() ||
+            (progress != nullptr && progress->acked_round >= core.reads().confirmed());
+        if (has_acknowledged) ++acknowledged;
     }
-    if (answered < majority(voters.size())) {
-        fail(fmt::format("9 a read is confirmed by {} of {} voters", answered, voters.size()));
+    if (acknowledged < majority(voters.size())) {
+        fail(fmt::format("9 a read is confirmed by {} of {} voters", acknowledged, voters.size()));
     }
 }
 
@@ -180,13 +181,13 @@ void Checker::check_limits(const Core& core) {
         if (window.count() > config.max_inflight_messages ||
             window.bytes() > config.max_inflight_bytes + config.max_message_bytes +
                                  config.max_entry_bytes + 1000) {
-            fail("12 more is under way than allowed");
+            fail("12 the in-flight window exceeds its limits");
         }
         if (progress.match() >= progress.next())
             fail("12 a follower's match is not below its next");
     }
-    // Inherited entries and the first entry of a term come on top; each earlier term was bounded,
-    // too.
+    // Inherited entries and the term's first entry are extra, and each earlier term had its own
+    // limit.
     const std::size_t slack = 2 * (config.max_entry_bytes + 1000);
     if (core.uncommitted_bytes() > 3 * config.max_uncommitted_bytes + slack) {
         fail(fmt::format("12 {} bytes are not committed", core.uncommitted_bytes()));
@@ -209,7 +210,7 @@ void Checker::ready_taken(const Core& core, ShadowLog& shadow, const Ready& read
         if (first <= shadow.base || first > shadow.last() + 1) fail("2 a log with a gap");
         if (core.role() == Role::kLeader) {
             if (shadow.leader_last > 0 && first <= shadow.leader_last)
-                fail("2 a leader cut off its log");
+                fail("2 a leader truncated its log");
             shadow.leader_last = ready.entries.back().index;
         }
         shadow.chain.resize(first - shadow.base);
@@ -217,65 +218,64 @@ void Checker::ready_taken(const Core& core, ShadowLog& shadow, const Ready& read
         for (const auto& entry : ready.entries)
             link(shadow, entry);
     }
-    if (shadow.last() != core.log().last_index())
-        fail("8 entries stay in the log that were cut off");
+    if (shadow.last() != core.log().last_index()) fail("8 truncated entries remain in the log");
     if (shadow.confs.empty() || shadow.confs.rbegin()->second != core.history().latest().conf) {
         fail(fmt::format("8 {} uses a membership that is not in its log", core.id().value));
     }
     if (ready.hard_state && ready.hard_state->commit > core.log().last_index()) {
-        fail("6 a stored commit index lies behind the log");
+        fail("6 a stored commit index is beyond the end of the log");
     }
 }
 
 void Checker::sent(const Message& message) {
     const auto& log = durable_->at(message.from)->log;
     const auto& hard = log.hard_state();
-    const auto promise = [&](bool kept, const char* what) {
-        if (!kept)
-            fail(fmt::format("5 durability: {} before it is durable: {}", what, describe(message)));
+    const auto require_durable = [&](bool durable, const char* action) {
+        if (!durable)
+            fail(fmt::format("5 durability: {} before it is durable: {}", action,
+                             describe(message)));
     };
     switch (message.kind) {
         case MessageKind::kVote:
         case MessageKind::kVoteResponse: {
             if (message.reject) return;
             const auto candidate = message.kind == MessageKind::kVote ? message.from : message.to;
-            // A newer term that is durable makes the old vote binding, too.
-            promise(
+            // A newer durable term also makes the old vote binding.
+            require_durable(
                 hard.term > message.term || (hard.term == message.term && hard.vote == candidate),
-                "a vote is told");
-            const auto [place, is_new] =
-                votes_.try_emplace({message.from, message.term}, candidate);
-            if (!is_new && place->second != candidate) fail("6 a peer votes twice in one term");
+                "a vote is sent");
+            const auto [it, is_new] = votes_.try_emplace({message.from, message.term}, candidate);
+            if (!is_new && it->second != candidate) fail("6 a peer votes twice in one term");
             return;
         }
         case MessageKind::kAppendResponse:
-            promise(hard.term >= message.term, "a term is answered");
+            require_durable(hard.term >= message.term, "a term is acknowledged");
             if (message.reject || message.index == 0) return;
-            // In a newer term they may have been cut off again, before anything was written.
-            promise(hard.term > message.term || log.last_index() >= message.index,
-                    "entries are acknowledged");
+            // A newer term may have truncated the entries again before they were written.
+            require_durable(hard.term > message.term || log.last_index() >= message.index,
+                            "entries are acknowledged");
             if (hard.term == message.term) check_acknowledged(message);
             return;
         case MessageKind::kAppend:
         case MessageKind::kHeartbeat:
         case MessageKind::kHeartbeatResponse:
         case MessageKind::kSnapshot:
-            promise(hard.term >= message.term, "a term is used");
+            require_durable(hard.term >= message.term, "a term is used");
             return;
         default:
             return;
     }
 }
 
-// What a follower acknowledges, it has in common with the leader of the term.
+// The entries that a follower acknowledges must match those of the term's leader.
 void Checker::check_acknowledged(const Message& message) const {
-    const auto& mine = *shadows_->at(message.from);
+    const auto& follower = *shadows_->at(message.from);
     const auto& leader = *shadows_->at(message.to);
     if (leader.role != Role::kLeader || leader.term != message.term) return;
     const Index index = message.index;
     if (index > leader.last()) fail("2 entries are acknowledged that the leader does not have");
-    if (index < leader.base || index < mine.base || index > mine.last()) return;
-    if (leader.chain[index - leader.base] != mine.chain[index - mine.base]) {
+    if (index < leader.base || index < follower.base || index > follower.last()) return;
+    if (leader.chain[index - leader.base] != follower.chain[index - follower.base]) {
         fail("2 entries are acknowledged that differ from the leader's");
     }
 }
@@ -307,20 +307,20 @@ void Checker::installed(const Snapshot& snapshot, const StateMachine& machine) {
 }
 
 void Checker::read_begun(PeerId peer, ReadId id) {
-    if (answered_.contains({peer, id}) || !reads_.try_emplace({peer, id}, committed()).second) {
+    if (served_.contains({peer, id}) || !reads_.try_emplace({peer, id}, committed()).second) {
         fail(fmt::format("9 {} uses a read id twice", peer.value));
     }
 }
 
-void Checker::read_answered(PeerId peer, const ReadState& read, const Core& core) {
-    const auto place = reads_.find({peer, read.id});
-    if (place == reads_.end()) fail("9 a read is answered that nobody asked for, or twice");
-    if (read.index < place->second) {
+void Checker::read_served(PeerId peer, const ReadState& read, const Core& core) {
+    const auto it = reads_.find({peer, read.id});
+    if (it == reads_.end()) fail("9 a read is served twice or without a request");
+    if (read.index < it->second) {
         fail(fmt::format("9 read of {} at {} misses index {}, leader {} term {}", peer.value,
-                         read.index, place->second, core.leader().value, core.term()));
+                         read.index, it->second, core.leader().value, core.term()));
     }
-    reads_.erase(place);
-    answered_.insert({peer, read.id});
+    reads_.erase(it);
+    served_.insert({peer, read.id});
 }
 
 }  // namespace qdrantd::raft::sim

@@ -10,13 +10,13 @@ namespace qdrantd::raft::sim {
 
 void StateMachine::apply(const Entry& entry) {
     digest = hash_entry(digest, entry);
-    // "c<client>:<number>"; everything else only counts for the digest.
+    // Commands have the form "c<client>:<number>". Other entries affect only the digest.
     if (entry.kind != EntryKind::kData || entry.data.size() < 4 || entry.data[0] != 'c') return;
     const auto client = static_cast<std::size_t>(entry.data[1] - '0');
     if (client >= kClients) return;
     std::uint64_t number = 0;
     std::from_chars(entry.data.data() + 3, entry.data.data() + entry.data.size(), number);
-    if (number != done[client] + 1) return;  // a repetition
+    if (number != done[client] + 1) return;  // A duplicate.
     done[client] = number;
     ++executed[client];
 }
@@ -61,14 +61,14 @@ void Disk::sync() {
     cached_.clear();
 }
 
-void Disk::crash(Random& random, double torn, std::optional<Write> under_way) {
-    if (under_way) cached_.push_back(*std::move(under_way));
+void Disk::crash(Random& random, double torn, std::optional<Write> in_flight) {
+    if (in_flight) cached_.push_back(*std::move(in_flight));
     std::size_t kept = random.below(cached_.size() + 1);
     if (kept > 0 && random.chance(torn)) --kept;
     for (std::size_t i = 0; i < kept; ++i)
         apply(durable_, cached_[i]);
     cached_.clear();
-    // A snapshot that was written but not installed is installed on the way up.
+    // A snapshot that was written but not installed is installed during the restart.
     if (durable_.log.applied() + 1 < durable_.log.first_index()) {
         const auto snapshot = durable_.log.snapshot();
         durable_.machine = StateMachine::decode((*snapshot)->data);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A disk with a write-back cache. Writes are atomic records in one order, as in a write-ahead log
-// with checksums: a crash keeps everything that was synced and any number of the records behind it,
-// and drops a torn one. Thread safety: none.
+// A disk with a write-back cache. Writes are ordered atomic records, as in a checksummed WAL. A
+// crash keeps all synced records and any prefix of the others, and drops a torn record.
+// Thread safety: none.
 #pragma once
 
 #include <array>
@@ -17,8 +17,7 @@ namespace qdrantd::raft::sim {
 
 inline constexpr std::size_t kClients = 4;
 
-/// The replicated machine: a digest over all entries, and for each client the last command carried
-/// out.
+/// The replicated state machine: a digest of all entries, and each client's last executed command.
 struct StateMachine {
     std::uint64_t digest = 0;
     std::array<std::uint64_t, kClients> done{};
@@ -30,18 +29,18 @@ struct StateMachine {
     static StateMachine decode(const std::string& bytes);
 };
 
-/// What is on the disk.
+/// The contents of a disk.
 struct DiskImage {
     MemoryLog log;
     StateMachine machine;
 };
 
 struct Write {
-    std::shared_ptr<const Ready> ready;  // snapshot, entries, hard state
-    std::optional<Index> applied;        // with `machine`, and `conf` if it changed
+    std::shared_ptr<const Ready> ready;  // Its snapshot, entries and hard state.
+    std::optional<Index> applied;        // Comes with `machine`, and with `conf` if that changed.
     StateMachine machine;
     std::optional<std::pair<Index, ConfState>> conf;
-    std::optional<Index> compact_to;  // behind a snapshot of what is applied
+    std::optional<Index> compact_to;  // Takes a snapshot of the applied state first.
 };
 
 class Disk {
@@ -54,12 +53,12 @@ class Disk {
 
     void write(Write write);
     void sync();
-    /// Power is lost. `under_way` is a record that was being written.
-    void crash(Random& random, double torn, std::optional<Write> under_way);
+    /// Simulates a power loss. `in_flight` is a record that was being written.
+    void crash(Random& random, double torn, std::optional<Write> in_flight);
 
   private:
-    DiskImage live_;     // as the process sees it
-    DiskImage durable_;  // as a crash leaves it at worst
+    DiskImage live_;     // What the process sees.
+    DiskImage durable_;  // The least that survives a crash.
     std::vector<Write> cached_;
 };
 

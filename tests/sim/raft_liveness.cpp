@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The phase without faults: now the cluster must get going, and stay so.
+// The fault-free phase, in which the cluster must make progress and remain stable.
 #include <fmt/core.h>
 
 #include <cstdio>
@@ -21,8 +21,9 @@ void World::heal() {
     }
 }
 
-void World::require_within(const char* what, std::uint64_t timeouts, const std::function<bool()>& reached) {
-    // With a window of one entry, catching up takes a round trip or two for each that is missing.
+void World::require_within(const char* problem, std::uint64_t timeouts,
+                           const std::function<bool()>& reached) {
+    // With a window of one entry, catching up takes one or two round trips per missing entry.
     Index longest = checker_.committed();
     for (const auto& [id, peer] : peers_) {
         if (peer.node) longest = std::max(longest, peer.node->core().log().last_index());
@@ -36,7 +37,7 @@ void World::require_within(const char* what, std::uint64_t timeouts, const std::
     while (!reached()) {
         if (now_ >= end) {
             if (trace_) print_peers();
-            Checker::fail(fmt::format("11 liveness: {}", what));
+            Checker::fail(fmt::format("11 liveness: {}", problem));
         }
         tick_once();
     }
@@ -54,22 +55,22 @@ void World::print_peers() const {
 }
 
 bool World::one_leader() {
-    const auto* found = leader();
-    if (found == nullptr) return false;
-    const auto& core = found->node->core();
+    const auto* current = leader();
+    if (current == nullptr) return false;
+    const auto& core = current->node->core();
     if (core.log().committed() < core.term_start()) return false;
     const auto& conf = core.history().latest().conf;
     for (const auto member : conf.voters) {
         const auto& peer = peers_.at(member);
-        if (!peer.node || peer.node->core().leader() != found->id) return false;
+        if (!peer.node || peer.node->core().leader() != current->id) return false;
     }
     return true;
 }
 
 bool World::all_applied(Index index) {
-    auto* found = leader();
-    if (found == nullptr) return false;
-    const auto& conf = found->node->core().history().latest().conf;
+    auto* current = leader();
+    if (current == nullptr) return false;
+    const auto& conf = current->node->core().history().latest().conf;
     auto members = conf.voters;
     members.insert(members.end(), conf.learners.begin(), conf.learners.end());
     for (const auto member : members) {
@@ -79,16 +80,16 @@ bool World::all_applied(Index index) {
     return true;
 }
 
-// One leader, a new entry and a read come through, and every member is at the end of the log.
+// Requires a stable leader, the commit of new commands, and that every member catches up.
 void World::settle() {
-    // Messages of before are still under way; the longest are as late as the reordering window.
+    // Wait out the reordering window, because earlier messages are still in flight.
     for (std::uint64_t tick = 0; tick < plan_.reorder_ticks; ++tick)
         tick_once();
     require_within("no stable leader", 20, [&] { return one_leader(); });
     for (std::size_t client = 0; client < kClients; ++client) {
         if (issued_[client] == acked_[client]) ++issued_[client];
     }
-    require_within("commands are not carried out", 50, [&] {
+    require_within("commands are not executed", 50, [&] {
         bool all = true;
         for (std::size_t client = 0; client < kClients; ++client) {
             if (acked_[client] == issued_[client]) continue;
@@ -97,50 +98,51 @@ void World::settle() {
             auto& peer = any_peer();
             if (!peer.node) continue;
             tolerate(peer.node->propose(fmt::format("c{}:{}", client, issued_[client])));
-            after(peer);
+            after_input(peer);
         }
         return all;
     });
     const Index target = checker_.committed();
     require_within("members do not catch up", 50, [&] { return all_applied(target); });
-    require_within("leader does not stay", 20, [&] { return one_leader(); });
+    require_within("the leader is not stable", 20, [&] { return one_leader(); });
 }
 
-// A follower that was alone comes back without disturbing anybody; nor do peers that were removed.
+// Neither a follower that returns from isolation nor a removed peer may disrupt the cluster.
 void World::isolate_follower() {
-    const auto* lead = leader();
-    const Term term = lead->node->core().term();
-    const auto& conf = lead->node->core().history().latest().conf;
+    const auto* old_leader = leader();
+    const Term term = old_leader->node->core().term();
+    const auto& conf = old_leader->node->core().history().latest().conf;
     const auto timeout = plan_.limits.election_ticks;
     const auto victim = conf.voters[random_.below(conf.voters.size())];
-    if (victim != lead->id && conf.voters.size() > 2) {
+    if (victim != old_leader->id && conf.voters.size() > 2) {
         network_.isolate(victim, ids(), now_, now_ + 5 * timeout);
     }
     for (std::uint64_t tick = 0; tick < 9 * timeout; ++tick)
         tick_once();
-    const auto* still = leader();
-    if (still == nullptr || still->id != lead->id || still->node->core().term() != term) {
-        Checker::fail("11 a peer that was alone, or removed, disturbed the majority");
+    const auto* current = leader();
+    if (current == nullptr || current->id != old_leader->id ||
+        current->node->core().term() != term) {
+        Checker::fail("11 an isolated or removed peer disrupted the majority");
     }
 }
 
-// A leader that was cut off stops leading; the others choose another; all end together.
+// An isolated leader must step down, the others must elect a new one, and all must converge.
 void World::isolate_leader() {
-    const auto* lead = leader();
-    const auto old = lead->id;
-    const auto conf = lead->node->core().history().latest().conf;
+    const auto* old_leader = leader();
+    const auto old = old_leader->id;
+    const auto conf = old_leader->node->core().history().latest().conf;
     const auto timeout = plan_.limits.election_ticks;
     if (conf.voters.size() > 1) {
         network_.isolate(old, ids(), now_, now_ + 24 * timeout);
         for (std::uint64_t tick = 0; tick < 3 * timeout; ++tick)
             tick_once();
         if (peers_.at(old).node->core().role() == Role::kLeader) {
-            Checker::fail("11 a leader without a majority goes on leading");
+            Checker::fail("11 a leader without a majority does not step down");
         }
         if (conf.voters.size() > 2) {
             require_within("no new leader without the old one", 20, [&] {
-                const auto* now = leader();
-                return now != nullptr && now->id != old;
+                const auto* current = leader();
+                return current != nullptr && current->id != old;
             });
         }
         for (std::uint64_t tick = 0; tick < 24 * timeout; ++tick)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The phase with faults: what clients and operators ask for, and what goes wrong.
+// The fault phase: client and operator requests, and injected faults.
 #include <fmt/core.h>
 
 #include "tests/sim/raft_world.hpp"
@@ -15,24 +15,23 @@ void World::propose_command() {
     if (!peer.running(now_)) return;
     if (random_.chance(plan_.oversized)) {
         tolerate(peer.node->propose(std::string(150 + random_.below(100), 'o')));
-        after(peer);
+        after_input(peer);
         return;
     }
-    // A client has one command at a time and repeats it, anywhere, until it is known to be carried
-    // out.
+    // A client has one command at a time and retries it on any peer until it is acknowledged.
     const auto client = random_.below(kClients);
     if (issued_[client] == acked_[client]) ++issued_[client];
-    const auto replicas = random_.chance(plan_.burst) ? 20U : 1U;
-    for (unsigned copy = 0; copy < replicas && peer.node; ++copy) {
+    const auto repeats = random_.chance(plan_.burst) ? 20U : 1U;
+    for (unsigned i = 0; i < repeats && peer.node; ++i) {
         tolerate(peer.node->propose(fmt::format("c{}:{}", client, issued_[client])));
-        after(peer);
+        after_input(peer);
     }
 }
 
 void World::acknowledge(const StateMachine& machine) {
     for (std::size_t client = 0; client < kClients; ++client) {
         if (machine.done[client] > issued_[client])
-            Checker::fail("10 a command nobody sent is carried out");
+            Checker::fail("10 a command that was never sent is executed");
         if (machine.executed[client] != machine.done[client])
             Checker::fail("10 a command is repeated");
         acked_[client] = std::max(acked_[client], machine.done[client]);
@@ -46,7 +45,7 @@ void World::change_membership(Peer& peer) {
         case 0:
         case 1: {
             change.kind = ConfChangeKind::kAddLearner;
-            // Often one that was a member before.
+            // This often picks a former member.
             change.peer = any_peer().id;
             if (conf.contains(change.peer) || random_.chance(0.3)) {
                 if (peers_.size() >= kPeersMax) return;
@@ -73,34 +72,34 @@ void World::change_membership(Peer& peer) {
             break;
     }
     tolerate(peer.node->propose_conf_change(change));
-    after(peer);
+    after_input(peer);
 }
 
-// An operator empties a peer only when its removal is committed.
+// An operator wipes a peer's disk only after its removal is committed.
 void World::wipe_removed() {
     auto& peer = any_peer();
     if (checker_.committed_conf().contains(peer.id)) return;
-    // Nor while it is being added again.
+    // It must not be in the process of being added again either.
     for (const auto& [id, shadow] : shadows_) {
         const auto newer = shadow->confs.upper_bound(checker_.committed_conf_index());
-        const bool added = std::any_of(newer, shadow->confs.end(), [&](const auto& placed) {
-            return placed.second.contains(peer.id);
+        const bool added = std::any_of(newer, shadow->confs.end(), [&](const auto& item) {
+            return item.second.contains(peer.id);
         });
         if (added) return;
     }
     checker_.wiped(peer.id);
     peer.node.reset();
-    peer.out.reset();
+    peer.outstanding.reset();
     peer.backlog.clear();
     peer.disk = Disk(ConfState{});
-    // Messages to its earlier life must be gone, and leaders of its time; see LogReader.
+    // Messages to its earlier incarnation, and leaders from that time, must expire (see LogReader).
     peer.up_at = now_ + plan_.reorder_ticks + plan_.delay_ticks + 1 + random_.below(50) +
                  4UL * plan_.limits.election_ticks;
 }
 
 void World::compact(Peer& peer) {
     const auto& log = peer.disk.live().log;
-    if (log.applied() < log.first_index() || peer.out) return;
+    if (log.applied() < log.first_index() || peer.outstanding) return;
     Write write;
     write.compact_to = log.first_index() + random_.below(log.applied() - log.first_index() + 1) -
                        (random_.chance(0.1) ? 1 : 0);
@@ -114,7 +113,7 @@ void World::load() {
         if (peer.running(now_)) {
             const auto id = peer.node->read_index();
             if (id.ok()) checker_.read_begun(peer.id, *id);
-            after(peer);
+            after_input(peer);
         }
     }
     if (random_.chance(plan_.membership)) {
@@ -126,7 +125,7 @@ void World::load() {
         auto& peer = any_peer();
         if (peer.running(now_)) {
             tolerate(peer.node->transfer_leadership(any_peer().id));
-            after(peer);
+            after_input(peer);
         }
     }
     for (auto& [id, peer] : peers_) {
@@ -136,13 +135,13 @@ void World::load() {
         auto& peer = any_peer();
         if (peer.running(now_)) {
             const auto other = any_peer().id;
-            // Also where it is not true.
+            // The report may be false.
             if (random_.chance(0.5)) {
                 peer.node->report_peer_down(other);
             } else {
                 peer.node->report_unreachable(other);
             }
-            after(peer);
+            after_input(peer);
         }
     }
 }
@@ -150,7 +149,7 @@ void World::load() {
 void World::faults() {
     if (random_.chance(plan_.partition)) network_.partition(ids(), now_);
     if (random_.chance(plan_.crash)) {
-        // Sometimes many at once, as when a rack loses power.
+        // Sometimes several peers crash at once, as when a rack loses power.
         const auto victims = random_.chance(0.2) ? 1 + random_.below(peers_.size()) : 1;
         const auto down = 1 + random_.below(random_.chance(0.3) ? 300 : 20);
         for (std::uint64_t i = 0; i < victims; ++i)

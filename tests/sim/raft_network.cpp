@@ -6,7 +6,7 @@ namespace qdrantd::raft::sim {
 void Network::send(Message message, std::uint64_t now) {
     if (is_cut(message.from, message.to)) return;
     const auto arrival = [&] {
-        // In order once all is well, as a connection is.
+        // A healthy network delivers in order, like a TCP connection.
         if (healed_) return now + plan_->delay_ticks;
         auto at = now + 1 + random_->below(plan_->delay_ticks);
         if (random_->chance(plan_->reorder)) at += random_->below(plan_->reorder_ticks + 1);
@@ -48,7 +48,7 @@ void Network::isolate(PeerId peer, const std::vector<PeerId>& peers, std::uint64
     }
 }
 
-// Links stop one after the other and come back in another order.
+// Links fail one after another and recover in a different order.
 void Network::swizzle(const std::vector<PeerId>& peers, std::uint64_t now, std::uint64_t length) {
     const auto center = peers[random_->below(peers.size())];
     for (const auto other : peers) {
@@ -64,7 +64,7 @@ void Network::partition(const std::vector<PeerId>& peers, std::uint64_t now) {
     const auto end = now + length;
     const auto any = [&] { return peers[random_->below(peers.size())]; };
     switch (random_->below(5)) {
-        case 0: {  // two sides
+        case 0: {  // Two sides.
             std::vector<bool> side(peers.size());
             for (std::size_t i = 0; i < peers.size(); ++i)
                 side[i] = random_->chance(0.5);
@@ -75,14 +75,14 @@ void Network::partition(const std::vector<PeerId>& peers, std::uint64_t now) {
             }
             return;
         }
-        case 1:  // one way
+        case 1:  // One direction only.
             for (int links = 0; links < 3; ++links) {
                 const auto a = any();
                 const auto b = any();
                 if (a != b) cut_one_way(a, b, now, end);
             }
             return;
-        case 2:  // a and b reach all but each other
+        case 2:  // a and b reach every peer except each other.
         {
             const auto a = any();
             const auto b = any();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Messages on their way: lost, repeated, late, out of order, and links that are cut in one or both
-// directions. Thread safety: none. Ownership: holds the messages by value.
+// A network that drops, duplicates, delays and reorders messages, and whose links fail in one or
+// both directions.
+// Thread safety: none.
 #pragma once
 
 #include <map>
@@ -19,18 +20,18 @@ class Network {
     Network(const Plan& plan, Random& random) : plan_(&plan), random_(&random) {}
 
     void send(Message message, std::uint64_t now);
-    /// What arrives at `now`, in an order of its own.
+    /// Returns the messages that arrive at `now`.
     std::vector<Message> arrivals(std::uint64_t now);
     bool is_cut(PeerId from, PeerId to) const { return cut_.contains({from, to}); }
 
-    /// Starts a partition of a random shape among `peers`; it ends by itself.
+    /// Starts a partition of a random shape among `peers`, which heals after a random time.
     void partition(const std::vector<PeerId>& peers, std::uint64_t now);
     void cut_both(PeerId a, PeerId b, std::uint64_t from, std::uint64_t to);
     void cut_one_way(PeerId sender, PeerId receiver, std::uint64_t from, std::uint64_t to);
     void isolate(PeerId peer, const std::vector<PeerId>& peers, std::uint64_t from,
                  std::uint64_t to);
     void advance_links(std::uint64_t now);
-    /// No faults from now on; messages under way stay.
+    /// Stops all faults. Messages in flight are still delivered.
     void heal();
 
   private:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What one seed draws: cluster size, limits, and which faults happen how often. Swarm style: each
-// fault is switched on with probability one half, and its rate is drawn anew, so that seeds differ
-// in kind and not only in detail. Thread safety: value.
+// The random parameters of one seed: cluster size, limits and fault rates. As in swarm testing,
+// each fault is enabled with probability one half and gets a random rate, so that seeds differ in
+// kind and not only in detail.
 #pragma once
 
 #include <cstdint>
@@ -14,47 +14,49 @@ namespace qdrantd::raft::sim {
 struct Plan {
     std::uint64_t voters = 3;
     std::uint64_t learners = 0;
-    std::uint64_t ticks = 0;  // of the phase with faults
+    std::uint64_t ticks = 0;  // The length of the fault phase.
 
-    Config limits;  // without id and seed
+    Config limits;  // Without the id and the seed.
 
     double loss = 0;
     double duplication = 0;
-    std::uint64_t delay_ticks = 1;    // most messages
-    std::uint64_t reorder_ticks = 0;  // some are this much later
+    std::uint64_t delay_ticks = 1;    // The delay of most messages.
+    std::uint64_t reorder_ticks = 0;  // The extra delay of reordered messages.
     double reorder = 0;
     double partition = 0;               // per tick
-    std::uint64_t partition_ticks = 1;  // longest
+    std::uint64_t partition_ticks = 1;  // The maximum duration.
     double crash = 0;                   // per tick
-    double torn = 0;                    // of the crashes
-    double slow_disk = 0;               // of the syncs
+    double torn = 0;                    // per crash
+    double slow_disk = 0;               // per sync
     std::uint64_t slow_disk_ticks = 0;
     double pause = 0;  // per tick
     std::uint64_t pause_ticks = 0;
     bool tick_skew = false;
     double membership = 0;          // per tick
-    double wipe = 0;                // of the removed peers
+    double wipe = 0;                // relative to `membership`
     double transfer = 0;            // per tick
     double compaction = 0;          // per tick and peer
-    double snapshot_report = 0;     // of the snapshots sent: a report, right or wrong
+    double snapshot_report = 0;     // per snapshot sent; the report may be wrong
     double unreachable_report = 0;  // per tick
     double propose = 0;             // per tick
-    double oversized = 0;           // of the proposals
-    double burst = 0;               // of the proposals
+    double oversized = 0;           // per proposal
+    double burst = 0;               // per proposal
     double read = 0;                // per tick
-    double pump_each = 1;  // of the deliveries: handled at once, not at the end of the tick
+    double pump_each = 1;  // per delivery: processed immediately instead of at the end of the tick
 
     static Plan draw(Random& random, std::uint64_t ticks);
 };
 
 inline Plan Plan::draw(Random& random, std::uint64_t ticks) {
     Plan plan;
-    const auto maybe = [&](double most) { return random.chance(0.5) ? random.unit() * most : 0.0; };
+    const auto maybe = [&](double rate_max) {
+        return random.chance(0.5) ? random.unit() * rate_max : 0.0;
+    };
     plan.ticks = ticks;
     plan.voters = random.chance(0.4) ? 3 : 1 + random.below(7);
     plan.learners = random.chance(0.3) ? random.below(6) : random.below(3);
     plan.delay_ticks = 1 + random.below(3);
-    // An election takes four messages in a row; with less time than that, ties are the rule.
+    // An election takes four sequential messages. With a shorter timeout, most votes would split.
     plan.limits.election_ticks =
         static_cast<std::uint32_t>(4 + 4 * plan.delay_ticks + random.below(8));
     plan.limits.heartbeat_ticks = static_cast<std::uint32_t>(1 + random.below(2));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs the raft simulation over many seeds.
-//   raft_sim --seeds 2000 --start 1 [--ticks 2500] [--threads 2] [--mutant NAME] [--trace]
-//   [--twice] raft_sim --mutants [--seeds 10000]      every planted bug: how many seeds until it is
-//   found
+// Runs the Raft simulation over many seeds.
+//   raft_sim --seeds 2000 --start 1 [--ticks 2500] [--threads 2]
+//            [--mutant NAME] [--trace] [--twice]
+//   raft_sim --mutants [--seeds 10000]   prints how many seeds it takes to detect each mutant
 #include "tests/sim/mutant_names.hpp"
 #include "tests/sim/raft_world.hpp"
 #include "tests/sim/seed_sim.hpp"

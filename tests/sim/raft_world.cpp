@@ -34,26 +34,26 @@ void World::on_event(const Event& event) {
 std::uint64_t World::mix_in(std::uint64_t value) { return digest_ = mix(digest_, value); }
 
 std::vector<PeerId> World::ids() const {
-    std::vector<PeerId> found;
+    std::vector<PeerId> result;
     for (const auto& [id, peer] : peers_)
-        found.push_back(id);
-    return found;
+        result.push_back(id);
+    return result;
 }
 
 Peer& World::any_peer() {
-    auto place = peers_.begin();
-    std::advance(place, static_cast<std::ptrdiff_t>(random_.below(peers_.size())));
-    return place->second;
+    auto it = peers_.begin();
+    std::advance(it, static_cast<std::ptrdiff_t>(random_.below(peers_.size())));
+    return it->second;
 }
 
 Peer* World::leader() {
-    Peer* found = nullptr;
+    Peer* result = nullptr;
     for (auto& [id, peer] : peers_) {
         if (!peer.node || peer.node->core().role() != Role::kLeader) continue;
-        if (found == nullptr || peer.node->core().term() > found->node->core().term())
-            found = &peer;
+        if (result == nullptr || peer.node->core().term() > result->node->core().term())
+            result = &peer;
     }
-    return found;
+    return result;
 }
 
 void World::add_peer(PeerId id, const ConfState& conf) {
@@ -79,20 +79,19 @@ void World::start(Peer& peer) {
 void World::crash(Peer& peer, std::uint64_t down_ticks) {
     if (!peer.node) return;
     if (trace_) std::printf("%6lu  %lu crashes\n", now_, peer.id.value);
-    std::optional<Write> under_way;
-    if (peer.out) {
-        under_way.emplace();
-        under_way->ready = peer.out;
+    std::optional<Write> in_flight;
+    if (peer.outstanding) {
+        in_flight.emplace();
+        in_flight->ready = peer.outstanding;
     }
     peer.node.reset();
-    peer.out.reset();
+    peer.outstanding.reset();
     peer.backlog.clear();
-    peer.disk.crash(random_, plan_.torn, std::move(under_way));
+    peer.disk.crash(random_, plan_.torn, std::move(in_flight));
     peer.up_at = now_ + down_ticks;
 }
 
-// A peer may refuse what it is asked; a contradiction with what it knows is a failure of the
-// protocol.
+// A peer may reject a request, but a contradiction of its state is a protocol failure.
 void World::tolerate(const Status& status) const {
     if (status.ok() || status.error().code == ErrorCode::kUnavailable ||
         status.error().code == ErrorCode::kBadInput) {
@@ -101,7 +100,7 @@ void World::tolerate(const Status& status) const {
     Checker::fail("4 a peer reports: " + status.error().message);
 }
 
-void World::after(Peer& peer) {
+void World::after_input(Peer& peer) {
     ++steps_;
     checker_.stepped(peer.node->core(), peer.shadow);
 }
@@ -118,13 +117,13 @@ void World::deliver(Peer& peer, const Message& message) {
         Checker::fail("4 a peer sent what another cannot accept: " + status.error().message);
     }
     tolerate(status);
-    after(peer);
+    after_input(peer);
     if (random_.chance(plan_.pump_each)) pump(peer);
 }
 
 void World::pump(Peer& peer) {
     while (peer.running(now_)) {
-        if (peer.out) {
+        if (peer.outstanding) {
             if (peer.durable_at > now_) return;
             finish_ready(peer);
         }
@@ -140,7 +139,7 @@ void World::send(Peer& peer, const std::vector<Message>& messages) {
                message.term);
         if (message.kind == MessageKind::kSnapshot && !faults_stopped_ &&
             random_.chance(plan_.snapshot_report)) {
-            // True or not; with a failure the snapshot may be lost or may still arrive.
+            // The report may be false: after a reported failure, the snapshot may still arrive.
             peer.node->report_snapshot(message.to, random_.chance(0.5));
         }
         network_.send(message, now_);
@@ -150,17 +149,17 @@ void World::send(Peer& peer, const std::vector<Message>& messages) {
 void World::take_ready(Peer& peer) {
     auto taken = peer.node->ready();
     if (!taken.ok()) Checker::fail("4 no ready: " + taken.error().message);
-    peer.out = std::make_shared<const Ready>(std::move(taken).value());
-    checker_.ready_taken(peer.node->core(), peer.shadow, *peer.out);
+    peer.outstanding = std::make_shared<const Ready>(std::move(taken).value());
+    checker_.ready_taken(peer.node->core(), peer.shadow, *peer.outstanding);
     peer.durable_at = now_;
-    if (peer.out->must_sync && !faults_stopped_ && random_.chance(plan_.slow_disk)) {
+    if (peer.outstanding->must_sync && !faults_stopped_ && random_.chance(plan_.slow_disk)) {
         peer.durable_at += random_.below(plan_.slow_disk_ticks + 1);
     }
-    send(peer, peer.out->messages);
+    send(peer, peer.outstanding->messages);
 }
 
 void World::finish_ready(Peer& peer) {
-    const auto ready = std::exchange(peer.out, nullptr);
+    const auto ready = std::exchange(peer.outstanding, nullptr);
     Write write;
     write.ready = ready;
     peer.disk.write(std::move(write));
@@ -169,12 +168,12 @@ void World::finish_ready(Peer& peer) {
     apply(peer, *ready);
     for (const auto& read : ready->reads) {
         if (trace_) std::printf("%6lu      %lu %s\n", now_, peer.id.value, describe(read).c_str());
-        checker_.read_answered(peer.id, read, peer.node->core());
+        checker_.read_served(peer.id, read, peer.node->core());
     }
     for (const auto& id : ready->lost_reads)
         checker_.read_lost(peer.id, id);
     peer.node->advance();
-    after(peer);
+    after_input(peer);
 }
 
 void World::apply(Peer& peer, const Ready& ready) {
@@ -213,14 +212,14 @@ void World::tick_once() {
         }
     }
     for (const auto& message : network_.arrivals(now_)) {
-        const auto place = peers_.find(message.to);
-        if (place != peers_.end()) deliver(place->second, message);
+        const auto it = peers_.find(message.to);
+        if (it != peers_.end()) deliver(it->second, message);
     }
     for (auto& [id, peer] : peers_) {
         if (!peer.running(now_)) continue;
         for (peer.clock += peer.rate; peer.clock >= 1; peer.clock -= 1) {
             peer.node->tick();
-            after(peer);
+            after_input(peer);
         }
         pump(peer);
     }

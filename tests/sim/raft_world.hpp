@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A cluster of raft peers in one thread: their disks, network, clocks, clients and misfortunes, all
-// from one seed. Use: World world(seed, ticks); world.run(); it returns when all is well and throws
-// Violation otherwise. First a phase with faults (safety), then the faults stop and progress is
-// demanded (liveness), then two gentle partitions are demanded to disturb nobody. Thread safety:
-// none. Same seed and ticks, same run: fingerprint() must agree.
+// Simulates a Raft cluster on one thread and from one seed: disks, network, clocks, clients and
+// faults. run() throws Violation if an invariant fails. A fault phase checks safety, a fault-free
+// phase checks liveness, and two final partitions check that an isolated peer causes no disruption.
+// Thread safety: none. The same seed and ticks produce the same fingerprint().
 #pragma once
 
 #include <functional>
@@ -16,16 +15,16 @@ namespace qdrantd::raft::sim {
 struct Peer {
     PeerId id;
     Disk disk;
-    std::unique_ptr<RawNode> node;  // null while the process is down
+    std::unique_ptr<RawNode> node;  // Null while the process is down.
     std::unique_ptr<Config> config;
     ShadowLog shadow;
     std::uint64_t up_at = 0;
     std::uint64_t paused_until = 0;
     double rate = 1;
     double clock = 0;
-    std::vector<Message> backlog;  // what arrived during a pause
+    std::vector<Message> backlog;  // Messages that arrived during a pause.
 
-    std::shared_ptr<const Ready> out;  // taken, not yet durable
+    std::shared_ptr<const Ready> outstanding;  // Taken, but not durable yet.
     std::uint64_t durable_at = 0;
 
     bool running(std::uint64_t now) const { return node != nullptr && paused_until <= now; }
@@ -37,7 +36,7 @@ class World final : private EventSink {
     void run();
     std::uint64_t steps() const { return steps_; }
     std::uint64_t now() const { return now_; }
-    /// Depends on everything that happened.
+    /// Returns a hash of the whole run.
     std::uint64_t fingerprint() { return mix_in(random_.next()); }
 
   private:
@@ -50,7 +49,7 @@ class World final : private EventSink {
     void crash(Peer& peer, std::uint64_t down_ticks);
     void tick_once();
     void deliver(Peer& peer, const Message& message);
-    void after(Peer& peer);
+    void after_input(Peer& peer);
     void pump(Peer& peer);
     void take_ready(Peer& peer);
     void finish_ready(Peer& peer);
@@ -61,7 +60,7 @@ class World final : private EventSink {
     Peer& any_peer();
     Peer* leader();
 
-    // raft_load.cpp: what clients and operators do, and what goes wrong
+    // raft_load.cpp: clients, operators and faults
     void load();
     void faults();
     void propose_command();
@@ -72,7 +71,8 @@ class World final : private EventSink {
 
     // raft_liveness.cpp
     void heal();
-    void require_within(const char* what, std::uint64_t limit, const std::function<bool()>& reached);
+    void require_within(const char* problem, std::uint64_t limit,
+                        const std::function<bool()>& reached);
     void print_peers() const;
     bool one_leader();
     bool all_applied(Index index);
@@ -93,7 +93,7 @@ class World final : private EventSink {
     std::map<PeerId, const ShadowLog*> shadows_;
     Network network_;
     Checker checker_;
-    std::array<std::uint64_t, kClients> issued_{};  // newest command of each client
+    std::array<std::uint64_t, kClients> issued_{};  // Each client's latest command.
     std::array<std::uint64_t, kClients> acked_{};
     std::uint64_t next_id_ = 0;
 };

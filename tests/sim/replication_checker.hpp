@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The invariants of replication.md §6, by their numbers; throws Violation. It keeps the one order
-// that the shard has: entries enter when they are first applied or acknowledged anywhere.
-// Thread safety: none. A forced promotion is the one event that may shorten the order; it is told.
+// Checks the invariants of the replication protocol and throws Violation, starting with the
+// invariant's number. It maintains the shard's single order, which an entry joins when it is first
+// applied or acknowledged anywhere. Only a forced promotion, reported through on_forced(), may
+// shorten that order.
+// Thread safety: none.
 #pragma once
 
 #include <functional>
@@ -14,48 +16,48 @@
 
 namespace qdrantd::replication::sim {
 
-/// What a client asked for.
+/// A client's request.
 struct ClientOperation {
     OperationId id;
     char point = 'a';
     bool adds_one = false;
-    Mutation mutation;  // of the others
+    Mutation mutation;  // Set unless adds_one is true.
 };
 
 class Checker {
   public:
-    /// Before the entries of `disk` up to `seq` are applied there.
+    /// Call this before `disk` applies its entries up to `seq`.
     void on_apply(const Disk& disk, OpSeq seq);
-    /// After: equal position, equal content.
+    /// Call this afterwards. Equal positions must have equal contents.
     void on_applied(const Disk& disk);
-    /// A primary tells a client that the operation is done.
-    void on_done(const ClientOperation& asked, OpSeq seq, Epoch epoch, const Disk& disk);
-    /// Position below which a read that begins now may not be answered.
+    /// Call this when a primary acknowledges the operation to a client.
+    void on_done(const ClientOperation& client_op, OpSeq seq, Epoch epoch, const Disk& disk);
+    /// Returns the lowest position at which a read that begins now may be served.
     [[nodiscard]] OpSeq read_floor() const { return std::max(acknowledged_, read_); }
     [[nodiscard]] std::uint64_t forced() const { return forced_; }
     void on_read(OpSeq applied, OpSeq floor, std::uint64_t forced_before);
     void on_primary_elected(Epoch epoch, PeerId peer, ProcessStart start);
-    /// The log of the promoted copy is the shard from now on.
+    /// The log of the force-promoted replica defines the shard from now on.
     void on_forced(const Disk& disk, Epoch epoch);
-    /// Invariant 1; `holds_back` tells of a copy that is known to have lost its tail.
+    /// Checks invariant 1. `disk_of` returns null for a replica that is known to have lost entries.
     void check_members(const ReplicaSet& set,
                        const std::function<const Disk*(PeerId)>& disk_of) const;
     [[nodiscard]] std::uint64_t acknowledged() const { return acknowledgements_; }
     [[nodiscard]] OpSeq end() const { return OpSeq(order_.size()); }
     [[nodiscard]] bool contains(OperationId id) const { return seqs_.contains(id); }
-    void expect(const ClientOperation& asked) { expected_[asked.id] = asked; }
+    void expect(const ClientOperation& client_op) { expected_[client_op.id] = client_op; }
 
   private:
     struct OrderedEntry {
         Entry entry;
-        std::uint64_t content = 0;  // hash of the state after it
+        std::uint64_t content = 0;  // The hash of the state after the entry.
     };
     void place(const Entry& entry);
     void place_through(const Disk& disk, OpSeq seq);
     [[nodiscard]] bool on_forced_history(const Disk& disk) const;
 
-    std::vector<OrderedEntry> order_;  // by sequence number, from 1
-    Content content_;            // at the end of the order
+    std::vector<OrderedEntry> order_;  // By sequence number, starting at 1.
+    Content content_;                  // The state at the end of the order.
     std::map<OperationId, OpSeq> seqs_;
     std::map<OperationId, ClientOperation> expected_;
     std::map<OpSeq, Epoch> acknowledged_by_;
@@ -65,8 +67,8 @@ class Checker {
     std::map<Epoch, std::pair<PeerId, ProcessStart>> primaries_;
     std::uint64_t forced_ = 0;
     Epoch forced_epoch_;
-    std::map<LogPosition, Entry> discarded_;  // entries that a forced line may yet turn out to hold
-    std::vector<Content> states_;            // after each entry, so that the order can be shortened
+    std::map<LogPosition, Entry> discarded_;  // The forced log may turn out to contain these.
+    std::vector<Content> states_;  // The state after each entry, for shortening the order.
 };
 
 }  // namespace qdrantd::replication::sim

@@ -9,7 +9,7 @@
 namespace qdrantd::replication::sim {
 namespace {
 constexpr std::uint64_t kLossTurns = 10;
-constexpr std::uint64_t kHearTurns = 60;
+constexpr std::uint64_t kReportWaitTurns = 60;
 
 std::uint32_t ms_between(TimePoint from, TimePoint to) {
     return static_cast<std::uint32_t>(
@@ -18,47 +18,49 @@ std::uint32_t ms_between(TimePoint from, TimePoint to) {
 }  // namespace
 
 Consensus::Consensus(std::vector<PeerId> peers, ReplicaSet first, Random& random,
-                     Environment around)
+                     Environment environment)
     : peers_(std::move(peers)),
       states_{std::move(first)},
       random_(random),
-      environment_(std::move(around)) {}
+      environment_(std::move(environment)) {}
 
 bool Consensus::has_majority(PeerId peer) const {
     if (!environment_.running(peer)) return false;
     std::size_t reached = 0;
     for (const auto other : peers_) {
-        const bool both = other == peer || (environment_.running(other) && environment_.linked(peer, other) &&
-                                            environment_.linked(other, peer));
+        const bool both =
+            other == peer || (environment_.running(other) && environment_.linked(peer, other) &&
+                              environment_.linked(other, peer));
         reached += both ? 1U : 0U;
     }
     return reached * 2 > peers_.size();
 }
 
-/// Until every peer has reported or refuses connections, or for 3 s.
+/// A new leader waits until every peer has reported or refuses connections, for at most 3 s.
 bool Consensus::awaits_reports() const {
     if (now_ >= leader_->awaits_reports_until) return false;
-    return std::any_of(leader_->views.begin(), leader_->views.end(), [&](const auto& seen) {
-        return !seen.second.view.reported && !seen.second.view.connection_refused;
+    return std::any_of(leader_->views.begin(), leader_->views.end(), [&](const auto& tracked) {
+        return !tracked.second.view.reported && !tracked.second.view.connection_refused;
     });
 }
 
-/// No lease before a copy that stood in reigns by consensus: others lack what it acknowledged.
+/// No lease is granted until a degraded primary is adopted, because the others lack its writes.
 bool Consensus::grants() const {
     if (!environment_.was_partitioned) return true;
     if (awaits_reports()) return mutant(Mutant::kLeaseBeforeAllReported);
     const auto next = plan_failover(state(environment_.applied(leader_->peer)), views(), {});
-    const bool adopts = next && next->kind == ChangeKind::kForcePromote && next->epoch_floor != Epoch(0);
+    const bool adopts =
+        next && next->kind == ChangeKind::kForcePromote && next->epoch_floor != Epoch(0);
     return !adopts || mutant(Mutant::kLeaseBeforeAdopted);
 }
 
 PeerViews Consensus::views() const {
     PeerViews views;
     const auto now = environment_.clock(leader_->peer);
-    for (const auto& [peer, seen] : leader_->views) {
-        auto view = seen.view;
-        view.unresponsive_ms = ms_between(seen.heard, now);
-        if (seen.absent) view.absent_ms = ms_between(*seen.absent, now);
+    for (const auto& [peer, tracked] : leader_->views) {
+        auto view = tracked.view;
+        view.unresponsive_ms = ms_between(tracked.last_contact, now);
+        if (tracked.absent) view.absent_ms = ms_between(*tracked.absent, now);
         views[peer] = view;
     }
     return views;
@@ -66,20 +68,21 @@ PeerViews Consensus::views() const {
 
 void Consensus::on_report(PeerId from, const std::optional<ReplicaReport>& report) {
     if (!leader_) return;
-    auto& seen = leader_->views[from];
-    seen.heard = environment_.clock(leader_->peer);
-    seen.view.connection_refused = false;
-    seen.view.reported = report.has_value();
+    auto& tracked = leader_->views[from];
+    tracked.last_contact = environment_.clock(leader_->peer);
+    tracked.view.connection_refused = false;
+    tracked.view.reported = report.has_value();
     if (report) {
-        seen.view.report = *report;
-        seen.absent.reset();
-    } else if (!seen.absent) {
-        seen.absent = seen.heard;
+        tracked.view.report = *report;
+        tracked.absent.reset();
+    } else if (!tracked.absent) {
+        tracked.absent = tracked.last_contact;
     }
 }
 
 void Consensus::on_refused(PeerId peer, bool refused) {
-    if (leader_ && leader_->views.contains(peer)) leader_->views[peer].view.connection_refused = refused;
+    if (leader_ && leader_->views.contains(peer))
+        leader_->views[peer].view.connection_refused = refused;
 }
 
 void Consensus::on_lease_request(const LeaseRequest& request, std::uint64_t now) {
@@ -93,7 +96,7 @@ std::optional<SetChange> Consensus::plan_now() const {
 
 void Consensus::on_proposal(const SetChange& change, bool screened) {
     if (!leader_ || !environment_.running(leader_->peer)) return;
-    // Neither may it lose a member that nobody has asked yet.
+    // Nor may the leader remove a replica whose report is still missing.
     if (awaits_reports()) return;
     const auto& set = state(environment_.applied(leader_->peer));
     if (screened && !allows_proposal(set, views(), {}, change)) return;
@@ -103,22 +106,23 @@ void Consensus::on_proposal(const SetChange& change, bool screened) {
 void Consensus::append(SetChange change) {
     if (uncommitted_.size() > 30) return;
     UncommittedEntry entry;
-    // By what the leader has applied: entries in front of this one may still change who is removed,
-    // so every copy that the change could take out of the set is held.
-    for (const auto& copy : newest().replicas) {
+    // Earlier entries may still change which replicas this one removes, so hold the lease of every
+    // replica that it could remove.
+    for (const auto& replica : newest().replicas) {
         const bool named =
             change.kind == ChangeKind::kForcePromote
-                ? copy.peer != change.peer
-                : copy.peer == (change.kind == ChangeKind::kRemove ? change.peer : change.removed);
-        if (named) entry.removes.push_back(copy.peer);
+                ? replica.peer != change.peer
+                : replica.peer ==
+                      (change.kind == ChangeKind::kRemove ? change.peer : change.removed);
+        if (named) entry.removes.push_back(replica.peer);
     }
     change.lease_ms = 0;
     for (const auto peer : entry.removes) {
-        change.lease_ms = std::max(change.lease_ms,
-                                   leader_->grantor.on_removal(peer, environment_.clock(leader_->peer)));
+        change.lease_ms = std::max(
+            change.lease_ms, leader_->grantor.on_removal(peer, environment_.clock(leader_->peer)));
     }
     entry.change = change;
-    // A slow majority leaves time for grants between the append and the commit.
+    // A slow majority leaves time for lease requests between the append and the commit.
     entry.at = std::max(now_ + 1 + random_.below(random_.chance(0.2) ? 40 : 3),
                         uncommitted_.empty() ? 0 : uncommitted_.back().at);
     uncommitted_.push_back(entry);
@@ -130,32 +134,34 @@ void Consensus::commit_one(const UncommittedEntry& entry) {
     if (!done && set != newest()) throw Violation("8 a void change changed something");
     const bool current =
         entry.change.epoch == newest().epoch && entry.change.version == newest().version;
-    if (done && !current) throw Violation("8 a change for an older version of the set is done");
-    if (set.in_sync_count() == 0) throw Violation("1 nobody is left in the set");
+    if (done && !current) throw Violation("8 a change for an older version of the set is applied");
+    if (set.in_sync_count() == 0) throw Violation("1 the in-sync set is empty");
     states_.push_back(set);
     environment_.committed(entry.change, done);
 }
 
 void Consensus::elect(std::uint64_t now) {
-    std::vector<PeerId> able;
+    std::vector<PeerId> candidates;
     for (const auto peer : peers_) {
-        if (has_majority(peer)) able.push_back(peer);
+        if (has_majority(peer)) candidates.push_back(peer);
     }
-    if (able.empty()) return;
-    const auto chosen = able[random_.below(able.size())];
-    // Entries that only some peers have may be in the new leader's log or not.
+    if (candidates.empty()) return;
+    const auto chosen = candidates[random_.below(candidates.size())];
+    // An uncommitted entry may or may not be in the new leader's log.
     for (const auto& entry : uncommitted_) {
         if (random_.chance(0.5)) commit_one(entry);
     }
     uncommitted_.clear();
     pending_leases_.clear();
-    states_.push_back(newest());  // its own first entry
-    leader_.emplace(Leader{chosen, LeaseGrantor(environment_.clock(chosen), commit()), commit(), {}, 0});
+    states_.push_back(newest());  // The new leader's first entry.
+    leader_.emplace(
+        Leader{chosen, LeaseGrantor(environment_.clock(chosen), commit()), commit(), {}, 0});
     for (const auto peer : peers_) {
-        auto& seen = leader_->views[peer];
-        seen.heard = environment_.clock(chosen);
+        auto& tracked = leader_->views[peer];
+        tracked.last_contact = environment_.clock(chosen);
     }
-    if (environment_.was_partitioned && environment_.was_partitioned(chosen)) leader_->awaits_reports_until = now + kHearTurns;
+    if (environment_.was_partitioned && environment_.was_partitioned(chosen))
+        leader_->awaits_reports_until = now + kReportWaitTurns;
     lost_since_ = now;
 }
 
@@ -183,19 +189,19 @@ void Consensus::turn(std::uint64_t now, const std::function<void(PeerId, LeaseGr
         for (const auto peer : entry.removes) {
             const bool removed = before.in_sync(peer) && !newest().in_sync(peer);
             leader_->grantor.on_removal_resolved(peer,
-                                             removed ? std::optional(commit()) : std::nullopt);
+                                                 removed ? std::optional(commit()) : std::nullopt);
         }
     }
     while (!pending_leases_.empty() && pending_leases_.front().at <= now) {
         const auto request = pending_leases_.front().request;
         pending_leases_.pop_front();
         if (!grants()) continue;
-        // Before its own first entry is applied a leader may not know what was committed.
+        // Until its first entry is applied, a leader may not know what was committed.
         const auto applied = environment_.applied(leader_->peer);
-        const auto known = applied < leader_->own_index ? applied : commit();
-        const auto given =
+        const auto known = applied < leader_->term_start_index ? applied : commit();
+        const auto granted =
             leader_->grantor.on_request(request, environment_.clock(leader_->peer), known, applied);
-        if (given) grant(request.peer, *given);
+        if (granted) grant(request.peer, *granted);
     }
 }
 

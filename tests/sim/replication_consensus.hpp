@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Consensus, reduced to what the protocol rests on: one order of entries that peers apply at
-// different times, a leader that needs a majority, entries of a lost leader that may or may not
-// come, grants of leases after a round, and the controller. Raft itself has its own simulation.
+// A model of consensus, reduced to what replication depends on: one order of entries that peers
+// apply at different times, a leader that needs a majority, entries of a deposed leader that may or
+// may not commit, lease grants and the failover controller. Raft has its own simulation.
 // Thread safety: none.
 #pragma once
 
@@ -10,8 +10,8 @@
 #include <optional>
 
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/replication/serving_lease.hpp>
 #include <qdrantd/replication/failover.hpp>
+#include <qdrantd/replication/serving_lease.hpp>
 
 namespace qdrantd::replication::sim {
 
@@ -23,17 +23,18 @@ class Consensus {
         std::function<TimePoint(PeerId)> clock;
         std::function<std::uint64_t(PeerId)> applied;
         std::function<void(const SetChange&, bool done)> committed;
-        /// Whether the process is new, or had no lease for 3 s. A leader on such a peer hears all
-        /// others first: a copy may have stood in. Not set: nobody stands in.
+        /// Returns whether the process is new or has had no lease for 3 s. A leader on such a peer
+        /// first waits for all reports, because there may be a degraded primary. If unset, there
+        /// never is one.
         std::function<bool(PeerId)> was_partitioned = {};
     };
-    Consensus(std::vector<PeerId> peers, ReplicaSet first, Random& random, Environment around);
+    Consensus(std::vector<PeerId> peers, ReplicaSet first, Random& random, Environment environment);
 
-    /// Elections, commits and grants of one turn. `grant` sends an answer to a peer.
+    /// Runs the elections, commits and grants of one turn. `grant` sends a grant to a peer.
     void turn(std::uint64_t now, const std::function<void(PeerId, LeaseGrant)>& grant);
-    /// Something reached the leader.
+    /// The following inputs have reached the leader.
     void on_proposal(const SetChange& change, bool screened);
-    /// Without a report: the process is there, its shard is not.
+    /// An empty report means that the process is running but the shard is not open.
     void on_report(PeerId from, const std::optional<ReplicaReport>& report);
     void on_lease_request(const LeaseRequest& request, std::uint64_t now);
     void on_refused(PeerId peer, bool refused);
@@ -44,25 +45,25 @@ class Consensus {
     [[nodiscard]] const ReplicaSet& newest() const { return states_.back(); }
     [[nodiscard]] PeerId leader() const { return leader_ ? leader_->peer : kNoPeer; }
     [[nodiscard]] bool majority() const { return leader_ && has_majority(leader_->peer); }
-    /// What the leader's controller would do now, by what it has applied.
+    /// Returns the change that the leader's controller would propose, given its applied state.
     [[nodiscard]] std::optional<SetChange> plan_now() const;
 
   private:
     struct View {
         PeerView view;
-        TimePoint heard;
+        TimePoint last_contact;
         std::optional<TimePoint> absent;
     };
     struct Leader {
         PeerId peer;
         LeaseGrantor grantor;
-        std::uint64_t own_index = 0;  // its first entry
+        std::uint64_t term_start_index = 0;  // The leader's first entry.
         std::map<PeerId, View> views;
-        std::uint64_t awaits_reports_until = 0;  // turn
+        std::uint64_t awaits_reports_until = 0;  // A turn.
     };
     struct UncommittedEntry {
         SetChange change;
-        std::uint64_t at = 0;  // turn of its commit, if the leader lasts
+        std::uint64_t at = 0;  // The turn in which it commits, if the leader survives.
         std::vector<PeerId> removes;
     };
     struct PendingLease {
@@ -78,7 +79,7 @@ class Consensus {
     void elect(std::uint64_t now);
 
     std::vector<PeerId> peers_;
-    std::vector<ReplicaSet> states_;  // by index; an entry that changes nothing repeats the state
+    std::vector<ReplicaSet> states_;  // By index; a void entry repeats the previous state.
     Random& random_;
     Environment environment_;
     std::optional<Leader> leader_;

@@ -25,8 +25,8 @@ void Content::apply(const Mutation& mutation) {
 }
 
 Mutation Content::add_one(char point) const {
-    const auto at = points.find(point);
-    const auto before = at == points.end() ? 0 : std::strtoull(at->second.c_str(), nullptr, 10);
+    const auto it = points.find(point);
+    const auto before = it == points.end() ? 0 : std::strtoull(it->second.c_str(), nullptr, 10);
     return std::make_shared<const std::string>(std::string("s") + point + "=" +
                                                std::to_string(before + 1));
 }
@@ -44,7 +44,7 @@ const Entry& Disk::at(OpSeq seq) const {
 
 void Disk::write(const Write& write) {
     if (write.truncate_after) {
-        if (*write.truncate_after < applied) throw Violation("3 an applied entry is cut");
+        if (*write.truncate_after < applied) throw Violation("3 an applied entry is truncated");
         while (!log.empty() && log.back().position.seq > *write.truncate_after) {
             ids.erase(log.back().id);
             log.pop_back();
@@ -67,7 +67,7 @@ void Disk::apply_through(OpSeq seq) {
 }
 
 void Disk::compact_before(OpSeq seq) {
-    // The record of the last applied entry is never cut.
+    // The last applied entry is always retained.
     seq = std::min(seq, applied);
     while (first < seq && !log.empty()) {
         log.erase(log.begin());
@@ -75,15 +75,15 @@ void Disk::compact_before(OpSeq seq) {
     }
 }
 
-void Disk::install(const SnapshotPosition& mark, const Content& state,
-                   const std::map<OperationId, OpSeq>& known) {
+void Disk::install(const SnapshotPosition& position, const Content& state,
+                   const std::map<OperationId, OpSeq>& operation_ids) {
     log.clear();
-    first = next(mark.at.seq);
-    history = EpochHistory(mark.history);
-    applied = mark.at.seq;
+    first = next(position.at.seq);
+    history = EpochHistory(position.history);
+    applied = position.at.seq;
     content = state;
-    ids = known;
-    hard.epoch = std::max(hard.epoch, mark.at.epoch);
+    ids = operation_ids;
+    hard.epoch = std::max(hard.epoch, position.at.epoch);
 }
 
 }  // namespace qdrantd::replication::sim

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer keeps of the shard through a crash: the log with its ids, the applied content, the
-// hard state. A copy of it is what the machine's disk held at an earlier sync. Thread safety: none.
+// The durable state of a replica: the log with its operation ids, the applied contents and the hard
+// state. Copying a Disk captures the state at a sync.
+// Thread safety: none.
 #pragma once
 
 #include <map>
@@ -12,17 +13,17 @@
 
 namespace qdrantd::replication::sim {
 
-/// An invariant does not hold; what() names its number.
+/// A violated invariant; what() starts with its number.
 struct Violation : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
-/// Points and their values; an effect is "s<point>=<value>" or "d<point>".
+/// The points and their values. A mutation is "s<point>=<value>" or "d<point>".
 struct Content {
     std::map<char, std::string> points;
     [[nodiscard]] std::uint64_t hash() const;
     void apply(const Mutation& mutation);
-    /// The effect of adding one to a point.
+    /// Returns the mutation that increments a point.
     [[nodiscard]] Mutation add_one(char point) const;
 };
 
@@ -41,8 +42,8 @@ struct Disk {
     void write(const Write& write);
     void apply_through(OpSeq seq);
     void compact_before(OpSeq seq);
-    void install(const SnapshotPosition& mark, const Content& state,
-                 const std::map<OperationId, OpSeq>& known);
+    void install(const SnapshotPosition& position, const Content& state,
+                 const std::map<OperationId, OpSeq>& operation_ids);
 };
 
 }  // namespace qdrantd::replication::sim

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients that write and retry, readers, the controller's work, and the phase without faults.
+// Clients that write, retry and read; the failover controller; and the fault-free phase.
 #include <fmt/format.h>
 
 #include <qdrantd/replication/describe.hpp>
@@ -15,115 +15,116 @@ constexpr std::uint64_t kWritesMax = 24;
 constexpr std::uint64_t kSettleTurns = 4000;
 }  // namespace
 
-void World::ask(ClientWrite& write) {
+void World::send_write(ClientWrite& write) {
     write.attempts += 1;
-    write.again_at = now_ + 1 + random_.below(kRetryTurns);
-    // The coordinator knows the primary as its peer has applied the metadata.
+    write.retry_at = now_ + 1 + random_.below(kRetryTurns);
+    // The coordinator knows the primary from the metadata that its peer has applied.
     const auto& coordinator = peers_[random_.below(peers_.size())];
     if (!coordinator.replica) return;
     const auto primary = consensus_->state(coordinator.index).primary;
-    send(coordinator.id, primary, WriteRequest{write.asked.id});
+    send(coordinator.id, primary, WriteRequest{write.client_op.id});
 }
 
 void World::clients() {
     for (auto& [id, write] : writes_) {
-        if (write.again_at <= now_ && write.attempts < kAttempts) ask(write);
+        if (write.retry_at <= now_ && write.attempts < kAttempts) send_write(write);
     }
     std::erase_if(writes_, [&](const auto& item) {
-        // What is given up may still be in a log; its effect is kept by the checker.
-        return item.second.attempts >= kAttempts && item.second.again_at + 400 < now_;
+        // An abandoned write may still be in a log, so the checker keeps its mutation.
+        return item.second.attempts >= kAttempts && item.second.retry_at + 400 < now_;
     });
     if (writes_.size() < (faults_ ? kWritesMax : 20 * kWritesMax) &&
         random_.chance(faults_ ? plan_.operation : 0.1)) {
         const OperationId id{7, next_operation_++};
         auto& write = writes_[id];
-        write.asked.id = id;
-        write.asked.point = static_cast<char>('a' + random_.below(4));
+        write.client_op.id = id;
+        write.client_op.point = static_cast<char>('a' + random_.below(4));
         write.wait = random_.chance(0.7);
-        write.asked.adds_one = random_.chance(plan_.dependent);
-        if (!write.asked.adds_one) {
-            const std::string point(1, write.asked.point);
-            write.asked.mutation = std::make_shared<const std::string>(
+        write.client_op.adds_one = random_.chance(plan_.dependent);
+        if (!write.client_op.adds_one) {
+            const std::string point(1, write.client_op.point);
+            write.client_op.mutation = std::make_shared<const std::string>(
                 random_.chance(plan_.erase) ? "d" + point
                                             : "s" + point + "=" + std::to_string(id.counter));
         }
-        checker_.expect(write.asked);
-        ask(write);
+        checker_.expect(write.client_op);
+        send_write(write);
     }
-    for (auto& one : peers_) {
-        if (one.replica && one.paused_until <= now_ &&
+    for (auto& node : peers_) {
+        if (node.replica && node.paused_until <= now_ &&
             random_.chance(plan_.read / static_cast<double>(plan_.peers)))
-            begin_read(one);
+            begin_read(node);
     }
 }
 
-void World::on_write_reply(const WriteReply& answer) {
-    const auto at = writes_.find(answer.id);
-    if (at == writes_.end()) return;
-    if (answer.kind != WriteStatus::kDone) {
-        at->second.again_at = std::min(at->second.again_at, now_ + 1 + random_.below(5));
+void World::on_write_reply(const WriteReply& reply) {
+    const auto it = writes_.find(reply.id);
+    if (it == writes_.end()) return;
+    if (reply.kind != WriteStatus::kDone) {
+        it->second.retry_at = std::min(it->second.retry_at, now_ + 1 + random_.below(5));
         return;
     }
     if (!faults_) ++done_after_heal_;
-    // Sometimes the client does not hear of it and asks again.
-    if (at->second.attempts + 1 >= kAttempts || random_.chance(0.8)) {
-        at->second.attempts = kAttempts;
-        at->second.again_at = now_;
+    // Sometimes the client misses the reply and retries.
+    if (it->second.attempts + 1 >= kAttempts || random_.chance(0.8)) {
+        it->second.attempts = kAttempts;
+        it->second.retry_at = now_;
     }
 }
 
-void World::handle_responses(Peer& one, const Ready& ready) {
-    for (const auto& answer : ready.responses) {
-        const auto ticket = one.tickets.find(answer.ticket);
-        if (ticket == one.tickets.end()) throw Violation("0 a ticket is answered twice");
+void World::handle_responses(Peer& node, const Ready& ready) {
+    for (const auto& response : ready.responses) {
+        const auto ticket = node.tickets.find(response.ticket);
+        if (ticket == node.tickets.end()) throw Violation("0 a ticket gets two responses");
         const auto id = ticket->second;
-        if (answer.kind == WriteStatus::kDone) {
-            const auto& core = one.replica->core();
+        if (response.kind == WriteStatus::kDone) {
+            const auto& core = node.replica->core();
             const auto write = writes_.find(id);
             if (write != writes_.end() && core.primary_term()) {
-                trace_line(fmt::format("{} acknowledges {} at {}", one.id.value, id.counter,
-                                answer.seq.value));
-                checker_.on_done(write->second.asked, answer.seq, core.primary_term()->epoch, one.disk);
+                trace_line(fmt::format("{} acknowledges {} at {}", node.id.value, id.counter,
+                                       response.seq.value));
+                checker_.on_done(write->second.client_op, response.seq, core.primary_term()->epoch,
+                                 node.disk);
                 check();
             }
         }
-        send(one.id, one.id, WriteReply{id, answer.kind});
-        one.tickets.erase(ticket);
+        send(node.id, node.id, WriteReply{id, response.kind});
+        node.tickets.erase(ticket);
     }
     for (const auto& done : ready.reads) {
-        const auto at = one.reads.find(done.ticket);
-        if (at == one.reads.end()) throw Violation("0 a read is answered twice");
-        if (done.settled) checker_.on_read(one.disk.applied, at->second.floor, at->second.forced);
-        one.reads.erase(at);
+        const auto it = node.reads.find(done.ticket);
+        if (it == node.reads.end()) throw Violation("0 a read gets two results");
+        if (done.settled) checker_.on_read(node.disk.applied, it->second.floor, it->second.forced);
+        node.reads.erase(it);
     }
 }
 
-void World::begin_read(Peer& one) {
-    if (one.reads.size() > 20) return;
+void World::begin_read(Peer& node) {
+    if (node.reads.size() > 20) return;
     ReadInFlight read;
     read.floor = checker_.read_floor();
     read.forced = checker_.forced();
-    read.note = one.replica->begin_read_barrier();
-    if (!read.note) return;
-    one.reads[next_ticket_++] = read;
+    read.barrier = node.replica->begin_read_barrier();
+    if (!read.barrier) return;
+    node.reads[next_ticket_++] = read;
     if (faults_ && random_.chance(plan_.read_barrier_pause))
-        one.paused_until = now_ + 1 + random_.below(60);
+        node.paused_until = now_ + 1 + random_.below(60);
 }
 
-/// The lease is looked at after the note was taken, and nothing comes between it and the replica.
-void World::continue_reads(Peer& one) {
-    if (!one.replica || one.paused_until > now_) return;
-    for (auto at = one.reads.begin(); at != one.reads.end();) {
-        auto& [ticket, read] = *at;
-        if (read.asked) {
-            ++at;
+/// The lease is checked after the barrier is taken, and immediately before await_read().
+void World::continue_reads(Peer& node) {
+    if (!node.replica || node.paused_until > now_) return;
+    for (auto it = node.reads.begin(); it != node.reads.end();) {
+        auto& [ticket, read] = *it;
+        if (read.submitted) {
+            ++it;
             continue;
         }
-        read.asked = true;
-        wake(one);
-        const bool given = one.lease.valid(clock(one), one.index) &&
-                           one.replica->await_read(ticket, *read.note).ok();
-        at = given ? std::next(at) : one.reads.erase(at);
+        read.submitted = true;
+        wake(node);
+        const bool accepted = node.lease.valid(clock(node), node.index) &&
+                              node.replica->await_read(ticket, *read.barrier).ok();
+        it = accepted ? std::next(it) : node.reads.erase(it);
     }
 }
 
@@ -131,29 +132,29 @@ void World::controller() {
     if (now_ % 5 != 0) return;
     if (const auto change = consensus_->plan_now()) consensus_->on_proposal(*change, false);
     const auto& set = consensus_->newest();
-    for (const auto& copy : set.replicas) {
-        if (copy.in_sync && copy.state == ReplicaState::kCatchingUp && random_.chance(0.1)) {
+    for (const auto& replica : set.replicas) {
+        if (replica.in_sync && replica.state == ReplicaState::kCatchingUp && random_.chance(0.1)) {
             SetChange change;
             change.kind = ChangeKind::kSetState;
             change.epoch = set.epoch;
             change.version = set.version;
-            change.peer = copy.peer;
+            change.peer = replica.peer;
             change.state = ReplicaState::kActive;
             consensus_->on_proposal(change, false);
         }
-        if (copy.state != ReplicaState::kDead) {
-            dead_since_.erase(copy.peer);
+        if (replica.state != ReplicaState::kDead) {
+            dead_since_.erase(replica.peer);
             continue;
         }
-        // The recovery of a Dead copy starts by itself, not earlier than a second after it died.
-        auto [at, fresh] = dead_since_.try_emplace(copy.peer, now_);
-        if (fresh || now_ - at->second < 20 || !running(copy.peer)) continue;
-        at->second = now_;
+        // The recovery of a dead replica starts automatically, at least a second after it died.
+        auto [it, inserted] = dead_since_.try_emplace(replica.peer, now_);
+        if (inserted || now_ - it->second < 20 || !running(replica.peer)) continue;
+        it->second = now_;
         SetChange change;
         change.kind = ChangeKind::kSetState;
         change.epoch = set.epoch;
         change.version = set.version;
-        change.peer = copy.peer;
+        change.peer = replica.peer;
         change.state = ReplicaState::kCatchingUp;
         consensus_->on_proposal(change, false);
     }
@@ -162,11 +163,11 @@ void World::controller() {
 void World::heal() {
     faults_ = false;
     cut_.clear();
-    for (auto& one : peers_) {
-        one.paused_until = 0;
-        one.disk_full_until = 0;
-        one.without_shard_until = 0;
-        one.up_at = std::min(one.up_at, now_ + 1);
+    for (auto& node : peers_) {
+        node.paused_until = 0;
+        node.disk_full_until = 0;
+        node.without_shard_until = 0;
+        node.up_at = std::min(node.up_at, now_ + 1);
     }
     trace_line("all faults stop");
 }
@@ -174,42 +175,42 @@ void World::heal() {
 std::string World::convergence_problem() const {
     const auto& set = consensus_->newest();
     OpSeq end = checker_.end();
-    for (const auto& copy : set.replicas) {
-        if (copy.state == ReplicaState::kDropped) continue;
-        const auto& one = peer(copy.peer);
-        if (!copy.in_sync)
-            return fmt::format("copy {} is not in the set: {}", copy.peer.value, describe(set));
-        if (!one.replica || one.disk.applied != end)
-            return fmt::format("copy {} has applied {} of {}", copy.peer.value,
-                               one.disk.applied.value, end.value);
+    for (const auto& replica : set.replicas) {
+        if (replica.state == ReplicaState::kDropped) continue;
+        const auto& node = peer(replica.peer);
+        if (!replica.in_sync)
+            return fmt::format("replica {} is not in sync: {}", replica.peer.value, describe(set));
+        if (!node.replica || node.disk.applied != end)
+            return fmt::format("replica {} has applied {} of {}", replica.peer.value,
+                               node.disk.applied.value, end.value);
     }
-    return done_after_heal_ < 3 ? "writes are not taken" : "";
+    return done_after_heal_ < 3 ? "writes are not accepted" : "";
 }
 
-/// Where all members lost their tails, the one promoted by force has the longest log.
+/// If all in-sync replicas lost entries, the force-promoted one must have the longest log.
 void World::check_longest(PeerId chosen) const {
     const auto& before = consensus_->state(consensus_->commit() - 1);
     const bool operators = plan_.force > 0 || !before.in_sync(chosen);
-    for (const auto& copy : before.replicas) {
-        const auto& one = peer(copy.peer);
-        if (operators || (copy.in_sync && (!one.replica || !one.lost_tail))) return;
+    for (const auto& replica : before.replicas) {
+        const auto& node = peer(replica.peer);
+        if (operators || (replica.in_sync && (!node.replica || !node.lost_tail))) return;
     }
-    for (const auto& copy : before.replicas) {
-        if (copy.in_sync && peer(copy.peer).disk.last() > peer(chosen).disk.last())
+    for (const auto& replica : before.replicas) {
+        if (replica.in_sync && peer(replica.peer).disk.last() > peer(chosen).disk.last())
             throw Violation(fmt::format("1 {} is promoted, but {} has the longer log", chosen.value,
-                                        copy.peer.value));
+                                        replica.peer.value));
     }
 }
 
-/// A member that cannot write, or that only the primary does not hear, must not stop the writes.
+/// A replica that cannot write, or that only the primary cannot reach, must not block writes.
 void World::require_removal() {
     const auto primary = consensus_->newest().primary;
     PeerId victim;
-    for (const auto& copy : consensus_->newest().replicas) {
-        if (copy.in_sync && copy.peer != primary) victim = copy.peer;
+    for (const auto& replica : consensus_->newest().replicas) {
+        if (replica.in_sync && replica.peer != primary) victim = replica.peer;
     }
     if (victim == kNoPeer) return;
-    // A primary that the leader does not hear is replaced, which is another story.
+    // A primary that the leader cannot reach would be replaced, which is a different scenario.
     if (random_.chance(0.5) || consensus_->leader() == victim) {
         peer(victim).disk_full_until = UINT64_MAX;
     } else {
@@ -217,12 +218,12 @@ void World::require_removal() {
         cut_[{primary, victim}] = UINT64_MAX;
     }
     trace_line(fmt::format("{} is lost to {}", victim.value, primary.value));
-    // 5 s of silence by a clock that may be slow, the way to consensus and back, the lease.
+    // Allow for the 5 s timeout on a slow clock, a round trip through consensus, and the lease.
     const auto limit = now_ + 600;
     std::uint64_t since = UINT64_MAX;
     while (now_ < limit && since == UINT64_MAX) {
         turn();
-        // A promotion may have been on the way already: then the links say nothing.
+        // If a promotion was already in flight, the failed links no longer test anything.
         const bool moved = consensus_->newest().primary != primary;
         if (moved || !consensus_->newest().in_sync(victim)) since = done_after_heal_;
         if (moved) heal();
@@ -230,21 +231,21 @@ void World::require_removal() {
     while (now_ < limit && done_after_heal_ < since + 2)
         turn();
     if (since == UINT64_MAX || done_after_heal_ < since + 2)
-        throw Violation("7 liveness: a member that is lost stops the writes");
+        throw Violation("7 liveness: a failed replica blocks writes");
     heal();
     require_progress();
 }
 
-/// A primary whose shard cannot be opened any more, while its process lives, must not stop the
-/// writes: another member reigns, and removes it.
+/// A primary whose process runs but cannot open the shard must not block writes. Another replica
+/// must be promoted and remove it.
 void World::require_failover() {
     const auto lost = consensus_->newest().primary;
     if (consensus_->newest().in_sync_count() < 2) return;
     auto& victim = peer(lost);
     crash(victim, false, 0);
     victim.without_shard_until = UINT64_MAX;
-    trace_line(fmt::format("the shard of {} is lost in a living process", lost.value));
-    // 3 s until it is replaced and 5 s until it is removed, by clocks that may be slow.
+    trace_line(fmt::format("the shard of {} is unavailable in a running process", lost.value));
+    // Allow 3 s for the failover and 5 s for the removal, on clocks that may be slow.
     const auto limit = now_ + 800;
     std::uint64_t since = UINT64_MAX;
     while (now_ < limit && since == UINT64_MAX) {
@@ -255,7 +256,7 @@ void World::require_failover() {
     while (now_ < limit && done_after_heal_ < since + 2)
         turn();
     if (since == UINT64_MAX || done_after_heal_ < since + 2)
-        throw Violation("7 liveness: a primary without its shard stops the writes");
+        throw Violation("7 liveness: a primary without its shard blocks writes");
     heal();
     require_progress();
 }
@@ -265,8 +266,8 @@ void World::require_progress() {
     while (!convergence_problem().empty()) {
         if (now_ >= limit) {
             if (trace_) {
-                for (const auto& one : peers_)
-                    if (one.replica) trace_line(describe(*one.replica));
+                for (const auto& node : peers_)
+                    if (node.replica) trace_line(describe(*node.replica));
             }
             throw Violation("7 liveness: " + convergence_problem());
         }

@@ -17,9 +17,9 @@
 namespace qdrantd::replication::sim {
 namespace {
 
-constexpr std::size_t kCopies = 3;
+constexpr std::size_t kReplicas = 3;
 constexpr std::uint32_t kLeaseMs = 100;
-constexpr int kFenceTicks = 2;
+constexpr int kLeaseWaitTicks = 2;
 
 std::uint64_t hash_of(const std::string& text) {
     StateHash hash;
@@ -27,12 +27,12 @@ std::uint64_t hash_of(const std::string& text) {
     return hash.low();
 }
 
-struct Copy {
+struct Node {
     Replica replica;
     Disk disk;
     std::optional<Write> write;
     std::uint64_t start = 0;
-    std::size_t index = 0;  // consensus entries applied
+    std::size_t index = 0;  // The number of consensus entries applied.
     bool lost_tail = false;
 };
 
@@ -41,24 +41,24 @@ struct Packet {
     Message message;
 };
 
-/// Everything that was ever sent stays: it may be delivered never, or again.
+/// Every message that was ever sent is kept, because it may be delivered any number of times.
 struct State {
-    std::array<std::shared_ptr<const Copy>, kCopies> replicas;
-    std::vector<std::shared_ptr<const Packet>> packets;  // sorted by key
+    std::array<std::shared_ptr<const Node>, kReplicas> replicas;
+    std::vector<std::shared_ptr<const Packet>> packets;  // Sorted by key.
     std::vector<SetChange> proposals;
     std::vector<ReplicaSet> sets;
-    std::vector<Entry> order;  // as first applied or acknowledged
+    std::vector<Entry> order;  // In the order first applied or acknowledged.
     OpSeq acknowledged;
     OpSeq read;
-    std::vector<OpSeq> floors;           // of the reads, by ticket - 1000
-    std::array<bool, kCopies> leased{};  // removed, and its lease may still run
+    std::vector<OpSeq> floors;             // The floor of each read, at its ticket - 1000.
+    std::array<bool, kReplicas> leased{};  // The replica is removed, but its lease may be valid.
     Budget left;
-    std::uint32_t asked = 0;  // operations so far
+    std::uint32_t issued = 0;  // The number of operations issued so far.
     std::shared_ptr<const struct Step> steps;
 };
 
 struct Step {
-    std::string what;
+    std::string description;
     std::shared_ptr<const Step> before;
 };
 
@@ -79,8 +79,9 @@ class Model {
   private:
     State first() const;
     void settle(State& state) const;
-    std::shared_ptr<const Copy> make(std::uint64_t id, const Disk& disk, std::size_t index,
-                                     std::uint64_t start, bool may_have_lost_entries, const State& state) const;
+    std::shared_ptr<const Node> make(std::uint64_t id, const Disk& disk, std::size_t index,
+                                     std::uint64_t start, bool may_have_lost_entries,
+                                     const State& state) const;
     void expand(const State& state);
     void deliveries(const State& state);
     void disks_and_sets(const State& state);
@@ -88,18 +89,18 @@ class Model {
     void clients(const State& state);
     void consensus(const State& state);
     template <typename Act>
-    void divergence(const State& state, std::size_t at, const std::string& what, Act act);
+    void explore_step(const State& state, std::size_t at, const std::string& description, Act act);
     void commit(const State& state, const SetChange& change, Budget left);
     static void put(State& state, Message message);
-    void pump(State& state, std::size_t at, Copy& copy) const;
-    void finish(State next, const std::string& what);
+    void pump(State& state, std::size_t at, Node& node) const;
+    void finish(State next, const std::string& description);
     void place(State& state, const Disk& disk, OpSeq through) const;
-    void write_now(State& state, Copy& copy) const;
-    static void forget_idle(State& state);
-    static bool idle(const State& state, const Message& message);
+    void write_now(State& state, Node& node) const;
+    static void drop_obsolete(State& state);
+    static bool is_obsolete(const State& state, const Message& message);
     void check(const State& state) const;
     static Key key(const State& state);
-    [[noreturn]] static void fail(const State& state, const std::string& why);
+    [[noreturn]] static void fail(const State& state, const std::string& reason);
 
     Budget budget_;
     bool at_once_ = budget_.slow_disks == 0;
@@ -108,25 +109,25 @@ class Model {
     std::vector<State> next_layer_;
 };
 
-void Model::fail(const State& state, const std::string& why) {
+void Model::fail(const State& state, const std::string& reason) {
     std::vector<std::string> lines;
     for (auto step = state.steps; step; step = step->before)
-        lines.push_back(step->what);
-    std::string text = why;
+        lines.push_back(step->description);
+    std::string text = reason;
     std::reverse(lines.begin(), lines.end());
     for (const auto& line : lines)
         text.append("\n  ").append(line);
     throw Violation(text);
 }
 
-std::shared_ptr<const Copy> Model::make(std::uint64_t id, const Disk& disk, std::size_t index,
+std::shared_ptr<const Node> Model::make(std::uint64_t id, const Disk& disk, std::size_t index,
                                         std::uint64_t start, bool may_have_lost_entries,
                                         const State& state) const {
     Config config;
     config.self = PeerId(id);
     config.start = ProcessStart(start);
     config.heartbeat_ticks = 1000;
-    // No tick comes that would tell them.
+    // The model has no regular ticks, so commit updates must be sent immediately.
     config.eager = true;
     config.unresponsive_ticks = config.propose_ticks = config.read_ticks = 1'000'000;
     StartState from;
@@ -137,8 +138,8 @@ std::shared_ptr<const Copy> Model::make(std::uint64_t id, const Disk& disk, std:
     from.applied = disk.applied;
     from.set = state.sets[index];
     from.may_have_lost_entries = may_have_lost_entries;
-    return std::make_shared<const Copy>(
-        Copy{Replica(config, from), disk, std::nullopt, start, index, may_have_lost_entries});
+    return std::make_shared<const Node>(
+        Node{Replica(config, from), disk, std::nullopt, start, index, may_have_lost_entries});
 }
 
 State Model::first() const {
@@ -146,44 +147,44 @@ State Model::first() const {
     ReplicaSet set;
     set.primary = PeerId(1);
     set.primary_start = ProcessStart(11);
-    for (std::uint64_t id = 1; id <= kCopies; ++id) {
-        ReplicaRecord copy;
-        copy.peer = PeerId(id);
-        copy.in_sync = id <= budget_.members;
+    for (std::uint64_t id = 1; id <= kReplicas; ++id) {
+        ReplicaRecord record;
+        record.peer = PeerId(id);
+        record.in_sync = id <= budget_.members;
         const bool joins = budget_.admissions > 0 && id == budget_.members + 1;
-        copy.state = copy.in_sync ? ReplicaState::kActive
-                     : joins      ? ReplicaState::kCatchingUp
-                                  : ReplicaState::kDead;
-        set.replicas.push_back(copy);
+        record.state = record.in_sync ? ReplicaState::kActive
+                       : joins        ? ReplicaState::kCatchingUp
+                                      : ReplicaState::kDead;
+        set.replicas.push_back(record);
     }
     state.sets.push_back(set);
     state.left = budget_;
-    for (std::uint64_t id = 1; id <= kCopies; ++id) {
-        auto made = std::make_shared<Copy>(*make(id, {}, 0, id * 10 + 1, false, state));
-        pump(state, id - 1, *made);
-        while (made->write) {
-            write_now(state, *made);
-            pump(state, id - 1, *made);
+    for (std::uint64_t id = 1; id <= kReplicas; ++id) {
+        auto node = std::make_shared<Node>(*make(id, {}, 0, id * 10 + 1, false, state));
+        pump(state, id - 1, *node);
+        while (node->write) {
+            write_now(state, *node);
+            pump(state, id - 1, *node);
         }
-        state.replicas[id - 1] = made;
+        state.replicas[id - 1] = node;
     }
     settle(state);
     return state;
 }
 
-/// To where everyone has the first entry: the way there has been walked by every copy's unit tests.
+/// Advances until every replica has the first entry. The unit tests cover these steps.
 void Model::settle(State& state) const {
     for (int round = 0; round < 8; ++round) {
         for (const auto& packet : std::exchange(state.packets, {})) {
             const auto at = packet->message.to.value - 1;
-            auto copy = std::make_shared<Copy>(*state.replicas[at]);
-            QD_ASSERT(copy->replica.step(packet->message).ok());
-            pump(state, at, *copy);
-            while (copy->write) {
-                write_now(state, *copy);
-                pump(state, at, *copy);
+            auto node = std::make_shared<Node>(*state.replicas[at]);
+            QD_ASSERT(node->replica.step(packet->message).ok());
+            pump(state, at, *node);
+            while (node->write) {
+                write_now(state, *node);
+                pump(state, at, *node);
             }
-            state.replicas[at] = copy;
+            state.replicas[at] = node;
         }
     }
 }
@@ -194,12 +195,12 @@ void Model::place(State& state, const Disk& disk, OpSeq through) const {
         if (seq.value <= state.order.size()) {
             const auto& placed = state.order[seq.value - 1];
             if (placed.position != entry.position || placed.id != entry.id)
-                fail(state, "2 copies apply or acknowledge other entries");
+                fail(state, "2 replicas apply or acknowledge different entries");
             continue;
         }
         for (const auto& other : state.order) {
             if (entry.id.origin != 0 && other.id == entry.id)
-                fail(state, "6 an operation has two effects");
+                fail(state, "6 an operation is applied twice");
         }
         state.order.push_back(entry);
     }
@@ -216,16 +217,16 @@ void Model::put(State& state, Message message) {
         state.packets.insert(place_at, packet);
 }
 
-/// Carries out everything but the write, which waits for its own step.
-void Model::pump(State& state, std::size_t at, Copy& copy) const {
-    while (copy.replica.has_ready()) {
-        auto ready = copy.replica.ready();
-        if (ready.write) copy.write = std::move(ready.write);
-        if (copy.write && at_once_) write_now(state, copy);
+/// Processes everything except the write, which may be a separate step.
+void Model::pump(State& state, std::size_t at, Node& node) const {
+    while (node.replica.has_ready()) {
+        auto ready = node.replica.ready();
+        if (ready.write) node.write = std::move(ready.write);
+        if (node.write && at_once_) write_now(state, node);
         for (auto& message : ready.messages) {
             for (auto seq = replication::next(message.previous.seq); seq <= message.fill_through;
                  seq = replication::next(seq))
-                message.entries.push_back(copy.disk.at(seq));
+                message.entries.push_back(node.disk.at(seq));
             message.fill_through = OpSeq(0);
             put(state, std::move(message));
         }
@@ -235,78 +236,80 @@ void Model::pump(State& state, std::size_t at, Copy& copy) const {
                 state.proposals.push_back(change);
         }
         if (ready.apply) {
-            place(state, copy.disk, ready.apply->last);
-            copy.disk.applied = ready.apply->last;
-            copy.replica.applied(ready.apply->last);
+            place(state, node.disk, ready.apply->last);
+            node.disk.applied = ready.apply->last;
+            node.replica.applied(ready.apply->last);
         }
-        for (const auto& answer : ready.responses) {
-            if (answer.kind != WriteStatus::kDone) continue;
-            place(state, copy.disk, answer.seq);
-            state.acknowledged = std::max(state.acknowledged, answer.seq);
+        for (const auto& response : ready.responses) {
+            if (response.kind != WriteStatus::kDone) continue;
+            place(state, node.disk, response.seq);
+            state.acknowledged = std::max(state.acknowledged, response.seq);
         }
         for (const auto& done : ready.reads) {
             if (!done.settled) continue;
-            if (copy.disk.applied < state.floors[done.ticket - 1000])
-                fail(state, fmt::format("5 a read at {} is old", at + 1));
-            state.read = std::max(state.read, copy.disk.applied);
+            if (node.disk.applied < state.floors[done.ticket - 1000])
+                fail(state, fmt::format("5 a read at {} is stale", at + 1));
+            state.read = std::max(state.read, node.disk.applied);
         }
     }
 }
 
-void Model::write_now(State& state, Copy& copy) const {
-    const auto write = *std::exchange(copy.write, std::nullopt);
-    copy.disk.write(write);
+void Model::write_now(State& state, Node& node) const {
+    const auto write = *std::exchange(node.write, std::nullopt);
+    node.disk.write(write);
     if (write.apply_with_write) {
-        place(state, copy.disk, copy.disk.last().seq);
-        copy.disk.applied = copy.disk.last().seq;
+        place(state, node.disk, node.disk.last().seq);
+        node.disk.applied = node.disk.last().seq;
     }
-    if (!copy.disk.hard.fenced && !copy.replica.core().hard_state().fenced) copy.lost_tail = false;
-    copy.replica.written();
+    if (!node.disk.hard.fenced && !node.replica.core().hard_state().fenced) node.lost_tail = false;
+    node.replica.written();
 }
 
-/// Whether a message changes nothing, now and ever: what it speaks of is behind its receiver.
-/// States that differ only in such messages are one.
-bool Model::idle(const State& state, const Message& message) {
+/// Returns whether a message is obsolete for its receiver and can never have an effect. States that
+/// differ only in such messages are equivalent.
+bool Model::is_obsolete(const State& state, const Message& message) {
     const auto& target = *state.replicas[message.to.value - 1];
     const auto& sender = *state.replicas[message.from.value - 1];
-    const auto existing_seq = target.disk.hard.epoch;
-    if (message.kind == MessageKind::kStale) return message.epoch <= existing_seq;
+    const auto known_epoch = target.disk.hard.epoch;
+    if (message.kind == MessageKind::kStale) return message.epoch <= known_epoch;
     if (message.kind == MessageKind::kReleased)
         return target.replica.core().is_released(message.from, message.incarnation);
     if (message.kind == MessageKind::kAppend)
-        return message.epoch < existing_seq && sender.disk.hard.epoch >= existing_seq;
-    if (message.epoch < existing_seq) return true;
+        return message.epoch < known_epoch && sender.disk.hard.epoch >= known_epoch;
+    if (message.epoch < known_epoch) return true;
     const auto& primary_term = target.replica.core().primary_term();
     if (!primary_term || primary_term->epoch != message.epoch) return false;
-    const auto at = primary_term->replicas.find(message.from);
-    if (at == primary_term->replicas.end()) return false;
-    const auto& progress = at->second;
+    const auto it = primary_term->replicas.find(message.from);
+    if (it == primary_term->replicas.end()) return false;
+    const auto& progress = it->second;
     if (message.incarnation < progress.incarnation) return true;
     return message.kind == MessageKind::kAppended && message.incarnation == progress.incarnation &&
            progress.state == ProgressState::kStream && message.match <= progress.match &&
            progress.start == message.start;
 }
 
-void Model::forget_idle(State& state) {
-    // The planted bugs are about just such messages.
+void Model::drop_obsolete(State& state) {
+    // Some mutants concern exactly these messages.
     if (active_mutant != Mutant::kNone) return;
-    std::erase_if(state.packets, [&](const auto& packet) { return idle(state, packet->message); });
+    std::erase_if(state.packets,
+                  [&](const auto& packet) { return is_obsolete(state, packet->message); });
 }
 
 template <typename Act>
-void Model::divergence(const State& state, std::size_t at, const std::string& what, Act act) {
+void Model::explore_step(const State& state, std::size_t at, const std::string& description,
+                         Act act) {
     State next_state = state;
-    next_state.steps = std::make_shared<const Step>(Step{what, state.steps});
-    auto copy = std::make_shared<Copy>(*state.replicas[at]);
-    act(next_state, *copy);
-    pump(next_state, at, *copy);
-    next_state.replicas[at] = copy;
-    finish(std::move(next_state), what);
+    next_state.steps = std::make_shared<const Step>(Step{description, state.steps});
+    auto node = std::make_shared<Node>(*state.replicas[at]);
+    act(next_state, *node);
+    pump(next_state, at, *node);
+    next_state.replicas[at] = node;
+    finish(std::move(next_state), description);
 }
 
-void Model::finish(State next_state, const std::string& /*what*/) {
+void Model::finish(State next_state, const std::string& /*description*/) {
     ++result_.transitions;
-    forget_idle(next_state);
+    drop_obsolete(next_state);
     if (!seen_.insert(key(next_state)).second) return;
     check(next_state);
     next_layer_.push_back(std::move(next_state));
@@ -314,18 +317,18 @@ void Model::finish(State next_state, const std::string& /*what*/) {
 
 Key Model::key(const State& state) {
     StateHash hash;
-    for (const auto& copy : state.replicas) {
-        copy->replica.core().add_to(hash);
-        hash.add(copy->disk.hard.epoch.value * 2 + (copy->disk.hard.fenced ? 1U : 0U));
-        hash.add(copy->disk.last().seq.value);
-        for (const auto& entry : copy->disk.log) {
+    for (const auto& node : state.replicas) {
+        node->replica.core().add_to(hash);
+        hash.add(node->disk.hard.epoch.value * 2 + (node->disk.hard.fenced ? 1U : 0U));
+        hash.add(node->disk.last().seq.value);
+        for (const auto& entry : node->disk.log) {
             hash.add(entry.position.epoch.value);
             hash.add(entry.id.counter);
         }
-        hash.add(copy->write ? copy->write->entries.size() + 1 : 0);
-        hash.add(copy->start);
-        hash.add(copy->index);
-        hash.add(copy->lost_tail ? 1U : 0U);
+        hash.add(node->write ? node->write->entries.size() + 1 : 0);
+        hash.add(node->start);
+        hash.add(node->index);
+        hash.add(node->lost_tail ? 1U : 0U);
     }
     hash.add(state.packets.size());
     for (const auto& packet : state.packets)
@@ -335,8 +338,9 @@ Key Model::key(const State& state) {
         proposals += hash_of(describe(change));
     hash.add(proposals);
     hash.add(state.sets.size());
-    for (const auto& copy : state.sets.back().replicas)
-        hash.add(copy.incarnation.value * 8 + (copy.in_sync ? 1U : 0U) + copy.unfenced_start.value * 1000);
+    for (const auto& record : state.sets.back().replicas)
+        hash.add(record.incarnation.value * 8 + (record.in_sync ? 1U : 0U) +
+                 record.unfenced_start.value * 1000);
     hash.add(state.sets.back().primary.value);
     hash.add(state.sets.back().primary_start.value);
     hash.add(state.order.size());
@@ -354,18 +358,18 @@ Key Model::key(const State& state) {
 }
 
 void Model::check(const State& state) const {
-    for (const auto& copy : state.replicas) {
-        const auto& core = copy->replica.core();
+    for (const auto& node : state.replicas) {
+        const auto& core = node->replica.core();
         if (core.applied() > core.committed() || core.committed() > core.log().durable())
-            fail(state, "0 applied <= confirmed <= logged does not hold");
+            fail(state, "0 applied <= committed <= durable does not hold");
     }
     if (state.acknowledged.value == 0) return;
     const auto& newest = state.order[state.acknowledged.value - 1].position;
     for (const auto& record : state.sets.back().replicas) {
-        const auto& copy = *state.replicas[record.peer.value - 1];
-        if (!record.in_sync || copy.lost_tail) continue;
-        if (copy.disk.last().seq < newest.seq ||
-            copy.disk.history.epoch_at(newest.seq) != newest.epoch)
+        const auto& node = *state.replicas[record.peer.value - 1];
+        if (!record.in_sync || node.lost_tail) continue;
+        if (node.disk.last().seq < newest.seq ||
+            node.disk.history.epoch_at(newest.seq) != newest.epoch)
             fail(state, fmt::format("1 member {} lacks {}", record.peer.value, describe(newest)));
     }
 }
@@ -373,109 +377,113 @@ void Model::check(const State& state) const {
 void Model::deliveries(const State& state) {
     for (const auto& packet : state.packets) {
         const auto at = packet->message.to.value - 1;
-        divergence(state, at, "deliver " + describe(packet->message), [&](State&, Copy& copy) {
-            ignore_result(copy.replica.step(packet->message), "a planted bug may send nonsense");
+        explore_step(state, at, "deliver " + describe(packet->message), [&](State&, Node& node) {
+            ignore_result(node.replica.step(packet->message), "a mutant may send invalid messages");
         });
     }
 }
 
 void Model::disks_and_sets(const State& state) {
-    for (std::size_t at = 0; at < kCopies; ++at) {
-        const auto& now = *state.replicas[at];
-        if (now.write) {
-            divergence(state, at, fmt::format("{} {}", at + 1, describe(*now.write)),
-                   [&](State& next_state, Copy& copy) { write_now(next_state, copy); });
+    for (std::size_t at = 0; at < kReplicas; ++at) {
+        const auto& current = *state.replicas[at];
+        if (current.write) {
+            explore_step(state, at, fmt::format("{} {}", at + 1, describe(*current.write)),
+                         [&](State& next_state, Node& node) { write_now(next_state, node); });
         }
-        if (now.index + 1 < state.sets.size()) {
-            divergence(state, at, fmt::format("{} applies set {}", at + 1, now.index + 1),
-                   [&](State& next_state, Copy& copy) {
-                       const auto& before = next_state.sets[copy.index];
-                       const auto& set = next_state.sets[++copy.index];
-                       copy.replica.on_replica_set_changed(set);
-                       for (auto& message : release_messages(before, set, PeerId(at + 1)))
-                           put(next_state, std::move(message));
-                   });
+        if (current.index + 1 < state.sets.size()) {
+            explore_step(state, at, fmt::format("{} applies set {}", at + 1, current.index + 1),
+                         [&](State& next_state, Node& node) {
+                             const auto& before = next_state.sets[node.index];
+                             const auto& set = next_state.sets[++node.index];
+                             node.replica.on_replica_set_changed(set);
+                             for (auto& message : release_messages(before, set, PeerId(at + 1)))
+                                 put(next_state, std::move(message));
+                         });
         }
         const bool any_leased = state.leased[0] || state.leased[1] || state.leased[2];
-        const auto& core = now.replica.core();
-        const bool waits_for_lease =
-            std::any_of(core.lease_waits().begin(), core.lease_waits().end(),
-                        [&](const LeaseWait& fence) { return fence.until > core.ticks(); });
+        const auto& core = current.replica.core();
+        const bool waits_for_lease = std::any_of(
+            core.lease_waits().begin(), core.lease_waits().end(),
+            [&](const LeaseWait& lease_wait) { return lease_wait.until > core.ticks(); });
         if (waits_for_lease && !any_leased) {
-            divergence(state, at, fmt::format("{} has waited for the lease", at + 1),
-                   [&](State&, Copy& copy) {
-                       for (int i = 0; i < kFenceTicks; ++i)
-                           copy.replica.tick();
-                   });
+            explore_step(state, at, fmt::format("{} has waited for the lease", at + 1),
+                         [&](State&, Node& node) {
+                             for (int i = 0; i < kLeaseWaitTicks; ++i)
+                                 node.replica.tick();
+                         });
         }
     }
 }
 
 void Model::restarts(const State& state) {
-    for (std::size_t at = 0; at < kCopies; ++at) {
+    for (std::size_t at = 0; at < kReplicas; ++at) {
         const auto id = at + 1;
-        const auto& now = *state.replicas[at];
+        const auto& current = *state.replicas[at];
         if (state.left.restarts > 0) {
-            divergence(state, at, fmt::format("restart {}", id), [&](State& next_state, Copy& copy) {
-                --next_state.left.restarts;
-                copy = *make(id, now.disk, now.index, now.start + 1, now.lost_tail, next_state);
-            });
+            explore_step(state, at, fmt::format("restart {}", id),
+                         [&](State& next_state, Node& node) {
+                             --next_state.left.restarts;
+                             node = *make(id, current.disk, current.index, current.start + 1,
+                                          current.lost_tail, next_state);
+                         });
         }
         if (state.left.losses > 0) {
-            divergence(state, at, fmt::format("{} loses its tail", id),
-                   [&](State& next_state, Copy& copy) {
-                       --next_state.left.losses;
-                       auto disk = now.disk;
-                       Write cut;
-                       cut.truncate_after = disk.applied;
-                       disk.write(cut);
-                       copy = *make(id, disk, now.index, now.start + 1, true, next_state);
-                   });
+            explore_step(state, at, fmt::format("{} loses its tail", id),
+                         [&](State& next_state, Node& node) {
+                             --next_state.left.losses;
+                             auto disk = current.disk;
+                             Write cut;
+                             cut.truncate_after = disk.applied;
+                             disk.write(cut);
+                             node = *make(id, disk, current.index, current.start + 1, true,
+                                          next_state);
+                         });
         }
     }
 }
 
 void Model::clients(const State& state) {
-    for (std::size_t at = 0; at < kCopies; ++at) {
+    for (std::size_t at = 0; at < kReplicas; ++at) {
         const auto& core = state.replicas[at]->replica.core();
-        for (std::uint32_t id = 1; core.primary_term() && id <= state.asked + 1; ++id) {
-            const bool fresh = id == state.asked + 1;
-            if (state.left.attempts == 0 || (fresh && state.left.writes == 0)) continue;
-            divergence(state, at, fmt::format("operation {} asked of {}", id, at + 1),
-                   [&](State& next_state, Copy& copy) {
-                       --next_state.left.attempts;
-                       if (fresh) {
-                           --next_state.left.writes;
-                           ++next_state.asked;
-                       }
-                       Operation operation;
-                       operation.ticket = next_state.left.attempts;
-                       operation.id = {1, id};
-                       operation.mutation = std::make_shared<const std::string>("sa=1");
-                       if (const auto existing_seq = copy.disk.ids.find(operation.id);
-                           existing_seq != copy.disk.ids.end())
-                           operation.existing_seq = existing_seq->second;
-                       ignore_result(copy.replica.propose(operation), "it may be refused");
-                   });
+        for (std::uint32_t id = 1; core.primary_term() && id <= state.issued + 1; ++id) {
+            const bool is_new = id == state.issued + 1;
+            if (state.left.attempts == 0 || (is_new && state.left.writes == 0)) continue;
+            explore_step(state, at, fmt::format("operation {} sent to {}", id, at + 1),
+                         [&](State& next_state, Node& node) {
+                             --next_state.left.attempts;
+                             if (is_new) {
+                                 --next_state.left.writes;
+                                 ++next_state.issued;
+                             }
+                             Operation operation;
+                             operation.ticket = next_state.left.attempts;
+                             operation.id = {1, id};
+                             operation.mutation = std::make_shared<const std::string>("sa=1");
+                             if (const auto existing = node.disk.ids.find(operation.id);
+                                 existing != node.disk.ids.end())
+                                 operation.existing_seq = existing->second;
+                             ignore_result(node.replica.propose(operation), "it may be rejected");
+                         });
         }
-        const auto note = state.replicas[at]->replica.begin_read_barrier();
-        // The lease: it counts in consensus, or did until so lately that its lease runs.
+        const auto barrier = state.replicas[at]->replica.begin_read_barrier();
+        // A replica has a lease if it is in sync, or was removed so recently that its lease is
+        // valid.
         const bool leased = state.sets.back().in_sync(PeerId(at + 1)) || state.leased[at];
-        if (note && leased && state.left.reads > 0) {
-            divergence(state, at, fmt::format("read at {}", at + 1),
-                   [&](State& next_state, Copy& copy) {
-                       --next_state.left.reads;
-                       next_state.floors.push_back(std::max(state.acknowledged, state.read));
-                       ignore_result(copy.replica.await_read(999 + next_state.floors.size(), *note),
-                                     "it may be refused");
-                   });
+        if (barrier && leased && state.left.reads > 0) {
+            explore_step(
+                state, at, fmt::format("read at {}", at + 1), [&](State& next_state, Node& node) {
+                    --next_state.left.reads;
+                    next_state.floors.push_back(std::max(state.acknowledged, state.read));
+                    ignore_result(node.replica.await_read(999 + next_state.floors.size(), *barrier),
+                                  "it may be rejected");
+                });
         }
         if (state.leased[at]) {
             State next_state = state;
             next_state.leased[at] = false;
-            const auto what = fmt::format("the lease of {} ends", at + 1);
-            next_state.steps = std::make_shared<const Step>(Step{what, state.steps});
-            finish(std::move(next_state), what);
+            const auto description = fmt::format("the lease of {} ends", at + 1);
+            next_state.steps = std::make_shared<const Step>(Step{description, state.steps});
+            finish(std::move(next_state), description);
         }
     }
 }
@@ -486,15 +494,15 @@ void Model::commit(const State& state, const SetChange& change, Budget left) {
     const auto removed = removed_by(set, change);
     if (!apply(set, change)) return;
     if (change.epoch != state.sets.back().epoch || change.version != state.sets.back().version)
-        fail(state, "8 a void change is done: " + describe(change));
+        fail(state, "8 a void change is applied: " + describe(change));
     next_state.left = left;
     for (const auto peer : removed)
         next_state.leased[peer.value - 1] = true;
     if (change.kind == ChangeKind::kAdmit) next_state.leased[change.peer.value - 1] = false;
     next_state.sets.push_back(set);
-    const auto what = "commit " + describe(change);
-    next_state.steps = std::make_shared<const Step>(Step{what, state.steps});
-    finish(std::move(next_state), what);
+    const auto description = "commit " + describe(change);
+    next_state.steps = std::make_shared<const Step>(Step{description, state.steps});
+    finish(std::move(next_state), description);
 }
 
 void Model::consensus(const State& state) {
@@ -511,7 +519,7 @@ void Model::consensus(const State& state) {
     SetChange change;
     change.epoch = newest.epoch;
     change.version = newest.version;
-    for (std::uint64_t id = 1; id <= kCopies; ++id) {
+    for (std::uint64_t id = 1; id <= kReplicas; ++id) {
         if (!newest.in_sync(PeerId(id))) continue;
         change.peer = PeerId(id);
         change.start = ProcessStart(state.replicas[id - 1]->start);
@@ -553,7 +561,7 @@ ExplorationResult Model::run() {
         while (!layer.empty()) {
             for (auto& state : layer) {
                 expand(state);
-                state = State{};  // its memory, before the layer ends
+                state = State{};  // Free its memory before the layer ends.
                 if (budget_.states_max != 0 && seen_.size() > budget_.states_max) {
                     result_.states = seen_.size();
                     return result_;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs the explicit-state model of replication.
+// Runs the replication model checker and prints one line per configuration.
 //   replication_model [--large] [--mutant NAME] [--states-max N]
-//   replication_model --writes N --asks N --promotions N --removals N --admissions N --restarts N
-//   --losses N --reads N --members N      one configuration of one's own
-// Prints a line per configuration; exit status 0 when all completed without a violation, or, with
-// --mutant, when one of them found it.
+//   replication_model --writes N --attempts N --promotions N --removals N --admissions N
+//                     --restarts N --losses N --reads N --members N   (a custom configuration)
+// The exit status is 0 if all configurations complete without a violation or, with --mutant, if one
+// of them detects the mutant.
 #include <cstdio>
 #include <cstdlib>
 #include <map>
@@ -22,8 +22,8 @@ struct Named {
     Budget budget;
 };
 
-Budget make(std::uint32_t members, std::uint32_t attempts, std::uint32_t promotions,
-            std::uint32_t admissions, std::uint32_t reads) {
+Budget make_budget(std::uint32_t members, std::uint32_t attempts, std::uint32_t promotions,
+                   std::uint32_t admissions, std::uint32_t reads) {
     Budget budget;
     budget.members = members;
     budget.attempts = attempts;
@@ -33,19 +33,19 @@ Budget make(std::uint32_t members, std::uint32_t attempts, std::uint32_t promoti
     return budget;
 }
 
-/// Each around one kind of event, together within the time of a test.
+/// Each configuration focuses on one kind of event. Together they fit in a test's time limit.
 std::vector<Named> small() {
     std::vector<Named> all;
-    all.push_back({"takeover of two, retry and read", make(2, 2, 1, 0, 1)});
-    all.push_back({"takeover of three", make(3, 1, 1, 0, 0)});
-    all.push_back({"admission, retry and read", make(2, 2, 0, 1, 1)});
-    auto removal = make(3, 1, 0, 0, 1);
+    all.push_back({"failover of two, retry and read", make_budget(2, 2, 1, 0, 1)});
+    all.push_back({"failover of three", make_budget(3, 1, 1, 0, 0)});
+    all.push_back({"admission, retry and read", make_budget(2, 2, 0, 1, 1)});
+    auto removal = make_budget(3, 1, 0, 0, 1);
     removal.removals = 1;
     all.push_back({"removal and read", removal});
-    auto restart = make(2, 1, 1, 0, 0);
+    auto restart = make_budget(2, 1, 1, 0, 0);
     restart.restarts = 1;
-    all.push_back({"restart and takeover", restart});
-    auto loss = make(1, 1, 0, 1, 0);
+    all.push_back({"restart and failover", restart});
+    auto loss = make_budget(1, 1, 0, 1, 0);
     loss.losses = 1;
     all.push_back({"loss during admission", loss});
     return all;
@@ -53,35 +53,31 @@ std::vector<Named> small() {
 
 std::vector<Named> large() {
     auto all = small();
-    auto two = make(2, 2, 1, 0, 2);
+    auto two = make_budget(2, 2, 1, 0, 2);
     two.writes = 2;
-    all.push_back({"two writes, takeover, two reads", two});
-    auto slow = make(2, 1, 1, 0, 0);
+    all.push_back({"two writes, failover, two reads", two});
+    auto slow = make_budget(2, 1, 1, 0, 0);
     slow.slow_disks = 1;
-    all.push_back({"takeover with slow disks", slow});
+    all.push_back({"failover with slow disks", slow});
     return all;
 }
 
 using Fields = std::map<std::string, std::uint32_t Budget::*>;
 const Fields& fields() {
-    static const Fields all = {{"--members", &Budget::members},
-                               {"--writes", &Budget::writes},
-                               {"--asks", &Budget::attempts},
-                               {"--promotions", &Budget::promotions},
-                               {"--removals", &Budget::removals},
-                               {"--admissions", &Budget::admissions},
-                               {"--restarts", &Budget::restarts},
-                               {"--losses", &Budget::losses},
-                               {"--slow-disks", &Budget::slow_disks},
-                               {"--reads", &Budget::reads}};
+    static const Fields all = {
+        {"--members", &Budget::members},       {"--writes", &Budget::writes},
+        {"--attempts", &Budget::attempts},     {"--promotions", &Budget::promotions},
+        {"--removals", &Budget::removals},     {"--admissions", &Budget::admissions},
+        {"--restarts", &Budget::restarts},     {"--losses", &Budget::losses},
+        {"--slow-disks", &Budget::slow_disks}, {"--reads", &Budget::reads}};
     return all;
 }
 
 int run(int argc, char** argv) {
     auto configurations = small();
-    Budget own;
-    bool is_own = false;
-    bool hunting = false;
+    Budget custom;
+    bool is_custom = false;
+    bool expect_violation = false;
     std::uint64_t states_max = 0;
     for (int i = 1; i < argc; ++i) {
         const std::string name = argv[i];
@@ -93,20 +89,20 @@ int run(int argc, char** argv) {
         const std::string value = argv[++i];
         if (name == "--mutant") {
             active_mutant = mutant_by_name(value);
-            hunting = true;
+            expect_violation = true;
             if (active_mutant == Mutant::kNone) return 2;
         } else if (name == "--states-max") {
             states_max = std::strtoull(value.c_str(), nullptr, 10);
         } else if (const auto field = fields().find(name); field != fields().end()) {
-            own.*(field->second) =
+            custom.*(field->second) =
                 static_cast<std::uint32_t>(std::strtoul(value.c_str(), nullptr, 10));
-            is_own = true;
+            is_custom = true;
         } else {
             return 2;
         }
     }
-    if (is_own) configurations = {{"own", own}};
-    bool all_well = true;
+    if (is_custom) configurations = {{"custom", custom}};
+    bool all_completed = true;
     bool found = false;
     for (auto& [name, budget] : configurations) {
         budget.states_max = states_max;
@@ -117,11 +113,11 @@ int run(int argc, char** argv) {
                     : result.completed        ? "completed"
                                               : "stopped at the bound");
         std::fflush(stdout);
-        all_well = all_well && result.completed;
+        all_completed = all_completed && result.completed;
         found = found || !result.violation.empty();
         if (found) break;
     }
-    return (hunting ? found : all_well) ? 0 : 1;
+    return (expect_violation ? found : all_completed) ? 0 : 1;
 }
 
 }  // namespace

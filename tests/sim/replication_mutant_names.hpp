@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names of the planted bugs, for the command line and tables. Thread safety: pure.
+// The names of the replication mutants, for the command line and for reports.
 #pragma once
 
 #include <array>
@@ -13,96 +13,97 @@ namespace qdrantd::replication::sim {
 /// In the order of the enumeration, which starts with kNone.
 inline constexpr std::array kMutantNames = {
     "none",
-    "confirm-own-log",
-    "confirm-before-logged",
-    "ack-before-logged",
+    "commit-own-log",
+    "commit-before-durable",
+    "ack-before-durable",
     "admission-not-counted",
-    "admission-given-up",
+    "admission-abandoned",
     "admit-below-epoch-start",
-    "admit-below-confirmed",
-    "reign-after-restart",
-    "doubt-ignored",
-    "doubt-of-members-only",
-    "doubt-reigns",
+    "admit-below-committed",
+    "primary-after-restart",
+    "fencing-ignored",
+    "fencing-of-members-only",
+    "fenced-becomes-primary",
     "version-ignored",
     "epoch-ignored",
     "stale-append-taken",
     "epoch-of-entries",
     "epoch-forgotten",
-    "answer-names-log-end",
-    "mark-unbounded",
-    "answer-of-old-epoch",
-    "answer-of-old-life",
+    "ack-names-log-end",
+    "commit-unbounded",
+    "ack-of-old-epoch",
+    "ack-of-old-incarnation",
     "previous-not-checked",
     "conflict-kept",
-    "apply-unconfirmed",
+    "apply-uncommitted",
     "ids-ignored",
-    "ids-forgotten-at-takeover",
+    "ids-forgotten-at-failover",
     "dependent-too-early",
     "read-without-waiting",
     "read-without-set",
-    "read-below-answered",
+    "read-below-acknowledged",
     "read-below-epoch-start",
     "lease-from-grant",
     "lease-ignores-index",
     "new-leader-grants",
     "grant-while-removing",
     "new-leader-forgets",
-    "fence-ignored",
-    "fence-not-inherited",
-    "fence-lost-in-restart",
-    "release-of-old-life",
-    "errors-are-life",
+    "lease-wait-ignored",
+    "lease-wait-not-inherited",
+    "lease-wait-lost-in-restart",
+    "release-of-old-incarnation",
+    "errors-count-as-heartbeats",
     "old-state-installed",
     "state-from-end",
     "promote-longest-log",
     "promote-shortest-log",
     "remove-without-survivor",
     "factor-ignored",
-    "unconfirmed-unbounded",
+    "uncommitted-unbounded",
     "mismatch-ignored",
-    "silent-stays",
+    "unresponsive-stays",
     "absent-primary-stays",
-    "mark-after-write",
-    "mark-lost-in-restart",
-    "mark-names-log-end",
-    "mark-stays-adopted",
-    "marked-takes-entries",
-    "marked-takes-state",
-    "marked-takes-promotion",
+    "marker-after-write",
+    "marker-lost-in-restart",
+    "marker-names-log-end",
+    "marker-kept-after-adoption",
+    "diverged-accepts-entries",
+    "diverged-accepts-snapshot",
+    "diverged-accepts-promotion",
     "adoption-keeps-others",
     "outsider-adopted",
-    "doubt-stands-in",
-    "merge-answered-at-once",
+    "fenced-becomes-degraded-primary",
+    "merge-acknowledged-early",
     "merge-at-present-time",
-    "times-fall",
+    "times-decrease",
     "times-forget-merged",
-    "mark-goes-early",
+    "marker-cleared-early",
     "epoch-used-twice",
     "common-known-by-time",
     "removed-forgotten",
     "forgotten-by-old-set",
-    "lease-before-heard",
+    "lease-before-all-reported",
     "lease-before-adopted",
-    "stands-in-once-heard",
+    "degraded-right-after-report",
 };
 static_assert(kMutantNames.size() == static_cast<std::size_t>(Mutant::kCount));
 
-/// Bugs of standing in, which has a simulation of its own (stand_in_sim).
+/// The mutants of degraded mode have their own simulation, degraded_sim.
 inline bool is_degraded_mode_mutant(Mutant which) {
     return which >= Mutant::kMarkerAfterWrite && which < Mutant::kCount;
 }
 
-/// Rules that others also keep, so that the simulation cannot miss them; scripts and unit tests do.
+/// These mutants break rules that other rules back up, so the simulation cannot detect them.
+/// Scripts and unit tests do.
 inline bool is_redundant_guard(Mutant which) {
     return which == Mutant::kEpochIgnored || which == Mutant::kFencedBecomesPrimary ||
            which == Mutant::kAckNamesLogEnd || which == Mutant::kCommitUnbounded ||
            which == Mutant::kRemoveWithoutSurvivor || which == Mutant::kDivergedAcceptsSnapshot ||
-           which == Mutant::kDivergedAcceptsPromotion || which == Mutant::kFencedBecomesDegradedPrimary ||
-           which == Mutant::kTimesForgetMerged;
+           which == Mutant::kDivergedAcceptsPromotion ||
+           which == Mutant::kFencedBecomesDegradedPrimary || which == Mutant::kTimesForgetMerged;
 }
 
-/// kNone if there is no such name.
+/// Returns kNone if there is no such name.
 inline Mutant mutant_by_name(const std::string& name) {
     return static_cast<Mutant>(qdrantd::sim::mutant_index(kMutantNames, name));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packets and their losses, partitions, crashes and pauses, what operators do, and transfers.
+// Packet delivery and loss, partitions, crashes, pauses, operator actions and snapshot transfers.
 #include <fmt/format.h>
 
 #include <qdrantd/replication/describe.hpp>
@@ -10,10 +10,10 @@
 namespace qdrantd::replication::sim {
 
 void World::send(PeerId from, PeerId to, const Payload& payload) {
-    // Proposals find the leader of the time of their arrival.
+    // A proposal goes to whichever peer is the leader when it arrives.
     if (faults_ && random_.chance(plan_.loss)) return;
-    const int replicas = faults_ && random_.chance(plan_.duplication) ? 2 : 1;
-    for (int i = 0; i < replicas; ++i) {
+    const int deliveries = faults_ && random_.chance(plan_.duplication) ? 2 : 1;
+    for (int i = 0; i < deliveries; ++i) {
         auto delay = 1 + random_.below(plan_.delay);
         if (faults_ && random_.chance(plan_.reorder)) delay += random_.below(plan_.reorder_delay);
         packets_.emplace(now_ + delay, Packet{from, to, payload});
@@ -31,70 +31,71 @@ void World::deliver_due() {
 void World::deliver(const Packet& packet) {
     const auto to = packet.to == kNoPeer ? consensus_->leader() : packet.to;
     if (to == kNoPeer || cut_.contains({packet.from, to})) return;
-    auto& one = peer(to);
-    if (one.without_shard_until > now_ && !one.replica) return take_without_shard(one, packet);
-    if (!one.replica) {
+    auto& node = peer(to);
+    if (node.without_shard_until > now_ && !node.replica)
+        return receive_without_shard(node, packet);
+    if (!node.replica) {
         if (packet.to != kNoPeer && to != packet.from && random_.chance(0.5))
             consensus_->on_refused(to, true);
         return;
     }
-    if (one.paused_until > now_) {
-        if (one.backlog.size() < 200) one.backlog.push_back(packet);
+    if (node.paused_until > now_) {
+        if (node.backlog.size() < 200) node.backlog.push_back(packet);
         return;
     }
-    take(one, packet);
+    receive(node, packet);
 }
 
-/// The consensus goes on; what is for the shard is not taken.
-void World::take_without_shard(const Peer& one, const Packet& packet) {
-    if (one.id != consensus_->leader()) return;
+/// Consensus keeps running, but packets for the shard are dropped.
+void World::receive_without_shard(const Peer& node, const Packet& packet) {
+    if (node.id != consensus_->leader()) return;
     if (const auto* change = std::get_if<SetChange>(&packet.payload)) {
         consensus_->on_proposal(*change, true);
     } else if (const auto* report = std::get_if<Report>(&packet.payload)) {
         consensus_->on_report(packet.from, report->report);
-    } else if (const auto* asked = std::get_if<LeaseRequest>(&packet.payload)) {
-        consensus_->on_lease_request(*asked, now_);
+    } else if (const auto* lease_request = std::get_if<LeaseRequest>(&packet.payload)) {
+        consensus_->on_lease_request(*lease_request, now_);
     }
 }
 
-void World::take(Peer& one, const Packet& packet) {
-    if (!one.replica) return;
+void World::receive(Peer& node, const Packet& packet) {
+    if (!node.replica) return;
     steps_ += 1;
-    wake(one);
+    wake(node);
     if (const auto* message = std::get_if<Message>(&packet.payload)) {
         trace_line(describe(*message));
-        const auto status = one.replica->step(*message);
-        if (!status.ok()) throw Violation("0 a message is refused: " + status.error().message);
+        const auto status = node.replica->step(*message);
+        if (!status.ok()) throw Violation("0 a message is rejected: " + status.error().message);
     } else if (const auto* change = std::get_if<SetChange>(&packet.payload)) {
-        if (one.id == consensus_->leader()) {
+        if (node.id == consensus_->leader()) {
             trace_line("proposed " + describe(*change));
             consensus_->on_proposal(*change, true);
         }
     } else if (const auto* report = std::get_if<Report>(&packet.payload)) {
-        if (one.id == consensus_->leader()) consensus_->on_report(packet.from, report->report);
-    } else if (const auto* asked = std::get_if<LeaseRequest>(&packet.payload)) {
-        if (one.id == consensus_->leader()) consensus_->on_lease_request(*asked, now_);
+        if (node.id == consensus_->leader()) consensus_->on_report(packet.from, report->report);
+    } else if (const auto* lease_request = std::get_if<LeaseRequest>(&packet.payload)) {
+        if (node.id == consensus_->leader()) consensus_->on_lease_request(*lease_request, now_);
     } else if (const auto* grant = std::get_if<LeaseGrant>(&packet.payload)) {
-        one.lease.on_grant(*grant, clock(one));
-    } else if (const auto* answer = std::get_if<WriteReply>(&packet.payload)) {
-        on_write_reply(*answer);
+        node.lease.on_grant(*grant, clock(node));
+    } else if (const auto* reply = std::get_if<WriteReply>(&packet.payload)) {
+        on_write_reply(*reply);
     } else if (const auto* request = std::get_if<WriteRequest>(&packet.payload)) {
-        const auto at = writes_.find(request->id);
-        if (at == writes_.end()) return;
+        const auto it = writes_.find(request->id);
+        if (it == writes_.end()) return;
         Operation operation;
         operation.ticket = next_ticket_++;
         operation.id = request->id;
-        operation.wait = at->second.wait;
-        if (!at->second.asked.adds_one) operation.mutation = at->second.asked.mutation;
-        if (const auto existing_seq = one.disk.ids.find(request->id); existing_seq != one.disk.ids.end())
-            operation.existing_seq = existing_seq->second;
-        one.tickets[operation.ticket] = request->id;
-        if (!one.replica->propose(operation).ok()) {
-            one.tickets.erase(operation.ticket);
-            send(one.id, packet.from, WriteReply{request->id, WriteStatus::kRejected});
+        operation.wait = it->second.wait;
+        if (!it->second.client_op.adds_one) operation.mutation = it->second.client_op.mutation;
+        if (const auto existing = node.disk.ids.find(request->id); existing != node.disk.ids.end())
+            operation.existing_seq = existing->second;
+        node.tickets[operation.ticket] = request->id;
+        if (!node.replica->propose(operation).ok()) {
+            node.tickets.erase(operation.ticket);
+            send(node.id, packet.from, WriteReply{request->id, WriteStatus::kRejected});
         }
     }
-    pump(one);
+    pump(node);
 }
 
 void World::cut_links() {
@@ -105,7 +106,7 @@ void World::cut_links() {
     const auto a = PeerId(1 + random_.below(plan_.peers));
     const auto b = PeerId(1 + random_.below(plan_.peers));
     switch (random_.below(4)) {
-        case 0:  // one alone
+        case 0:  // One peer is isolated.
             for (const auto& other : peers_) {
                 cut(a, other.id);
                 cut(other.id, a);
@@ -113,15 +114,15 @@ void World::cut_links() {
             break;
         case 1:
             cut(a, b);
-            break;  // one way
-        case 2:     // two that miss only each other
+            break;  // One direction only.
+        case 2:     // Two peers cannot reach each other.
             cut(a, b);
             cut(b, a);
             break;
-        default:  // two sides
-            for (const auto& one : peers_) {
+        default:  // Two sides.
+            for (const auto& node : peers_) {
                 for (const auto& other : peers_) {
-                    if ((one.id < a) != (other.id < a)) cut(one.id, other.id);
+                    if ((node.id < a) != (other.id < a)) cut(node.id, other.id);
                 }
             }
     }
@@ -136,35 +137,35 @@ void World::inject_faults() {
     }
     if (random_.chance(plan_.crash_all)) {
         const bool power = random_.chance(plan_.power);
-        for (auto& one : peers_)
-            crash(one, power, 1 + random_.below(40));
+        for (auto& node : peers_)
+            crash(node, power, 1 + random_.below(40));
     }
     if (random_.chance(plan_.pause)) {
-        auto& one = peers_[random_.below(peers_.size())];
-        one.paused_until = now_ + 1 + random_.below(plan_.pause_turns);
-        trace_line(fmt::format("pause {} until {}", one.id.value, one.paused_until));
+        auto& node = peers_[random_.below(peers_.size())];
+        node.paused_until = now_ + 1 + random_.below(plan_.pause_turns);
+        trace_line(fmt::format("pause {} until {}", node.id.value, node.paused_until));
     }
     if (random_.chance(plan_.full_disk)) {
-        auto& one = peers_[random_.below(peers_.size())];
-        one.disk_full_until = now_ + 1 + random_.below(200);
+        auto& node = peers_[random_.below(peers_.size())];
+        node.disk_full_until = now_ + 1 + random_.below(200);
     }
     if (random_.chance(plan_.leader_change)) consensus_->depose(now_);
 }
 
 void World::run_operator_actions() {
-    auto& one = peers_[random_.below(peers_.size())];
-    if (random_.chance(plan_.cut_log) && one.replica && !one.write) {
-        const auto first = std::min(one.replica->retain_log_from(), one.disk.applied);
-        if (first > one.disk.first) {
-            one.disk.compact_before(first);
-            one.replica->on_log_compacted(one.disk.first);
+    auto& node = peers_[random_.below(peers_.size())];
+    if (random_.chance(plan_.cut_log) && node.replica && !node.write) {
+        const auto first = std::min(node.replica->retain_log_from(), node.disk.applied);
+        if (first > node.disk.first) {
+            node.disk.compact_before(first);
+            node.replica->on_log_compacted(node.disk.first);
         }
     }
-    if (random_.chance(plan_.transfer_leadership) && one.replica) {
-        wake(one);
+    if (random_.chance(plan_.transfer_leadership) && node.replica) {
+        wake(node);
         const auto target = PeerId(1 + random_.below(plan_.peers));
-        ignore_result(one.replica->transfer_leadership(target), "most are refused: not the primary");
-        pump(one);
+        ignore_result(node.replica->transfer_leadership(target), "most peers are not the primary");
+        pump(node);
     }
     const auto& set = consensus_->newest();
     SetChange change;
@@ -176,7 +177,7 @@ void World::run_operator_actions() {
                                                ReplicaState::kDropped};
         change.kind = ChangeKind::kSetState;
         change.state = kStates[random_.below(kStates.size())];
-        // A copy that is dropped and added again may begin with an empty disk.
+        // A replica that is dropped and added again may start with an empty disk.
         consensus_->on_proposal(change, false);
     }
     if (random_.chance(plan_.remove)) {
@@ -184,9 +185,9 @@ void World::run_operator_actions() {
         consensus_->on_proposal(change, true);
     }
     if (random_.chance(plan_.force)) {
-        const auto* copy = set.find(change.peer);
+        const auto* replica = set.find(change.peer);
         const auto& chosen = peer(change.peer);
-        if (copy != nullptr && copy->state != ReplicaState::kDropped && chosen.replica) {
+        if (replica != nullptr && replica->state != ReplicaState::kDropped && chosen.replica) {
             change.kind = ChangeKind::kForcePromote;
             change.start = chosen.start;
             consensus_->on_proposal(change, false);
@@ -194,41 +195,43 @@ void World::run_operator_actions() {
     }
 }
 
-void World::make_transfer(PeerId source, const ResyncRequest& need) {
+void World::make_transfer(PeerId source, const ResyncRequest& resync) {
     for (const auto& other : transfers_) {
-        if (other.target == need.peer) return;
+        if (other.target == resync.peer) return;
     }
     auto& from = peer(source);
-    const auto mark = from.replica->pin(need.peer);
-    if (!mark || !peer(need.peer).replica) return;
+    const auto position = from.replica->pin(resync.peer);
+    if (!position || !peer(resync.peer).replica) return;
     Transfer transfer;
     transfer.source = source;
-    transfer.target = need.peer;
-    transfer.target_start = peer(need.peer).start;
-    transfer.mark = *mark;
+    transfer.target = resync.peer;
+    transfer.target_start = peer(resync.peer).start;
+    transfer.position = *position;
     if (mutant(Mutant::kStateFromEnd)) {
         transfer.points_left = "abcd";
     } else {
         transfer.content = from.disk.content;
         transfer.ids = from.disk.ids;
-        std::erase_if(transfer.ids, [&](const auto& item) { return item.second > mark->at.seq; });
+        std::erase_if(transfer.ids,
+                      [&](const auto& item) { return item.second > position->at.seq; });
     }
     transfer.done_at = now_ + 2 + random_.below(60);
     transfer.give_up_at = transfer.done_at + 100;
     transfers_.push_back(std::move(transfer));
-    trace_line(fmt::format("transfer {}->{} at {}", source.value, need.peer.value, describe(mark->at)));
+    trace_line(fmt::format("transfer {}->{} at {}", source.value, resync.peer.value,
+                           describe(position->at)));
 }
 
-/// True when it is over, well or not.
+/// Returns true once the transfer has ended, successfully or not.
 bool World::finish_transfer(Transfer& transfer) {
     auto& target = peer(transfer.target);
     const bool broken =
         !target.replica || target.start != transfer.target_start || now_ >= transfer.give_up_at;
     if (transfer.end_at != 0) {
-        // Begun: a crash of the target has taken care of it already.
+        // The installation has begun, and crash() has already handled a crash of the target.
         if (broken && (!target.replica || target.start != transfer.target_start)) return true;
         if (transfer.end_at > now_ || target.paused_until > now_) return false;
-        target.disk.install(transfer.mark, transfer.content, transfer.ids);
+        target.disk.install(transfer.position, transfer.content, transfer.ids);
         target.synced = target.disk;
         checker_.on_applied(target.disk);
         target.replica->end_install(true);
@@ -244,15 +247,15 @@ bool World::finish_transfer(Transfer& transfer) {
         if (source.disk.content.points.contains(point))
             transfer.content.points[point] = source.disk.content.points.at(point);
         if (!transfer.points_left.empty()) return false;
-        const auto mark = source.replica->pin(transfer.target);
-        if (!mark) return true;
-        transfer.mark = *mark;
+        const auto position = source.replica->pin(transfer.target);
+        if (!position) return true;
+        transfer.position = *position;
         transfer.ids = source.disk.ids;
     }
     if (transfer.done_at > now_ || target.paused_until > now_ ||
         cut_.contains({transfer.source, transfer.target}))
         return false;
-    const auto status = target.replica->begin_install(transfer.mark);
+    const auto status = target.replica->begin_install(transfer.position);
     if (status.ok()) {
         transfer.end_at = now_ + 1 + random_.below(5);
         return false;

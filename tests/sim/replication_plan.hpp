@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What one seed draws: peers, copies, durability, limits, and which faults happen how often. Swarm
-// style: each fault is switched on with probability one half, and its rate is drawn anew. Units:
-// turns of 50 ms; rates are per turn unless said otherwise. Thread safety: value.
+// The random parameters of one seed: peers, replicas, durability, limits and fault rates. As in
+// swarm testing, each fault is enabled with probability one half and gets a random rate.
+// Units: turns of 50 ms; rates are per turn unless stated otherwise.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ namespace qdrantd::replication::sim {
 inline constexpr std::uint64_t kTurnMs = 50;
 
 struct Plan {
-    std::uint64_t turns = 0;  // of the phase with faults
+    std::uint64_t turns = 0;  // The length of the fault phase.
     std::uint64_t peers = 3;
     std::uint64_t replicas = 3;
-    std::uint64_t members = 3;  // of the copies, at the start
+    std::uint64_t members = 3;  // The replicas that are initially in sync.
     std::uint32_t factor = 1;
     bool disk_durability = true;
-    std::uint64_t sync_turns = 40;  // between two syncs where it is not `disk`
+    std::uint64_t sync_turns = 40;  // The sync interval, unless durability is `disk`.
     Config limits;
 
     double loss = 0;
@@ -32,27 +32,28 @@ struct Plan {
     std::uint64_t partition_turns = 40;
     double crash = 0;
     double crash_all = 0;
-    double power = 0;  // of the crashes
+    double power = 0;  // Per crash.
     double pause = 0;
     std::uint64_t pause_turns = 40;
     bool skew = false;
-    double slow_disk = 0;  // of the writes
+    double slow_disk = 0;  // Per write.
     double full_disk = 0;
-    double consensus_lag = 0;  // of the peers and turns: applies nothing
+    double consensus_lag = 0;  // Per peer and turn: the peer applies nothing.
     double leader_change = 0;
     double transfer_leadership = 0;
     double cut_log = 0;
     double set_state = 0;
     double force = 0;
-    double remove = 0;  // of a member that is well, by an operator
+    double remove = 0;  // An operator removes a healthy replica.
     double operation = 0.2;
-    double dependent = 0.2;  // of the operations
-    double erase = 0.2;      // of the operations
+    double dependent = 0.2;  // Per operation.
+    double erase = 0.2;      // Per operation.
     double read = 0.2;
-    double read_barrier_pause = 0;  // of the reads: stopped between note and lease
+    double read_barrier_pause = 0;  // Per read: a pause between the barrier and the lease check.
 
-    /// What leases and fences are for: members removed while they are read from, metadata late.
-    void watch_leases(Random& random) {
+    /// Stresses the leases: replicas are removed while they serve reads, and metadata is applied
+    /// late.
+    void stress_leases(Random& random) {
         read = 1 + random.unit() * 2;
         remove = 0.01 + random.unit() * 0.02;
         consensus_lag = 0.5 + random.unit() * 0.48;
@@ -67,8 +68,8 @@ struct Plan {
 
     static Plan draw(Random& random, std::uint64_t turns) {
         Plan plan;
-        const auto maybe = [&](double most) {
-            return random.chance(0.5) ? random.unit() * most : 0.0;
+        const auto maybe = [&](double rate_max) {
+            return random.chance(0.5) ? random.unit() * rate_max : 0.0;
         };
         plan.turns = turns;
         plan.peers = random.chance(0.7) ? 3 : 4 + random.below(2);
@@ -111,7 +112,7 @@ struct Plan {
         plan.erase = random.unit() * 0.5;
         plan.read = 0.05 + random.unit() * 0.5;
         plan.read_barrier_pause = maybe(0.1);
-        if (random.chance(0.3)) plan.watch_leases(random);
+        if (random.chance(0.3)) plan.stress_leases(random);
         limits.eager = random.chance(0.3);
         return plan;
     }

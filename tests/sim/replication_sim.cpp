@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the replication simulation over many seeds.
-//   replication_sim --seeds 2000 --start 1 [--turns 1200] [--threads 2] [--mutant NAME] [--trace]
-//   [--twice]
-//   replication_sim --mutants [--seeds 10000]      every planted bug: how many seeds until it is
-//   found
+//   replication_sim --seeds 2000 --start 1 [--turns 1200] [--threads 2]
+//                   [--mutant NAME] [--trace] [--twice]
+//   replication_sim --mutants [--seeds 10000]   prints how many seeds it takes to detect each one
 #include "tests/sim/replication_mutant_names.hpp"
 #include "tests/sim/replication_world.hpp"
 #include "tests/sim/seed_sim.hpp"
@@ -18,7 +17,8 @@ int main(int argc, char** argv) {
     sim.mutant_names = replication::sim::kMutantNames;
     sim.must_detect = [](std::size_t i) {
         const auto which = static_cast<Mutant>(i);
-        return !replication::sim::is_redundant_guard(which) && !replication::sim::is_degraded_mode_mutant(which);
+        return !replication::sim::is_redundant_guard(which) &&
+               !replication::sim::is_degraded_mode_mutant(which);
     };
     sim.run = [](const sim::SeedRun& run) {
         replication::active_mutant = static_cast<Mutant>(run.mutant);

@@ -13,7 +13,7 @@
 namespace qdrantd::replication::sim {
 
 namespace {
-constexpr std::uint32_t kRestTicks = 20;
+constexpr std::uint32_t kQuiescentTicksMax = 20;
 }  // namespace
 
 World::World(std::uint64_t seed, std::uint64_t turns, bool trace)
@@ -27,33 +27,33 @@ World::World(std::uint64_t seed, std::uint64_t turns, bool trace)
     std::vector<PeerId> ids;
     peers_.resize(plan_.peers);
     for (std::uint64_t i = 1; i <= plan_.peers; ++i) {
-        auto& one = peer(PeerId(i));
-        one.id = PeerId(i);
-        one.rate = plan_.skew ? 0.92 + random_.unit() * 0.18 : 1.0;
-        one.clock_ms += random_.unit() * 5000;
-        ids.push_back(one.id);
+        auto& node = peer(PeerId(i));
+        node.id = PeerId(i);
+        node.rate = plan_.skew ? 0.92 + random_.unit() * 0.18 : 1.0;
+        node.clock_ms += random_.unit() * 5000;
+        ids.push_back(node.id);
         if (i > plan_.replicas) continue;
-        ReplicaRecord copy;
-        copy.peer = one.id;
-        copy.in_sync = i <= plan_.members;
-        copy.state = copy.in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
-        set.replicas.push_back(copy);
+        ReplicaRecord replica;
+        replica.peer = node.id;
+        replica.in_sync = i <= plan_.members;
+        replica.state = replica.in_sync ? ReplicaState::kActive : ReplicaState::kCatchingUp;
+        set.replicas.push_back(replica);
     }
     set.primary_start = ProcessStart(1);
-    Consensus::Environment around;
-    around.running = [this](PeerId id) { return running(id); };
-    around.linked = [this](PeerId from, PeerId to) { return !cut_.contains({from, to}); };
-    around.clock = [this](PeerId id) { return clock(peer(id)); };
-    around.applied = [this](PeerId id) { return peer(id).index; };
-    around.committed = [this](const SetChange& change, bool done) {
+    Consensus::Environment environment;
+    environment.running = [this](PeerId id) { return running(id); };
+    environment.linked = [this](PeerId from, PeerId to) { return !cut_.contains({from, to}); };
+    environment.clock = [this](PeerId id) { return clock(peer(id)); };
+    environment.applied = [this](PeerId id) { return peer(id).index; };
+    environment.committed = [this](const SetChange& change, bool done) {
         trace_line(fmt::format("consensus {} {}", describe(change), done ? "done" : "void"));
         if (!done || change.kind != ChangeKind::kForcePromote) return;
         check_longest(change.peer);
         checker_.on_forced(peer(change.peer).disk, consensus_->newest().epoch);
     };
-    consensus_.emplace(ids, set, random_, around);
-    for (auto& one : peers_)
-        start(one);
+    consensus_.emplace(ids, set, random_, environment);
+    for (auto& node : peers_)
+        start(node);
 }
 
 void World::trace_line(const std::string& line) const {
@@ -61,261 +61,266 @@ void World::trace_line(const std::string& line) const {
 }
 
 bool World::running(PeerId id) const {
-    const auto& one = peer(id);
-    const bool point_exists = one.replica.has_value() || one.without_shard_until > now_;
-    return point_exists && one.paused_until <= now_;
+    const auto& node = peer(id);
+    const bool process_alive = node.replica.has_value() || node.without_shard_until > now_;
+    return process_alive && node.paused_until <= now_;
 }
 
-TimePoint World::clock(const Peer& one) const {
-    return TimePoint(std::chrono::microseconds(static_cast<std::int64_t>(one.clock_ms * 1000)));
+TimePoint World::clock(const Peer& node) const {
+    return TimePoint(std::chrono::microseconds(static_cast<std::int64_t>(node.clock_ms * 1000)));
 }
 
-void World::start(Peer& one) {
+void World::start(Peer& node) {
     auto config = plan_.limits;
-    config.self = one.id;
-    one.start = config.start = ProcessStart(next_start_++);
+    config.self = node.id;
+    node.start = config.start = ProcessStart(next_start_++);
     StartState state;
-    state.hard_state = one.disk.hard;
-    state.log_first = one.disk.first;
-    state.log_last = one.disk.last();
-    state.history = one.disk.history.starts();
-    state.applied = one.disk.applied;
-    state.set = consensus_->state(one.index);
-    state.may_have_lost_entries = one.lost_tail;
-    one.lease = LeaseHolder();
-    one.replica.emplace(config, state);
-    one.tick_at = one.clock_ms + 100;
-    one.ticks_due = 0;
-    one.committed = one.disk.applied;
-    trace_line(fmt::format("start {}", describe(*one.replica)));
+    state.hard_state = node.disk.hard;
+    state.log_first = node.disk.first;
+    state.log_last = node.disk.last();
+    state.history = node.disk.history.starts();
+    state.applied = node.disk.applied;
+    state.set = consensus_->state(node.index);
+    state.may_have_lost_entries = node.lost_tail;
+    node.lease = LeaseHolder();
+    node.replica.emplace(config, state);
+    node.tick_at = node.clock_ms + 100;
+    node.ticks_due = 0;
+    node.committed = node.disk.applied;
+    trace_line(fmt::format("start {}", describe(*node.replica)));
 }
 
-/// Whatever was not durable is gone; a write that was out may have become durable or not.
-void World::crash(Peer& one, bool power, std::uint64_t turns) {
-    if (!one.replica) return;
-    if (one.write && random_.chance(0.5)) {
-        one.disk.write(*one.write);
-        if (one.write->apply_with_write) {
-            checker_.on_apply(one.disk, one.disk.last().seq);
-            one.disk.apply_through(one.disk.last().seq);
+/// Everything that was not durable is lost. An outstanding write may or may not have become
+/// durable.
+void World::crash(Peer& node, bool power, std::uint64_t turns) {
+    if (!node.replica) return;
+    if (node.write && random_.chance(0.5)) {
+        node.disk.write(*node.write);
+        if (node.write->apply_with_write) {
+            checker_.on_apply(node.disk, node.disk.last().seq);
+            node.disk.apply_through(node.disk.last().seq);
         }
     }
     for (auto& transfer : transfers_) {
-        // The swap to the new state is atomic, before or after the crash.
-        if (transfer.target != one.id || transfer.end_at == 0) continue;
+        // The snapshot is installed atomically, either before the crash or not at all.
+        if (transfer.target != node.id || transfer.end_at == 0) continue;
         if (random_.chance(0.5)) {
-            one.disk.install(transfer.mark, transfer.content, transfer.ids);
-            one.synced = one.disk;
+            node.disk.install(transfer.position, transfer.content, transfer.ids);
+            node.synced = node.disk;
         }
         transfer.end_at = 0;
     }
     if (power && !plan_.disk_durability) {
-        // The boot id tells that the machine went down, not whether anything is missing.
-        one.disk = one.synced;
-        one.lost_tail = true;
+        // The boot id shows that the machine went down, but not whether anything was lost.
+        node.disk = node.synced;
+        node.lost_tail = true;
     }
-    one.replica.reset();
-    one.write.reset();
-    one.apply.reset();
-    one.resolve.reset();
-    one.tickets.clear();
-    one.reads.clear();
-    one.backlog.clear();
-    one.paused_until = 0;
-    one.up_at = now_ + turns;
-    trace_line(fmt::format("crash {}{}", one.id.value, power ? " power" : ""));
+    node.replica.reset();
+    node.write.reset();
+    node.apply.reset();
+    node.resolve.reset();
+    node.tickets.clear();
+    node.reads.clear();
+    node.backlog.clear();
+    node.paused_until = 0;
+    node.up_at = now_ + turns;
+    trace_line(fmt::format("crash {}{}", node.id.value, power ? " power" : ""));
 }
 
-void World::apply_consensus(Peer& one) {
-    if (one.index >= consensus_->commit()) return;
+void World::apply_consensus(Peer& node) {
+    if (node.index >= consensus_->commit()) return;
     const auto leader = consensus_->leader();
     if (leader == kNoPeer) return;
-    if (leader != one.id && (!running(leader) || cut_.contains({leader, one.id}))) return;
+    if (leader != node.id && (!running(leader) || cut_.contains({leader, node.id}))) return;
     if (faults_ && random_.chance(plan_.consensus_lag)) return;
-    ++one.index;
-    if (!one.replica) return;
-    wake(one);
-    one.replica->on_replica_set_changed(consensus_->state(one.index));
-    for (auto& message :
-         release_messages(consensus_->state(one.index - 1), consensus_->state(one.index), one.id))
-        send(one.id, message.to, message);
-    pump(one);
+    ++node.index;
+    if (!node.replica) return;
+    wake(node);
+    node.replica->on_replica_set_changed(consensus_->state(node.index));
+    for (auto& message : release_messages(consensus_->state(node.index - 1),
+                                          consensus_->state(node.index), node.id))
+        send(node.id, message.to, message);
+    pump(node);
 }
 
-void World::finish_write(Peer& one) {
-    const bool full = one.disk_full_until > now_;
-    const auto write = *std::exchange(one.write, std::nullopt);
+void World::finish_write(Peer& node) {
+    const bool full = node.disk_full_until > now_;
+    const auto write = *std::exchange(node.write, std::nullopt);
     if (full) {
-        trace_line(fmt::format("{} cannot write", one.id.value));
-        one.replica->on_write_failed();
+        trace_line(fmt::format("{} cannot write", node.id.value));
+        node.replica->on_write_failed();
         return;
     }
-    one.disk.write(write);
+    node.disk.write(write);
     if (write.apply_with_write && !write.entries.empty()) {
-        checker_.on_apply(one.disk, write.entries.back().position.seq);
-        one.disk.apply_through(write.entries.back().position.seq);
-        checker_.on_applied(one.disk);
+        checker_.on_apply(node.disk, write.entries.back().position.seq);
+        node.disk.apply_through(write.entries.back().position.seq);
+        checker_.on_applied(node.disk);
     }
     if (write.hard_state) {
-        // The hard state is always synced, and with it all that was written before.
-        one.synced = one.disk;
-        if (!write.hard_state->fenced && !one.replica->core().hard_state().fenced)
-            one.lost_tail = false;
+        // The hard state is always synced, which also syncs all earlier writes.
+        node.synced = node.disk;
+        if (!write.hard_state->fenced && !node.replica->core().hard_state().fenced)
+            node.lost_tail = false;
     }
-    one.replica->written();
-    // The only copy confirmed it when the write began.
-    if (write.apply_with_write) one.committed = one.replica->core().committed();
+    node.replica->written();
+    // As the sole replica, it committed the entries when the write began.
+    if (write.apply_with_write) node.committed = node.replica->core().committed();
 }
 
-void World::finish_apply(Peer& one) {
-    const auto apply = *std::exchange(one.apply, std::nullopt);
-    checker_.on_apply(one.disk, apply.last);
-    one.disk.apply_through(apply.last);
-    checker_.on_applied(one.disk);
-    one.replica->applied(apply.last);
+void World::finish_apply(Peer& node) {
+    const auto apply = *std::exchange(node.apply, std::nullopt);
+    checker_.on_apply(node.disk, apply.last);
+    node.disk.apply_through(apply.last);
+    checker_.on_applied(node.disk);
+    node.replica->applied(apply.last);
 }
 
-void World::process_ready(Peer& one, Ready& ready) {
+void World::process_ready(Peer& node, Ready& ready) {
     steps_ += 1;
     if (ready.write) {
-        if (one.write) throw Violation("0 two writes are out");
-        trace_line(fmt::format("{} {}", one.id.value, describe(*ready.write)));
-        one.write = std::move(ready.write);
+        if (node.write) throw Violation("0 two writes are outstanding");
+        trace_line(fmt::format("{} {}", node.id.value, describe(*ready.write)));
+        node.write = std::move(ready.write);
         const bool slow = faults_ && random_.chance(plan_.slow_disk);
-        one.write_at = now_ + (slow ? 1 + random_.below(20) : random_.below(2));
+        node.write_at = now_ + (slow ? 1 + random_.below(20) : random_.below(2));
     }
     if (ready.apply) {
-        if (one.apply) throw Violation("0 two applications are out");
-        trace_line(fmt::format("{} {}", one.id.value, describe(*ready.apply)));
-        one.apply = std::move(ready.apply);
-        one.apply_at = now_ + random_.below(2);
+        if (node.apply) throw Violation("0 two applies are outstanding");
+        trace_line(fmt::format("{} {}", node.id.value, describe(*ready.apply)));
+        node.apply = std::move(ready.apply);
+        node.apply_at = now_ + random_.below(2);
     }
-    if (ready.resolve) one.resolve = ready.resolve;
+    if (ready.resolve) node.resolve = ready.resolve;
     for (auto& message : ready.messages) {
         if (message.fill_through.value != 0) {
-            // From the disk, as much as is there.
+            // Read the entries from the disk, as far as they exist.
             const auto low = next(message.previous.seq);
-            if (!one.disk.has(low)) continue;
-            const auto most = 1 + random_.below(4);
-            for (auto seq = low;
-                 seq <= message.fill_through && one.disk.has(seq) && message.entries.size() < most;
+            if (!node.disk.has(low)) continue;
+            const auto entries_max = 1 + random_.below(4);
+            for (auto seq = low; seq <= message.fill_through && node.disk.has(seq) &&
+                                 message.entries.size() < entries_max;
                  seq = next(seq))
-                message.entries.push_back(one.disk.at(seq));
+                message.entries.push_back(node.disk.at(seq));
             message.fill_through = OpSeq(0);
         }
-        send(one.id, message.to, message);
+        send(node.id, message.to, message);
     }
     for (const auto& change : ready.proposals)
-        send(one.id, kNoPeer, change);
-    for (const auto& need : ready.transfers)
-        make_transfer(one.id, need);
-    handle_responses(one, ready);
+        send(node.id, kNoPeer, change);
+    for (const auto& resync : ready.transfers)
+        make_transfer(node.id, resync);
+    handle_responses(node, ready);
 }
 
-/// What a primary confirms is on as many disks as the write consistency factor asks, counting the
-/// copies that are known to follow its log.
-void World::check_factor(Peer& one) {
-    const auto& core = one.replica->core();
-    const auto before = std::exchange(one.committed, core.committed());
-    if (!core.primary_term() || core.committed() <= before || core.committed() < core.primary_term()->first ||
-        !plan_.disk_durability)
+/// A committed entry must be on as many disks as the write consistency factor requires, capped at
+/// the replicas whose logs are known to match the primary's.
+void World::check_factor(Peer& node) {
+    const auto& core = node.replica->core();
+    const auto before = std::exchange(node.committed, core.committed());
+    if (!core.primary_term() || core.committed() <= before ||
+        core.committed() < core.primary_term()->first || !plan_.disk_durability)
         return;
-    std::size_t able = 1;
+    std::size_t eligible = 1;
     for (const auto& [id, progress] : core.primary_term()->replicas) {
         const auto state = core.set().find(id)->state;
-        const bool catching_up_replicas = state == ReplicaState::kActive || state == ReplicaState::kCatchingUp;
-        if (catching_up_replicas && progress.log_matches && progress.state != ProgressState::kTransfer) ++able;
+        const bool replicating =
+            state == ReplicaState::kActive || state == ReplicaState::kCatchingUp;
+        if (replicating && progress.log_matches && progress.state != ProgressState::kTransfer)
+            ++eligible;
     }
     std::size_t holders = 0;
     for (const auto& other : peers_)
         holders += other.disk.last().seq >= core.committed() ? 1U : 0U;
-    if (holders < std::min<std::size_t>(plan_.factor, able))
-        throw Violation("9 confirmed below the write consistency factor");
+    if (holders < std::min<std::size_t>(plan_.factor, eligible))
+        throw Violation("9 committed below the write consistency factor");
 }
 
-void World::pump(Peer& one) {
-    for (int i = 0; one.replica && one.replica->has_ready() && i < 50; ++i) {
-        auto ready = one.replica->ready();
-        process_ready(one, ready);
-        const auto& core = one.replica->core();
-        if (core.primary_term() && core.primary_term()->epoch != one.last_primary_epoch) {
-            one.last_primary_epoch = core.primary_term()->epoch;
-            checker_.on_primary_elected(one.last_primary_epoch, one.id, one.start);
+void World::pump(Peer& node) {
+    for (int i = 0; node.replica && node.replica->has_ready() && i < 50; ++i) {
+        auto ready = node.replica->ready();
+        process_ready(node, ready);
+        const auto& core = node.replica->core();
+        if (core.primary_term() && core.primary_term()->epoch != node.last_primary_epoch) {
+            node.last_primary_epoch = core.primary_term()->epoch;
+            checker_.on_primary_elected(node.last_primary_epoch, node.id, node.start);
         }
         if (core.applied() > core.committed() || core.committed() > core.log().durable())
-            throw Violation("0 applied <= confirmed <= logged does not hold");
-        check_factor(one);
+            throw Violation("0 applied <= committed <= durable does not hold");
+        check_factor(node);
         if (core.primary_term() &&
             core.primary_term()->uncommitted.size() > plan_.limits.uncommitted_operations_max + 1)
-            throw Violation("9 more operations are unconfirmed than allowed");
+            throw Violation("9 more operations are uncommitted than allowed");
         if (core.primary_term()) {
             for (const auto& [id, progress] : core.primary_term()->replicas) {
                 if (progress.inflight.size() > plan_.limits.inflight_messages_max)
-                    throw Violation("9 more messages are under way than allowed");
+                    throw Violation("9 more messages are in flight than allowed");
             }
         }
     }
 }
 
-/// The ticks that are due come before any other input.
-void World::wake(Peer& one) {
-    for (; one.ticks_due > 0; --one.ticks_due)
-        one.replica->tick();
+/// Delivers the held-back ticks, which must precede any other input.
+void World::wake(Peer& node) {
+    for (; node.ticks_due > 0; --node.ticks_due)
+        node.replica->tick();
 }
 
-void World::step_peer(Peer& one) {
-    one.clock_ms += static_cast<double>(kTurnMs) * one.rate;
-    if (!one.replica) {
-        if (one.without_shard_until > now_) {
-            apply_consensus(one);
-            if (one.clock_ms < one.tick_at) return;
-            one.tick_at = one.clock_ms + 100;
-            send(one.id, kNoPeer, Report{std::nullopt});
-        } else if (one.up_at <= now_) {
-            start(one);
-            pump(one);
+void World::step_peer(Peer& node) {
+    node.clock_ms += static_cast<double>(kTurnMs) * node.rate;
+    if (!node.replica) {
+        if (node.without_shard_until > now_) {
+            apply_consensus(node);
+            if (node.clock_ms < node.tick_at) return;
+            node.tick_at = node.clock_ms + 100;
+            send(node.id, kNoPeer, Report{std::nullopt});
+        } else if (node.up_at <= now_) {
+            start(node);
+            pump(node);
         }
         return;
     }
-    if (one.paused_until > now_) return;
-    for (const auto& packet : std::exchange(one.backlog, {}))
-        take(one, packet);
-    if (one.write && one.write_at <= now_) finish_write(one);
-    pump(one);
-    if (one.apply && one.apply_at <= now_) finish_apply(one);
-    pump(one);
-    if (one.resolve && random_.chance(0.5)) {
-        const auto ticket = *std::exchange(one.resolve, std::nullopt);
-        // The operation may have been answered meanwhile, with the end of the reign.
-        const auto id = one.tickets.find(ticket);
-        const auto write = id == one.tickets.end() ? writes_.end() : writes_.find(id->second);
+    if (node.paused_until > now_) return;
+    for (const auto& packet : std::exchange(node.backlog, {}))
+        receive(node, packet);
+    if (node.write && node.write_at <= now_) finish_write(node);
+    pump(node);
+    if (node.apply && node.apply_at <= now_) finish_apply(node);
+    pump(node);
+    if (node.resolve && random_.chance(0.5)) {
+        const auto ticket = *std::exchange(node.resolve, std::nullopt);
+        // The operation may have failed meanwhile, when the primary stepped down.
+        const auto id = node.tickets.find(ticket);
+        const auto write = id == node.tickets.end() ? writes_.end() : writes_.find(id->second);
         Mutation mutation;
-        if (write != writes_.end()) mutation = one.disk.content.add_one(write->second.asked.point);
-        one.replica->resolved(ticket, mutation);
+        if (write != writes_.end())
+            mutation = node.disk.content.add_one(write->second.client_op.point);
+        node.replica->resolved(ticket, mutation);
     }
-    apply_consensus(one);
-    one.replica->set_quorum_available(consensus_->majority());
-    // Ticks that a pause kept back do not come later.
-    if (one.clock_ms >= one.tick_at) {
-        ++one.ticks_due;
-        if (!quiesces_ || !one.replica->is_quiescent() || one.ticks_due >= kRestTicks) wake(one);
-        one.tick_at = one.clock_ms + 100;
-        send(one.id, kNoPeer, Report{one.replica->report()});
+    apply_consensus(node);
+    node.replica->set_quorum_available(consensus_->majority());
+    // Ticks that were missed during a pause are not made up for.
+    if (node.clock_ms >= node.tick_at) {
+        ++node.ticks_due;
+        if (!quiesces_ || !node.replica->is_quiescent() || node.ticks_due >= kQuiescentTicksMax)
+            wake(node);
+        node.tick_at = node.clock_ms + 100;
+        send(node.id, kNoPeer, Report{node.replica->report()});
     }
-    if (one.clock_ms >= one.lease_at) {
-        one.lease_at = one.clock_ms + 250;
-        send(one.id, kNoPeer, one.lease.make_request(one.id, clock(one), one.index));
+    if (node.clock_ms >= node.lease_at) {
+        node.lease_at = node.clock_ms + 250;
+        send(node.id, kNoPeer, node.lease.make_request(node.id, clock(node), node.index));
     }
-    pump(one);
-    continue_reads(one);
-    pump(one);
-    if (!plan_.disk_durability && now_ % plan_.sync_turns == 0) one.synced = one.disk;
+    pump(node);
+    continue_reads(node);
+    pump(node);
+    if (!plan_.disk_durability && now_ % plan_.sync_turns == 0) node.synced = node.disk;
 }
 
 void World::check() {
     checker_.check_members(consensus_->newest(), [this](PeerId id) -> const Disk* {
-        const auto& one = peer(id);
-        return one.lost_tail ? nullptr : &one.disk;
+        const auto& node = peer(id);
+        return node.lost_tail ? nullptr : &node.disk;
     });
 }
 
@@ -326,8 +331,8 @@ void World::turn() {
         run_operator_actions();
     }
     deliver_due();
-    for (auto& one : peers_)
-        step_peer(one);
+    for (auto& node : peers_)
+        step_peer(node);
     consensus_->turn(now_, [this](PeerId to, LeaseGrant grant) {
         if (consensus_->leader() != kNoPeer) send(consensus_->leader(), to, grant);
     });

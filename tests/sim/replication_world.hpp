@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One shard's copies in one thread: disks, network, clocks, consensus, transfers, clients and
-// misfortunes, all from one seed. Use: World world(seed, turns, trace); world.run(); it returns
-// when all is well and throws Violation otherwise. First a phase with faults (safety), then the
-// faults stop, and all copies must become equal members and take writes (liveness). Thread safety:
-// none. Same seed and turns, same run: fingerprint() must agree.
+// Simulates the replicas of one shard on one thread and from one seed: disks, network, clocks,
+// consensus, transfers, clients and faults. run() throws Violation if an invariant fails. A fault
+// phase checks safety. Afterwards, all replicas must become identical and in sync, and accept
+// writes.
+// Thread safety: none. The same seed and turns produce the same fingerprint().
 #pragma once
 
 #include <variant>
@@ -15,10 +15,10 @@
 namespace qdrantd::replication::sim {
 
 struct ClientWrite {
-    ClientOperation asked;
+    ClientOperation client_op;
     bool wait = true;
     std::uint64_t attempts = 0;
-    std::uint64_t again_at = 0;
+    std::uint64_t retry_at = 0;
 };
 struct WriteRequest {
     OperationId id;
@@ -28,41 +28,41 @@ struct WriteReply {
     WriteStatus kind = WriteStatus::kDone;
 };
 struct Report {
-    std::optional<ReplicaReport> report;  // none: the process is there without the shard
+    std::optional<ReplicaReport> report;  // Empty if the process runs without the shard.
 };
 using Payload =
     std::variant<Message, WriteRequest, WriteReply, SetChange, Report, LeaseRequest, LeaseGrant>;
 struct Packet {
     PeerId from;
-    PeerId to;  // none: the consensus leader
+    PeerId to;  // If unset, the packet goes to the consensus leader.
     Payload payload;
 };
 
 struct ReadInFlight {
     OpSeq floor;
     std::uint64_t forced = 0;
-    std::optional<ReadBarrier> note;
-    bool asked = false;  // handed to the replica
+    std::optional<ReadBarrier> barrier;
+    bool submitted = false;  // Passed to Replica::await_read().
 };
 
 struct Peer {
     PeerId id;
     Disk disk;
-    Disk synced;              // what a loss of power leaves, where durability is not `disk`
-    bool lost_tail = false;   // it lost something, and its doubt has not been cleared
-    std::uint64_t index = 0;  // consensus entries applied
+    Disk synced;              // What survives a power loss, unless durability is `disk`.
+    bool lost_tail = false;   // The replica may have lost entries and is still fenced.
+    std::uint64_t index = 0;  // The number of consensus entries applied.
     std::optional<Replica> replica;
     ProcessStart start;
     LeaseHolder lease;
     double rate = 1;
     double clock_ms = 10'000;
     double tick_at = 0;
-    std::uint32_t ticks_due = 0;  // not given to a replica that rests
+    std::uint32_t ticks_due = 0;  // Held back while the replica is quiescent.
     double lease_at = 0;
     std::uint64_t up_at = 0;
     std::uint64_t paused_until = 0;
     std::uint64_t disk_full_until = 0;
-    /// Until then the process lives, but its shard cannot be opened.
+    /// Until this turn, the process runs but cannot open its shard.
     std::uint64_t without_shard_until = 0;
     std::optional<Write> write;
     std::uint64_t write_at = 0;
@@ -72,25 +72,25 @@ struct Peer {
     std::optional<std::uint64_t> resolve;
     std::map<std::uint64_t, OperationId> tickets;
     std::map<std::uint64_t, ReadInFlight> reads;
-    std::vector<Packet> backlog;  // what came during a pause
+    std::vector<Packet> backlog;  // Packets that arrived during a pause.
     Epoch last_primary_epoch;
-    OpSeq committed;  // when it was last looked at
+    OpSeq committed;  // At the last check.
 };
 
 struct Transfer {
     PeerId source;
     PeerId target;
     ProcessStart target_start;
-    SnapshotPosition mark;
+    SnapshotPosition position;
     Content content;
     std::map<OperationId, OpSeq> ids;
     std::uint64_t done_at = 0;
-    std::uint64_t end_at = 0;  // the state is being made durable
+    std::uint64_t end_at = 0;  // Non-zero while the snapshot is being made durable.
     std::uint64_t give_up_at = 0;
-    std::string points_left;  // planted bug: read one after the other
+    std::string points_left;  // For a mutant that reads the points one by one.
 };
 
-/// From this seed on replicas rest.
+/// Replicas quiesce in this seed and all later ones.
 inline constexpr std::uint64_t kFirstQuiescingSeed = 1'000'000;
 
 class World {
@@ -103,7 +103,7 @@ class World {
     [[nodiscard]] std::uint64_t fingerprint() { return random_.next() ^ steps_; }
 
   private:
-    // replication_world.cpp: peers, time, disks
+    // replication_world.cpp: peers, time and disks
     void start(Peer& peer);
     void crash(Peer& peer, bool power, std::uint64_t turns);
     void turn();
@@ -115,30 +115,30 @@ class World {
     void finish_apply(Peer& peer);
     void apply_consensus(Peer& peer);
     void check();
-    void check_factor(Peer& one);
+    void check_factor(Peer& node);
     Peer& peer(PeerId id) { return peers_.at(id.value - 1); }
     [[nodiscard]] const Peer& peer(PeerId id) const { return peers_.at(id.value - 1); }
     [[nodiscard]] bool running(PeerId id) const;
     [[nodiscard]] TimePoint clock(const Peer& peer) const;
     void trace_line(const std::string& line) const;
 
-    // replication_network.cpp: packets, faults, transfers
+    // replication_network.cpp: packets, faults and transfers
     void send(PeerId from, PeerId to, const Payload& payload);
     void deliver_due();
     void deliver(const Packet& packet);
-    void take(Peer& peer, const Packet& packet);
-    void take_without_shard(const Peer& peer, const Packet& packet);
+    void receive(Peer& peer, const Packet& packet);
+    void receive_without_shard(const Peer& peer, const Packet& packet);
     void inject_faults();
     void cut_links();
     void run_operator_actions();
-    void make_transfer(PeerId source, const ResyncRequest& need);
+    void make_transfer(PeerId source, const ResyncRequest& resync);
     void step_transfers();
     bool finish_transfer(Transfer& transfer);
 
-    // replication_load.cpp: clients, reads, the end
+    // replication_load.cpp: clients, reads and convergence
     void clients();
-    void ask(ClientWrite& write);
-    void on_write_reply(const WriteReply& answer);
+    void send_write(ClientWrite& write);
+    void on_write_reply(const WriteReply& reply);
     void begin_read(Peer& peer);
     void continue_reads(Peer& peer);
     void handle_responses(Peer& peer, const Ready& ready);
@@ -152,7 +152,7 @@ class World {
 
     Random random_;
     Plan plan_;
-    const bool quiesces_;  // as replicas of idle shards do
+    const bool quiesces_;  // As the replicas of idle shards do.
     bool trace_;
     std::uint64_t now_ = 0;
     std::uint64_t steps_ = 0;
@@ -160,8 +160,8 @@ class World {
     std::vector<Peer> peers_;
     std::optional<Consensus> consensus_;
     Checker checker_;
-    std::multimap<std::uint64_t, Packet> packets_;            // by turn of arrival
-    std::map<std::pair<PeerId, PeerId>, std::uint64_t> cut_;  // link -> turn of healing
+    std::multimap<std::uint64_t, Packet> packets_;            // By turn of arrival.
+    std::map<std::pair<PeerId, PeerId>, std::uint64_t> cut_;  // The turn when a link heals.
     std::vector<Transfer> transfers_;
     std::map<OperationId, ClientWrite> writes_;
     std::uint64_t next_operation_ = 1;

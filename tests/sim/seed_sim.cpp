@@ -39,7 +39,7 @@ struct Totals {
 
 thread_local std::uint64_t current_seed = 0;
 
-/// An assertion of the core ends the process: say which seed it was.
+/// Prints the current seed when an assertion aborts the process.
 void on_abort(int /*signal*/) {
     char text[64] = "aborted in seed ";
     const auto end = std::to_chars(text + 16, text + 40, current_seed).ptr;
@@ -70,7 +70,7 @@ void work(const SeedSim& sim, const Options& options, Totals& totals) {
         totals.steps += outcome.steps;
         if (options.twice && outcome.failure.empty() &&
             run_seed(sim, seed, options).fingerprint != outcome.fingerprint) {
-            outcome.failure = "the same seed ran in another way the second time";
+            outcome.failure = "a second run of the same seed produced a different fingerprint";
         }
         if (outcome.failure.empty()) continue;
         totals.failures += 1;
@@ -92,13 +92,13 @@ int run_seeds(const SeedSim& sim, const Options& options) {
     return totals.failures == 0 ? 0 : 1;
 }
 
-struct Found {
-    std::uint64_t seeds = 0;  // run until it was found; 0: not found
-    std::string how;
+struct Detection {
+    std::uint64_t seeds = 0;  // The seeds run until detection; 0 if it was not detected.
+    std::string failure;
 };
 
-/// The child of a hunt: writes each seed before it runs it, and what failed.
-[[noreturn]] void hunt_in_child(const SeedSim& sim, const Options& options, int out) {
+/// Runs seeds in the child process. Writes each seed to `out` before running it, then the failure.
+[[noreturn]] void detect_in_child(const SeedSim& sim, const Options& options, int out) {
     static_cast<void>(!freopen("/dev/null", "w", stderr));
     for (std::uint64_t seed = options.start; seed < options.start + options.seeds; ++seed) {
         static_cast<void>(!write(out, &seed, sizeof(seed)));
@@ -110,10 +110,9 @@ struct Found {
     _exit(0);
 }
 
-/// In a process of its own, since a planted bug may end in an assertion.
-Found hunt(const SeedSim& sim, const Options& options) {
-    // One at a time up to the closing of the writing end, or another child would keep that end
-    // open.
+/// Searches for a failing seed in a child process, because a mutant may trigger an assertion.
+Detection detect_mutant(const SeedSim& sim, const Options& options) {
+    // Fork one at a time until the write end is closed, or another child would keep it open.
     static std::mutex forking;
     std::unique_lock lock(forking);
     int pipe_ends[2];
@@ -122,59 +121,61 @@ Found hunt(const SeedSim& sim, const Options& options) {
     const auto child = fork();
     if (child == 0) {
         close(pipe_ends[0]);
-        hunt_in_child(sim, options, pipe_ends[1]);
+        detect_in_child(sim, options, pipe_ends[1]);
     }
     close(pipe_ends[1]);
     lock.unlock();
-    std::string all;
+    std::string output;
     char buffer[4096];
     for (ssize_t got = 0; (got = read(pipe_ends[0], buffer, sizeof(buffer))) > 0;) {
-        all.append(buffer, static_cast<std::size_t>(got));
+        output.append(buffer, static_cast<std::size_t>(got));
     }
     close(pipe_ends[0]);
     int status = 0;
     waitpid(child, &status, 0);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-    // Seeds as eight bytes each, then the text, if the end was not an assertion.
+    // The output is eight bytes per seed, followed by the failure unless an assertion ended the
+    // run.
     std::uint64_t count = 0;
-    while ((count + 1) * 8 <= all.size()) {
+    while ((count + 1) * 8 <= output.size()) {
         std::uint64_t seed = 0;
-        std::memcpy(&seed, all.data() + count * 8, 8);
+        std::memcpy(&seed, output.data() + count * 8, 8);
         if (seed != options.start + count) break;
         ++count;
     }
-    auto how = all.substr(count * 8);
-    return {count, how.empty() ? "an assertion of the core" : how};
+    auto failure = output.substr(count * 8);
+    return {count, failure.empty() ? "an assertion of the core" : failure};
 }
 
 int run_mutants(const SeedSim& sim, const Options& options) {
-    std::vector<std::size_t> todo;
+    std::vector<std::size_t> mutants;
     for (std::size_t i = 1; i < sim.mutant_names.size(); ++i) {
-        if (sim.must_detect(i) && (options.mutant == 0 || options.mutant == i)) todo.push_back(i);
+        if (sim.must_detect(i) && (options.mutant == 0 || options.mutant == i))
+            mutants.push_back(i);
     }
-    std::vector<Found> found(todo.size());
+    std::vector<Detection> found(mutants.size());
     std::atomic<std::size_t> next{0};
     std::vector<std::thread> threads;
     for (unsigned i = 0; i < options.threads; ++i) {
         threads.emplace_back([&] {
-            for (std::size_t at = next++; at < todo.size(); at = next++) {
-                auto one = options;
-                one.mutant = todo[at];
-                found[at] = hunt(sim, one);
+            for (std::size_t at = next++; at < mutants.size(); at = next++) {
+                auto mutant_options = options;
+                mutant_options.mutant = mutants[at];
+                found[at] = detect_mutant(sim, mutant_options);
             }
         });
     }
     for (auto& thread : threads)
         thread.join();
     std::uint64_t missed = 0;
-    std::printf("| planted bug | seeds | first sign |\n|---|---:|---|\n");
-    for (std::size_t i = 0; i < todo.size(); ++i) {
+    std::printf("| mutant | seeds | first failure |\n|---|---:|---|\n");
+    for (std::size_t i = 0; i < mutants.size(); ++i) {
         missed += found[i].seeds == 0 ? 1U : 0U;
-        std::printf("| %s | %s | %s |\n", sim.mutant_names[todo[i]],
+        std::printf("| %s | %s | %s |\n", sim.mutant_names[mutants[i]],
                     found[i].seeds == 0 ? "not found" : std::to_string(found[i].seeds).c_str(),
-                    found[i].how.c_str());
+                    found[i].failure.c_str());
     }
-    std::printf("mutants=%zu missed=%lu\n", todo.size(), missed);
+    std::printf("mutants=%zu missed=%lu\n", mutants.size(), missed);
     return missed == 0 ? 0 : 1;
 }
 
