@@ -77,7 +77,7 @@ qd_module(index
   TEST_LINK ZLIB::ZLIB)
 target_compile_definitions(index_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
 
-# The peer is compiled for this machine, as its users do; our own code is not.
+# Only hnswlib is compiled for the build machine's CPU, because that is how its users build it.
 if(TARGET hnsw_bench)
   target_compile_definitions(hnsw_bench PRIVATE QD_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
   target_sources(hnsw_bench PRIVATE testing/bench_data.cpp testing/hnswlib_baseline.cpp)

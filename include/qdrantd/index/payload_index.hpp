@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The payload field indexes of one segment: which slots can satisfy a filter, and about how many.
-// An indexed field gives the same answers as reading the payloads (model/filter_eval.hpp is the
-// reference). How to use: the writer calls put()/remove() as payloads change; readers call
-// candidates(). Thread safety: all methods (one internal reader-writer lock, never held across
-// I/O).
+// The payload indexes of one segment. They find the slots that can satisfy a filter and estimate
+// their number. An indexed field gives the same results as evaluating the payloads, for which
+// model/filter/filter_eval.hpp is the reference.
+//
+// How to use: the writer calls put() and remove() as payloads change; readers call candidates().
+// Thread safety: all methods are thread-safe. One internal reader-writer lock is never held across
+// I/O.
 #pragma once
 
 #include <cstdint>
@@ -32,51 +34,53 @@ namespace qdrantd::index {
 /// Slots that may match a filter.
 struct Candidates {
     Roaring slots;
-    /// True: exactly the matching slots (dead ones included). False: a superset; check each with a
-    /// FilterEvaluator.
+    /// If true, `slots` are exactly the matching slots, deleted ones included. If false, they are a
+    /// superset, and each must be checked with a FilterEvaluator.
     bool exact = false;
 };
 
-/// Number of matching slots among the ones indexed (spec search.md §7.2).
+/// The estimated number of indexed slots that match a filter.
 struct CardinalityEstimate {
     std::uint64_t min = 0;
     std::uint64_t expected = 0;
     std::uint64_t max = 0;
 };
 
-/// The fields that a filter asks about, each once for each condition.
+/// The fields that a filter refers to, with one entry per condition.
 struct FilterFields {
-    std::vector<std::pair<model::JsonPath, model::FieldType>> indexed;  // an index narrows them
-    std::vector<model::JsonPath> unindexed;                             // payloads tell them
+    std::vector<std::pair<model::JsonPath, model::FieldType>> indexed;  // Narrowed by an index.
+    std::vector<model::JsonPath> unindexed;  // Evaluated on the payloads.
 };
 
-/// Which slots are counted, or wanted.
+/// The slots to count or to return.
 struct SlotSelection {
-    Slot end = 0;                  // those below
-    Roaring deferred;                // apart from these, which are below, too
-    std::optional<Roaring> among;  // these alone; the others mean nothing then
+    Slot end = 0;                  // Selects the slots below this one.
+    Roaring deferred;              // Excluded slots, all below `end`.
+    std::optional<Roaring> among;  // If set, replaces the two members above.
 };
 
-/// A value of a field as its index knows it.
+/// A field value as its index stores it.
 using FieldValue = std::variant<std::string_view, std::int64_t, bool, double>;
 
-/// In which order values are wanted, and from where on: upwards from the lower bounds of `from`, or
-/// downwards from the upper ones.
+/// The order and the starting point of an iteration over values: ascending from the lower bounds of
+/// `from`, or descending from its upper bounds.
 struct ValueOrder {
     bool descending = false;
     model::ExactRange from;
 };
 
-/// Asks for the best texts of a field by BM25 (spec new-in-1.20.md §3).
+/// A request for the texts of a field with the best BM25 scores.
 struct TextSearchRequest {
     std::string_view text;
     float k = 1.2F, b = 0.75F;
-    std::optional<float> above;  // scores above it alone
+    std::optional<float> above;  // Only scores above this threshold are returned.
     std::size_t limit = 10;
-    SlotSelection corpus;  // the statistics are of these
+    SlotSelection corpus;  // The slots from which term statistics are computed.
     SlotSelection wanted;
-    const model::TermStatistics* statistics = nullptr;  // replace those of `corpus` if given
-    std::function<bool()> should_continue;  // asked now and then; false ends the search. Never null
+    // If set, replaces the statistics of `corpus`.
+    const model::TermStatistics* statistics = nullptr;
+    // Polled periodically; returning false ends the search. Must not be empty.
+    std::function<bool()> should_continue;
 };
 struct TextHit {
     Slot slot = 0;
@@ -88,87 +92,91 @@ class PayloadIndex {
     PayloadIndex();
     ~PayloadIndex();
 
-    /// Starts an empty index of `path`; the caller then put()s existing payloads with put_field.
-    /// Replaces an index of another schema. kBadInput for a schema that cannot be served.
+    /// Creates an empty index on `path`, replacing any existing one. The caller then adds the
+    /// existing payloads with put_field(). Errors: kBadInput for an unsupported schema.
     Status add_field(const model::JsonPath& path, const model::FieldSchema& schema);
     void remove_field(const model::JsonPath& path);
     [[nodiscard]] bool has_field(const model::JsonPath& path) const;
-    /// A field answers no query before this: its building has seen every live slot.
+    /// Makes the field available to queries. Call it once the build has seen every live slot.
     void mark_ready(const model::JsonPath& path);
 
     /// Indexes the payload of a new slot in all fields.
     void put(Slot slot, std::string_view payload_json);
-    /// Forgets `slot`, whose payload was `payload_json`.
+    /// Removes `slot`, whose payload was `payload_json`.
     void remove(Slot slot, std::string_view payload_json);
-    /// As remove(old) and put(now), in one step for readers: a slot that matches before and after
-    /// is never missed.
+    /// Combines remove() and put() atomically, so that readers never miss a slot that matches both
+    /// before and after.
     void replace(Slot slot, std::string_view old_json, std::string_view new_json);
-    /// As put, for one field that is being built. Idempotent.
+    /// Like put(), but for a single field that is being built. Idempotent.
     void put_field(const model::JsonPath& path, Slot slot, std::string_view payload_json);
 
-    // What was there when a segment was opened comes in by a PayloadLoader for each thread that
-    // reads payloads, beside all other changes.
+    // When a segment is opened, each thread that reads its payloads adds them through its own
+    // PayloadLoader, concurrently with all other changes.
 
-    /// `slots` are there, ascending. Fields that were added until now lack their payloads and
-    /// answer no query before end_loading(). REQUIRES: nothing was put yet.
+    /// Declares the existing `slots`, in ascending order. The fields added so far are not queryable
+    /// until end_loading(). REQUIRES: nothing has been put yet.
     void begin_loading(std::span<const Slot> slots);
-    /// REQUIRES: all payloads were loaded, or their slots changed since. One call.
+    /// Call once. REQUIRES: every payload has been loaded, or its slot has changed since.
     void end_loading();
     [[nodiscard]] bool is_loading(const model::JsonPath& path) const;
-    /// Does the filter ask about a field that is loading?
+    /// Whether the filter refers to a field that is still loading.
     [[nodiscard]] bool is_loading(const model::Filter& filter) const;
 
-    /// A set for the part of the filter that the ready fields can serve; nullopt when they cannot
-    /// narrow it at all, or once `deadline` has passed. `id_to_slot` resolves has_id conditions
-    /// (kNoSlot when unknown).
+    /// Returns the candidates for the part of the filter that the ready fields can serve. Returns
+    /// nullopt if they cannot narrow it at all, or once `deadline` has passed. `id_to_slot`
+    /// resolves has_id conditions and returns kNoSlot for an unknown id.
     [[nodiscard]] std::optional<Candidates> candidates(
         const model::Filter& filter, const std::function<Slot(const model::PointId&)>& id_to_slot,
         const Deadline& deadline = Deadline::never()) const;
-    /// Estimate for `filter` over `total` live slots; unindexed conditions count as (0, total/2,
-    /// total). The result means nothing once `deadline` has passed, as for fields_of().
+    /// Estimates the matches among `total` live slots. An unindexed condition counts as (0,
+    /// total/2, total). Here and in fields_of(), the result is meaningless once `deadline` has
+    /// passed.
     [[nodiscard]] CardinalityEstimate estimate(const model::Filter& filter, std::uint64_t total,
                                                const Deadline& deadline = Deadline::never()) const;
-    /// The same; nothing where it would have to wait for a writer, or to look at many values.
+    /// Like estimate(), but returns nullopt rather than wait for a writer or scan many values.
     [[nodiscard]] std::optional<CardinalityEstimate> try_estimate(const model::Filter& filter,
-                                                                      std::uint64_t total) const;
+                                                                  std::uint64_t total) const;
 
-    /// For who wants to know why a filter costs what it costs; takes as long as candidates().
+    /// Reports which conditions use an index, for query profiling. As expensive as candidates().
     [[nodiscard]] FilterFields fields_of(const model::Filter& filter,
                                          const Deadline& deadline = Deadline::never()) const;
 
-    // Writers wait while the following work.
+    // The following methods block writers while they run.
 
-    /// Shows each value of the field, in any order, with how many of the counted slots have it,
-    /// while `visit` answers true. False where no ready index of the field can (spec data.md §3.6).
+    /// Visits each value of the field, in any order, with the number of `counted` slots that have
+    /// it, until `visit` returns false. Returns false if the field has no ready index that supports
+    /// facets.
     [[nodiscard]] bool count_values(
         const model::JsonPath& path, const SlotSelection& counted,
         const std::function<bool(const FieldValue&, std::uint64_t)>& visit) const;
-    /// Shows the values of the field in order, each once with all slots that have it, while `visit`
-    /// answers true. False where no ready index of the field can (spec data.md §3.5).
+    /// Visits each distinct value of the field in order, with all slots that have it, until `visit`
+    /// returns false. Returns false if the field has no ready index that supports ordering.
     [[nodiscard]] bool values_in_order(
         const model::JsonPath& path, const ValueOrder& order,
         const std::function<bool(const FieldValue&, std::span<const Slot>)>& visit) const;
-    /// Slots below `end` in the order in which they are best stored: those of one tenant together
-    /// (FieldSchema::is_tenant), in the order of the principal field. Empty where no ready index is
-    /// either.
+    /// Returns the slots below `end` in their preferred storage order: grouped by tenant
+    /// (FieldSchema::is_tenant) and sorted by the principal field. The result is empty if no ready
+    /// index is a tenant or principal index.
     [[nodiscard]] std::vector<Slot> storage_order(Slot end) const;
-    /// Best first. Errors: kBadInput where the field has no index that scores.
+    /// Returns the best hits first. Errors: kBadInput if the field has no text index with scoring.
     [[nodiscard]] Result<std::vector<TextHit>> rank_texts(const model::JsonPath& path,
-                                                          const TextSearchRequest& question) const;
-    /// The statistics of `question.corpus` for the words of `question.text`. Errors: as above.
-    [[nodiscard]] Result<model::TermStatistics> text_statistics(const model::JsonPath& path,
-                                                                const TextSearchRequest& question) const;
-    /// Fields whose index says what conditions on them mean, for a FilterEvaluator; null: none.
+                                                          const TextSearchRequest& request) const;
+    /// Returns the statistics of `request.corpus` for the terms of `request.text`. Errors: as for
+    /// rank_texts().
+    [[nodiscard]] Result<model::TermStatistics> text_statistics(
+        const model::JsonPath& path, const TextSearchRequest& request) const;
+    /// Returns the fields whose index affects the meaning of conditions, for a FilterEvaluator.
+    /// Returns null if there are none.
     [[nodiscard]] std::shared_ptr<const model::IndexedFields> indexed_fields() const;
 
-    /// Slots outside `tombstoned` with at least one indexed value, by path.
+    /// Counts, per path, the slots outside `tombstoned` that have at least one indexed value.
     [[nodiscard]] std::map<model::JsonPath, std::uint64_t> points_indexed(
         const Roaring& tombstoned = {}) const;
     [[nodiscard]] std::size_t bytes() const;
-    /// Those of a field; what several share counts for the first of them.
+    /// The memory of one field. Memory that several fields share is attributed to the first.
     struct FieldBytes {
         std::uint64_t all = 0;
-        bool in_files = false;  // in memory that the system may write out (FileBackedHeap)
+        bool in_files = false;  // Whether the kernel may page it out (FileBackedHeap).
     };
     [[nodiscard]] std::map<model::JsonPath, FieldBytes> bytes_by_field() const;
 
@@ -178,14 +186,14 @@ class PayloadIndex {
     std::unique_ptr<Impl> impl_;
 };
 
-/// Puts the payloads of an opening into the fields that load, some at a time. Thread safety: one
-/// thread. Ownership: borrows the index.
+/// Adds the payloads of a newly opened segment to the loading fields, in batches.
+/// Thread safety: none. Ownership: borrows the index.
 class PayloadLoader {
   public:
     explicit PayloadLoader(PayloadIndex& index);
     ~PayloadLoader();
-    /// The payload of the slot as it was at begin_loading(). Shown by the next flush() at the
-    /// latest; does nothing where the slot was changed before that.
+    /// Adds the payload that the slot had at begin_loading(). It becomes visible by the next
+    /// flush() at the latest, and is ignored if the slot has changed by then.
     void put(Slot slot, std::string_view payload_json);
     void flush();
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How the rows of a vector are coded for walks and scans: by itself, or as a collection's
-// quantization says (spec search.md §7.6). All methods are one family of codes, which differ in the
-// bits for a number. Thread safety: values.
+// Describes how vectors are quantized for graph search and scans: automatically, or as the
+// collection's quantization config says. All of Qdrant's methods map to one family of codes that
+// differ in the bits per dimension. Thread safety: value type.
 #pragma once
 
 #include <cstdint>
@@ -14,25 +14,26 @@ namespace qdrantd::index {
 struct QuantizationOptions {
     enum class Use : std::uint8_t {
         kNever,
-        /// Unless a sample shows that they would lose neighbours, or rows are as short.
+        /// Quantize unless a sample shows a loss of recall, or the vectors are barely larger than
+        /// their codes.
         kAuto,
         kAlways
     };
 
     Use use = Use::kAuto;
-    std::uint32_t bits = 8;  // 1, 2, 4 or 8 for a number
-    /// Coded numbers for each number of a row: more than one spreads it over further ones, less
-    /// leaves some out. Anything but one needs the rotation.
-    double numbers = 1;
+    std::uint32_t bits = 8;  // Bits per quantized dimension: 1, 2, 4 or 8.
+    /// Quantized dimensions per original dimension. A ratio above 1 spreads a vector over more
+    /// dimensions, and one below 1 drops some. Any ratio other than 1 requires `rotated`.
+    double dimension_ratio = 1;
     bool rotated = false;
-    std::uint32_t query_bits = 8;  // 1, 4 or 8
-    /// Whether queries may have coarser codes where the processor takes those faster.
+    std::uint32_t query_bits = 8;  // 1, 4 or 8.
+    /// Whether queries may be quantized more coarsely on CPUs where that is faster.
     bool fast_queries = true;
-    /// Share of a row's numbers that the grid has to reach; the rest may be cut to its border.
-    double reach = 1;
-    /// Whether the best candidates are scored again by their rows, unless a search says so.
+    /// The fraction of a vector's components that the grid must cover. The rest may be clipped.
+    double quantile = 1;
+    /// Whether the best candidates are rescored with the original vectors by default.
     bool rescored = true;
-    /// Where codes are kept in files, mapped; empty: in memory.
+    /// The directory for memory-mapped quantized vectors. If empty, they are kept in RAM.
     std::string directory;
 
     bool operator==(const QuantizationOptions&) const = default;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The codes that a collection asked for (quantization_options.hpp), as files keep them: in pages of 1 MiB.
-// The first says how rows are coded, each other one has the codes of the next slots. How to use:
-// HnswIndex::quantized_pages() shows them; HnswIndex::load() takes them back. Thread safety: all
-// methods. Ownership: shares the codes. Invariants: a page whose slots were all inserted never
-// changes. Format: docs/formats/vector-chunks.md.
+// The persistent form of an explicitly configured quantization (quantization_options.hpp), in pages
+// of 1 MiB. Page 0 holds the calibration, and each later page holds the codes of consecutive slots.
+// The format is described in docs/formats/vector-chunks.md.
+//
+// How to use: HnswIndex::quantized_pages() exports the pages, and HnswIndex::load() imports them.
+// Thread safety: all methods are thread-safe. Ownership: shares the quantized vectors.
+// Invariants: a page never changes once all of its slots have been inserted.
 #pragma once
 
 #include <cstddef>
@@ -24,13 +26,14 @@ class QuantizedPages {
   public:
     static constexpr std::size_t kBytes = std::size_t{1} << 20;
 
-    /// `calibration_size`: so many rows were there when the way to code them was chosen.
-    QuantizedPages(std::shared_ptr<const hnsw::QuantizedVectors> codes, std::size_t calibration_size)
+    /// `calibration_size` is the number of vectors that existed at calibration.
+    QuantizedPages(std::shared_ptr<const hnsw::QuantizedVectors> codes,
+                   std::size_t calibration_size)
         : codes_(std::move(codes)), calibration_size_(calibration_size) {}
 
-    /// Pages that are complete once all slots below `floor` were inserted.
-    [[nodiscard]] std::size_t whole(Slot floor) const;
-    /// Fills `page`, of kBytes.
+    /// Returns the number of pages that are complete once all slots below `end` are inserted.
+    [[nodiscard]] std::size_t whole(Slot end) const;
+    /// Fills `page`, which has kBytes bytes.
     void write(std::size_t number, std::span<std::byte> page) const;
 
   private:
@@ -38,13 +41,13 @@ class QuantizedPages {
     const std::size_t calibration_size_;
 };
 
-/// Where an index finds such pages again.
+/// The source from which an index reads previously saved pages.
 class SavedQuantizedPages {
   public:
     virtual ~SavedQuantizedPages() = default;
     [[nodiscard]] virtual std::size_t count() const = 0;
-    /// Fills `page`, of QuantizedPages::kBytes. False: it is not there, or damaged. From any threads at
-    /// once.
+    /// Fills `page`, which has QuantizedPages::kBytes bytes. Returns false if the page is missing
+    /// or corrupt. May be called concurrently.
     [[nodiscard]] virtual bool read(std::size_t number, std::span<std::byte> page) const = 0;
 };
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the products of a query with the slots of one window are at most, a byte for each. Most
-// entries that a query walks belong to a few frequent dimensions. These have columns beside their
-// lists, with a code of 4 bits for every slot, which are added up 32 slots at a time (the look-up
-// of André, Kermarrec and Le Scouarnec, 2015). Few slots have bounds that reach the best products,
-// and these alone need exact ones. How to use: SparsePostings::bound(), then take() until it has no
-// more. Thread safety: const methods.
+// One-byte upper bounds on the dot products of a query with the slots of one window. Most postings
+// that a query reads belong to a few frequent dimensions. In addition to its posting list, each of
+// these has a column with a 4-bit code per slot, and columns are summed 32 slots at a time (the
+// table lookup of André, Kermarrec and Le Scouarnec, 2015). Only the few slots whose bounds reach
+// the best scores need an exact product.
+//
+// How to use: call SparsePostings::bound(), then take() until it returns false.
+// Thread safety: const methods may be called concurrently.
 #pragma once
 
 #include <array>
@@ -17,20 +19,20 @@
 
 namespace qdrantd::index {
 
-/// The weights of one dimension, rounded up to 15 levels; 0 where a slot has none above zero.
+/// The weights of one dimension, rounded up to 15 levels. A slot without a positive weight has 0.
 class SparseColumn {
   public:
     static constexpr std::size_t kLevels = 16;
 
-    /// REQUIRES: places below `slots`, which is a multiple of 128.
-    SparseColumn(std::size_t slots, std::span<const std::uint16_t> places,
+    /// REQUIRES: all offsets are below `slots`, which is a multiple of 128.
+    SparseColumn(std::size_t slots, std::span<const std::uint16_t> offsets,
                  std::span<const float> weights);
 
-    /// Byte i has the code of slot i in its low bits, above it that of slot i + slots / 2.
+    /// Byte i holds the code of slot i in its low nibble and of slot i + slots / 2 in its high one.
     [[nodiscard]] const std::vector<std::uint8_t>& codes() const { return codes_; }
-    /// Ascending.
+    /// The weight that each code stands for, in ascending order.
     [[nodiscard]] const std::array<float, kLevels>& levels() const { return levels_; }
-    /// Of the levels of all slots.
+    /// The mean level over all slots.
     [[nodiscard]] float mean() const { return mean_; }
 
   private:
@@ -41,33 +43,33 @@ class SparseColumn {
 
 class SparseBounds {
   public:
-    /// Whether this processor gains by them.
+    /// Whether this CPU has the instructions that make the bounds worthwhile.
     static bool is_accelerated();
 
-    /// Begins anew with `slots` from `begin` on, a multiple of 128. Bounds tell products apart up
-    /// to `reach`. False where that is too large or too small for floats.
-    bool reset(Slot begin, std::size_t slots, float reach);
-    /// REQUIRES: `weight`, the query's, is above zero; the column lives until take().
+    /// Starts a window of `slots` slots, a multiple of 128, at `begin`. The bounds distinguish
+    /// products up to `range`. Returns false if `range` is too large or too small for floats.
+    bool reset(Slot begin, std::size_t slots, float range);
+    /// REQUIRES: the query's `weight` is positive, and the column stays alive until take().
     void add(const SparseColumn& column, float weight);
-    void add(std::span<const std::uint16_t> places, std::span<const float> weights, float weight);
+    void add(std::span<const std::uint16_t> offsets, std::span<const float> weights, float weight);
 
-    /// The slots with the largest bounds that were not taken yet, which may be none. False when no
-    /// slot is left whose product may be `bar` or more. REQUIRES: bar > 0; all was added.
-    bool take(float bar, std::vector<Slot>& slots);
+    /// Yields the next batch of slots with the largest bounds, which may be empty. Returns false if
+    /// no remaining slot can reach `threshold`. REQUIRES: threshold > 0, and all lists were added.
+    bool take(float threshold, std::vector<Slot>& slots);
     /// Undoes the last take().
     void undo_take() { taken_ = before_; }
     [[nodiscard]] bool was_taken(Slot slot) const { return sums_[slot - begin_] >= taken_; }
 
   private:
-    static constexpr unsigned kSumMax = UINT8_MAX;  // and all above it
-    static constexpr std::size_t kColumnBatch = 4;        // columns
+    static constexpr unsigned kSumMax = UINT8_MAX;  // Sums saturate at this value.
+    static constexpr std::size_t kColumnBatch = 4;
 
     void flush_columns();
 
     Slot begin_ = 0;
-    float steps_ = 0;  // of a sum, for a product of 1
+    float steps_ = 0;  // The units of a sum that correspond to a product of 1.
     std::vector<std::uint8_t> sums_;
-    unsigned taken_ = 0;  // slots with such sums and larger ones
+    unsigned taken_ = 0;  // Slots with at least this sum have been taken.
     unsigned before_ = 0;
     std::size_t waiting_ = 0;
     std::array<const std::uint8_t*, kColumnBatch> columns_{};

@@ -20,7 +20,8 @@ MatchBounds BoolIndex::find(const model::Match& match) const {
         const auto* wanted = std::get_if<bool>(&value->value);
         return wanted ? MatchBounds::exactly(*wanted ? true_ : false_) : other_types_may_match();
     }
-    return std::holds_alternative<model::MatchExcept>(match) ? except_no_own_values() : other_types_may_match();
+    return std::holds_alternative<model::MatchExcept>(match) ? except_no_own_values()
+                                                             : other_types_may_match();
 }
 
 bool BoolIndex::each_value(ValueSink& sink) const {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The slots that have true, and those that have false. Thread safety: none; concurrent const calls
-// are fine.
+// The index of a boolean field: one bitmap of slots for true and one for false.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include "index/field/field_index.hpp"

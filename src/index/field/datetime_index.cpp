@@ -27,17 +27,19 @@ void DatetimeIndex::erase(Slot slot, const model::ValueView& value) {
 }
 
 BulkLoads DatetimeIndex::take_bulk_loads() {
-    BulkLoads fillings;
-    fillings.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(times_));
-    return fillings;
+    BulkLoads loads;
+    loads.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(times_));
+    return loads;
 }
 
-MatchBounds DatetimeIndex::find(const model::Match& match) const { return find_by_original_text(match); }
+MatchBounds DatetimeIndex::find(const model::Match& match) const {
+    return find_by_original_text(match);
+}
 
 MatchBounds DatetimeIndex::find(const model::DatetimeRange& range) const {
-    SlotUnionBuilder gatherer;
-    times_.gather(range, gatherer);
-    return MatchBounds::exactly(gatherer.build());
+    SlotUnionBuilder builder;
+    times_.gather(range, builder);
+    return MatchBounds::exactly(builder.build());
 }
 
 CardinalityEstimate DatetimeIndex::estimate(const model::DatetimeRange& range) const {

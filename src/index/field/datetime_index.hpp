@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Strings that are dates, as microseconds in order, and the slots that have them. Thread safety:
-// none; concurrent const calls are fine.
+// The index of a datetime field: posting lists sorted by time in microseconds.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include "index/field/field_index.hpp"

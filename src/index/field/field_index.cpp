@@ -13,76 +13,82 @@
 
 namespace qdrantd::index {
 
-CardinalityEstimate estimate_of(const MatchBounds& span, std::uint64_t total) {
-    const auto least = span.certain().cardinality();
-    if (span.is_exact()) return {least, least, least};
-    const auto most = span.is_open() ? std::max(total, least) : span.possible().cardinality();
-    return {least, (least + most) / 2, most};
+CardinalityEstimate estimate_of(const MatchBounds& bounds, std::uint64_t total) {
+    const auto lower = bounds.certain().cardinality();
+    if (bounds.is_exact()) return {lower, lower, lower};
+    const auto upper = bounds.is_open() ? std::max(total, lower) : bounds.possible().cardinality();
+    return {lower, (lower + upper) / 2, upper};
 }
 
 Result<std::shared_ptr<FieldIndex>> FieldIndex::make(const model::FieldSchema& schema) {
-    using Made = std::shared_ptr<FieldIndex>;
+    using IndexPointer = std::shared_ptr<FieldIndex>;
     switch (schema.type) {
         case model::FieldType::kKeyword:
-            return Made(std::make_shared<KeywordIndex>(schema.prefix.value_or(false)));
+            return IndexPointer(std::make_shared<KeywordIndex>(schema.prefix.value_or(false)));
         case model::FieldType::kInteger:
-            return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kIntegers));
+            return IndexPointer(std::make_shared<NumberIndex>(NumberIndex::Counted::kIntegers));
         case model::FieldType::kFloat:
-            return Made(std::make_shared<NumberIndex>(NumberIndex::Counted::kAll));
+            return IndexPointer(std::make_shared<NumberIndex>(NumberIndex::Counted::kAll));
         case model::FieldType::kBool:
-            return Made(std::make_shared<BoolIndex>());
+            return IndexPointer(std::make_shared<BoolIndex>());
         case model::FieldType::kGeo:
-            return Made(std::make_shared<GeoIndex>());
+            return IndexPointer(std::make_shared<GeoIndex>());
         case model::FieldType::kDatetime:
-            return Made(std::make_shared<DatetimeIndex>());
+            return IndexPointer(std::make_shared<DatetimeIndex>());
         case model::FieldType::kUuid:
-            return Made(std::make_shared<UuidIndex>());
+            return IndexPointer(std::make_shared<UuidIndex>());
         case model::FieldType::kText:
             break;
     }
     QD_ASSIGN(auto analyzer, text::Analyzer::make(schema.text.analyzer()));
-    return Made(std::make_shared<TextIndex>(
+    return IndexPointer(std::make_shared<TextIndex>(
         std::make_shared<const text::Analyzer>(std::move(analyzer)),
         TextIndex::Features{schema.text.phrase_matching.value_or(false), schema.text.scoring}));
 }
 
-void FieldIndex::put(Slot slot, const ExtractedField& reading) {
-    std::size_t own = 0;
-    bool counted = !reading.text.words.empty();
-    for (const auto& value : reading.values.elements) {
+void FieldIndex::put(Slot slot, const ExtractedField& extracted) {
+    std::size_t own_count = 0;
+    bool counted = !extracted.text.words.empty();
+    for (const auto& value : extracted.values.elements) {
         if (value.kind == model::ValueView::Kind::kNull) continue;
         if (accepts_type(value)) {
             add(slot, value);
-            ++own;
+            ++own_count;
             counted = counted || counts_as_indexed(value);
         } else {
             other_types_.add(slot);
         }
     }
-    if (own == 0) return;
-    add_text(slot, reading.text);
+    if (own_count == 0) return;
+    add_text(slot, extracted.text);
     own_type_.add(slot);
-    if (own > 1) multi_valued_.add(slot);
+    if (own_count > 1) multi_valued_.add(slot);
     if (!counted) uncounted_.add(slot);
 }
 
-void FieldIndex::remove(Slot slot, const ExtractedField& reading) {
-    bool own = false;
-    for (const auto& value : reading.values.elements) {
+void FieldIndex::remove(Slot slot, const ExtractedField& extracted) {
+    bool has_own_type = false;
+    for (const auto& value : extracted.values.elements) {
         if (!accepts_type(value)) continue;
         erase(slot, value);
-        own = true;
+        has_own_type = true;
     }
-    if (own) erase_text(slot, reading.text);
+    if (has_own_type) erase_text(slot, extracted.text);
     own_type_.remove(slot);
     other_types_.remove(slot);
     multi_valued_.remove(slot);
     uncounted_.remove(slot);
 }
 
-MatchBounds FieldIndex::find(const model::Range& /*range*/) const { return other_types_may_match(); }
-MatchBounds FieldIndex::find(const model::ExactRange& /*range*/) const { return other_types_may_match(); }
-MatchBounds FieldIndex::find(const model::DatetimeRange& /*range*/) const { return other_types_may_match(); }
+MatchBounds FieldIndex::find(const model::Range& /*range*/) const {
+    return other_types_may_match();
+}
+MatchBounds FieldIndex::find(const model::ExactRange& /*range*/) const {
+    return other_types_may_match();
+}
+MatchBounds FieldIndex::find(const model::DatetimeRange& /*range*/) const {
+    return other_types_may_match();
+}
 MatchBounds FieldIndex::find(const GeoArea& /*area*/) const { return other_types_may_match(); }
 
 CardinalityEstimate FieldIndex::estimate(const model::Match& match) const {
@@ -115,7 +121,7 @@ MatchBounds FieldIndex::find_by_original_text(const model::Match& match) const {
 }
 
 MatchBounds FieldIndex::except_values(const Roaring& in_list) const {
-    // A slot with one value, and that in the list, has none outside it. With several values it may.
+    // A slot whose only value is in the list cannot match, but a slot with several values may.
     Roaring certain = own_type_ - in_list;
     certain |= other_types_;
     Roaring possible = in_list & multi_valued_;
@@ -123,9 +129,10 @@ MatchBounds FieldIndex::except_values(const Roaring& in_list) const {
     return MatchBounds::between(std::move(certain), std::move(possible));
 }
 
-CardinalityEstimate FieldIndex::estimate_from_counts(std::uint64_t largest, std::uint64_t sum) const {
-    const auto most = std::min(sum, own_type_.cardinality());
-    return {std::min(largest, most), most, most};
+CardinalityEstimate FieldIndex::estimate_from_counts(std::uint64_t largest,
+                                                     std::uint64_t sum) const {
+    const auto upper = std::min(sum, own_type_.cardinality());
+    return {std::min(largest, upper), upper, upper};
 }
 
 std::size_t FieldIndex::bytes() const {

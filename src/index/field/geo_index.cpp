@@ -6,16 +6,18 @@
 namespace qdrantd::index {
 
 MatchBounds GeoIndex::find(const model::Match& match) const {
-    // A place equals nothing, and so is outside every list.
-    return std::holds_alternative<model::MatchExcept>(match) ? except_no_own_values() : other_types_may_match();
+    // A geo point equals no value, so it satisfies every `except` list.
+    return std::holds_alternative<model::MatchExcept>(match) ? except_no_own_values()
+                                                             : other_types_may_match();
 }
 
 CardinalityEstimate GeoIndex::estimate(const GeoArea& area) const {
-    const auto places = cells_.count(area);
-    const auto most = std::min(places.most, own().cardinality());
-    // Several places of one slot count once.
-    const auto least = has_multi_valued() ? std::min<std::uint64_t>(places.least, 1) : places.least;
-    return {least, std::clamp((places.least + most) / 2, least, most), most};
+    const auto locations = cells_.count(area);
+    const auto upper = std::min(locations.max, own_type_slots().cardinality());
+    // Several locations of one slot count once.
+    const auto lower =
+        has_multi_valued() ? std::min<std::uint64_t>(locations.min, 1) : locations.min;
+    return {lower, std::clamp((locations.min + upper) / 2, lower, upper), upper};
 }
 
 }  // namespace qdrantd::index

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Places on earth and the slots that have them. Thread safety: none; concurrent const calls are
-// fine.
+// The index of a geo field. Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include "index/field/field_index.hpp"

@@ -46,30 +46,30 @@ void KeywordIndex::erase(Slot slot, const model::ValueView& value) {
 }
 
 Roaring KeywordIndex::with_any(const std::vector<std::string>& texts) const {
-    SlotUnionBuilder gatherer;
+    SlotUnionBuilder builder;
     for (const auto& text : texts) {
         if (const auto found = postings_.find(text); found != postings_.end()) {
-            gatherer.add(found->second);
+            builder.add(found->second);
         }
     }
-    return gatherer.build();
+    return builder.build();
 }
 
-template <typename Holds>
-MatchBounds KeywordIndex::where(Holds holds) const {
-    SlotUnionBuilder gatherer;
+template <typename Predicate>
+MatchBounds KeywordIndex::where(Predicate predicate) const {
+    SlotUnionBuilder builder;
     for (const auto& [text, slots] : postings_) {
-        if (holds(text)) gatherer.add(slots);
+        if (predicate(text)) builder.add(slots);
     }
-    return MatchBounds::exactly(gatherer.build());
+    return MatchBounds::exactly(builder.build());
 }
 
 MatchBounds KeywordIndex::with_prefix(std::string_view prefix) const {
-    SlotUnionBuilder gatherer;
+    SlotUnionBuilder builder;
     for (auto at = sorted_.lower_bound(prefix); at != sorted_.end() && at->starts_with(prefix);
          ++at)
-        gatherer.add(postings_.find(*at)->second);
-    return MatchBounds::exactly(gatherer.build());
+        builder.add(postings_.find(*at)->second);
+    return MatchBounds::exactly(builder.build());
 }
 
 MatchBounds KeywordIndex::find(const model::Match& match) const {
@@ -77,7 +77,8 @@ MatchBounds KeywordIndex::find(const model::Match& match) const {
         const auto* text = std::get_if<std::string>(&value->value);
         if (!text) return other_types_may_match();
         const auto found = postings_.find(*text);
-        return MatchBounds::exactly(found == postings_.end() ? Roaring{} : found->second.to_bitmap());
+        return MatchBounds::exactly(found == postings_.end() ? Roaring{}
+                                                             : found->second.to_bitmap());
     }
     if (const auto* any = std::get_if<model::MatchAny>(&match)) {
         const auto* texts = std::get_if<std::vector<std::string>>(&any->values);
@@ -134,7 +135,8 @@ bool KeywordIndex::each_value(ValueSink& sink) const {
 }
 
 std::size_t KeywordIndex::bytes() const {
-    // A node of the table: link, hash, key, list, and what the allocator adds.
+    // A hash table node holds a next pointer, the hash, the key and the list, plus allocator
+    // overhead.
     constexpr std::size_t kNode = sizeof(std::pair<const std::string, SlotList>) + 24;
     constexpr std::size_t kSortedNode = 64;
     return FieldIndex::bytes() + postings_.size() * kNode + text_bytes_ + list_bytes_ +

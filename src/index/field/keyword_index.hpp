@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Strings and the slots that have them. Conditions on text (substring, word, prefix, date) go
-// through the distinct strings once, which is far less work than going through the payloads; with
-// an order kept for prefixes, those need no more than the strings that have them. Thread safety:
-// none; concurrent const calls are fine.
+// The index of a keyword field: a posting list per distinct string. Substring, word, prefix and
+// datetime conditions scan the distinct strings, which is much cheaper than scanning the payloads.
+// If the strings are also kept sorted, a prefix condition reads only the strings that match.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <set>
@@ -35,14 +35,14 @@ class KeywordIndex final : public FieldIndex {
 
     [[nodiscard]] Roaring with_any(const std::vector<std::string>& texts) const;
     [[nodiscard]] MatchBounds with_prefix(std::string_view prefix) const;
-    template <typename Holds>
-    [[nodiscard]] MatchBounds where(Holds holds) const;
+    template <typename Predicate>
+    [[nodiscard]] MatchBounds where(Predicate predicate) const;
 
     const bool by_prefix_;
     TermMap<SlotList> postings_;
-    std::set<std::string_view> sorted_;  // the same strings, where prefixes are asked for
-    std::size_t text_bytes_ = 0;         // of strings too long to lie in their own object
-    std::size_t list_bytes_ = 0;         // of all slot lists
+    std::set<std::string_view> sorted_;  // The same strings, if by_prefix_ is set.
+    std::size_t text_bytes_ = 0;         // The heap memory of strings too long to be stored inline.
+    std::size_t list_bytes_ = 0;         // The heap memory of all slot lists.
 };
 
 }  // namespace qdrantd::index

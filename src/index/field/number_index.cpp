@@ -11,49 +11,50 @@ using Kind = model::ValueView::Kind;
 
 namespace {
 
-/// Whether it is an integer that fits into i64, whatever it is stored as.
-bool is_whole(double number) {
+/// Whether the double is an integer that fits into int64.
+bool is_int64(double number) {
     constexpr double kLimit = 0x1p63;
     return std::trunc(number) == number && number >= -kLimit && number < kLimit;
 }
 
-/// How an index of integers, or of floats, shows a number; nothing where it does not.
-template <typename Shown, typename Number>
-std::optional<Shown> shown_as(Number number) {
-    if constexpr (std::is_same_v<Shown, std::int64_t> && std::is_same_v<Number, double>) {
-        if (!is_whole(number)) return std::nullopt;
+/// Converts a number to the type that the index reports. Returns nullopt if an integer index omits
+/// it.
+template <typename Reported, typename Number>
+std::optional<Reported> reported_as(Number number) {
+    if constexpr (std::is_same_v<Reported, std::int64_t> && std::is_same_v<Number, double>) {
+        if (!is_int64(number)) return std::nullopt;
     }
-    return static_cast<Shown>(number);
+    return static_cast<Reported>(number);
 }
 
-/// Several lists as one: numbers that are shown as the same value come once.
-template <typename Shown, typename... Cursors>
+/// Merges sorted lists, reporting numbers that convert to the same value once.
+template <typename Reported, typename... Cursors>
 void merge_values(bool descending, ValueSink& sink, Cursors... cursors) {
     std::vector<const SlotList*> lists;
     for (bool more = true; more;) {
-        std::optional<Shown> next;
-        const auto look = [&](auto& cursor) {
-            std::optional<Shown> value;
-            while (!cursor.at_end() && !(value = shown_as<Shown>(cursor.value())))
+        std::optional<Reported> next;
+        const auto peek = [&](auto& cursor) {
+            std::optional<Reported> value;
+            while (!cursor.at_end() && !(value = reported_as<Reported>(cursor.value())))
                 cursor.next();
             if (value && (!next || (descending ? *value > *next : *value < *next))) next = value;
         };
-        (look(cursors), ...);
+        (peek(cursors), ...);
         if (!next) return;
         lists.clear();
-        const auto take = [&](auto& cursor) {
-            for (; !cursor.at_end() && shown_as<Shown>(cursor.value()) == next; cursor.next())
+        const auto collect = [&](auto& cursor) {
+            for (; !cursor.at_end() && reported_as<Reported>(cursor.value()) == next; cursor.next())
                 lists.push_back(&cursor.slots());
         };
-        (take(cursors), ...);
+        (collect(cursors), ...);
         if (lists.size() == 1) {
             more = sink.take(*next, *lists.front());
             continue;
         }
-        SlotUnionBuilder all;
+        SlotUnionBuilder merged;
         for (const auto* list : lists)
-            all.add(*list);
-        more = sink.take(*next, all.build());
+            merged.add(*list);
+        more = sink.take(*next, merged.build());
     }
 }
 
@@ -62,7 +63,7 @@ void merge_values(bool descending, ValueSink& sink, Cursors... cursors) {
 bool NumberIndex::accepts_type(const model::ValueView& value) const { return value.is_number(); }
 
 bool NumberIndex::counts_as_indexed(const model::ValueView& value) const {
-    return counted_ == Counted::kAll || value.kind == Kind::kInteger || is_whole(value.number);
+    return counted_ == Counted::kAll || value.kind == Kind::kInteger || is_int64(value.number);
 }
 
 void NumberIndex::add(Slot slot, const model::ValueView& value) {
@@ -84,19 +85,19 @@ void NumberIndex::begin_bulk_load() {
 }
 
 BulkLoads NumberIndex::take_bulk_loads() {
-    BulkLoads fillings;
-    fillings.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(integers_));
-    fillings.push_back(std::make_unique<PostingsBulkLoad<std::uint64_t>>(large_));
-    fillings.push_back(std::make_unique<PostingsBulkLoad<double>>(reals_));
-    return fillings;
+    BulkLoads loads;
+    loads.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(integers_));
+    loads.push_back(std::make_unique<PostingsBulkLoad<std::uint64_t>>(large_));
+    loads.push_back(std::make_unique<PostingsBulkLoad<double>>(reals_));
+    return loads;
 }
 
 Roaring NumberIndex::with_any(const std::vector<std::int64_t>& values) const {
-    SlotUnionBuilder gatherer;
+    SlotUnionBuilder builder;
     for (const auto value : values) {
-        if (const auto* slots = integers_.find(value)) gatherer.add(*slots);
+        if (const auto* slots = integers_.find(value)) builder.add(*slots);
     }
-    return gatherer.build();
+    return builder.build();
 }
 
 MatchBounds NumberIndex::find(const model::Match& match) const {
@@ -117,11 +118,11 @@ MatchBounds NumberIndex::find(const model::Match& match) const {
 
 template <typename Bounds>
 MatchBounds NumberIndex::in_range(const Bounds& range) const {
-    SlotUnionBuilder gatherer;
-    integers_.gather(range, gatherer);
-    large_.gather(range, gatherer);
-    reals_.gather(range, gatherer);
-    return MatchBounds::exactly(gatherer.build());
+    SlotUnionBuilder builder;
+    integers_.gather(range, builder);
+    large_.gather(range, builder);
+    reals_.gather(range, builder);
+    return MatchBounds::exactly(builder.build());
 }
 
 MatchBounds NumberIndex::find(const model::Range& range) const { return in_range(range); }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers and the slots that have them, in order, for integer and float fields. Each type lies
-// apart, so that none is rounded to another: ranges see all of them, matches only integers, as on
-// the payload itself. Thread safety: none; concurrent const calls are fine.
+// The index of an integer or float field. Signed, unsigned and floating-point values have separate
+// sorted posting lists, so that no value is rounded. As on the payload itself, ranges see all
+// numbers and matches see only integers.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include "index/field/field_index.hpp"
@@ -45,7 +46,7 @@ class NumberIndex final : public FieldIndex {
 
     const Counted counted_;
     SortedPostings<std::int64_t> integers_;
-    SortedPostings<std::uint64_t> large_;  // integers above the largest i64
+    SortedPostings<std::uint64_t> large_;  // Integers above INT64_MAX.
     SortedPostings<double> reals_;
 };
 

@@ -38,7 +38,7 @@ Roaring PresenceIndex::with_count(const model::ValuesCount& bounds) const {
 }
 
 std::size_t PresenceIndex::bytes() const {
-    constexpr std::size_t kNode = 48;  // of the map, beside the bitmap
+    constexpr std::size_t kNode = 48;  // The size of a map node, excluding the bitmap.
     auto sum = null_elements_.getSizeInBytes(false);
     for (const auto& [count, slots] : by_count_)
         sum += kNode + slots.getSizeInBytes(false);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many values a field has in each slot, and where it is null: what is_empty, is_null and
-// values_count ask. Every indexed path has one. Thread safety: none; concurrent const calls are
-// fine.
+// Tracks how many values a field has in each slot and where it is null, for is_empty, is_null and
+// values_count conditions. Every indexed path has one.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +25,7 @@ class PresenceIndex {
     [[nodiscard]] Roaring not_empty() const { return with_count({.gte = 1}); }
     /// Slots where a value of the path is null, or an array there has a null.
     [[nodiscard]] const Roaring& null_elements() const { return null_elements_; }
-    /// Slots with a value whose length is within the bounds, missing values aside.
+    /// Slots with a value whose length is within the bounds. Missing values are not considered.
     [[nodiscard]] Roaring with_count(const model::ValuesCount& bounds) const;
     /// Slots that have a value at the path at all.
     [[nodiscard]] Roaring present() const { return with_count({}); }

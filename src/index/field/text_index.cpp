@@ -11,10 +11,10 @@ namespace {
 
 using TextKind = model::MatchText::Kind;
 
-/// A word in a sequence: its id plus 1, seven bits to a byte, so that the last byte alone is below
-/// 128. 0 stands between two strings.
-void append_place(std::uint32_t id_and_one, std::string& sequence) {
-    ByteWriter(sequence).varint(id_and_one);
+/// A sequence stores each word as the varint of its id plus 1, so only the last byte of a word is
+/// below 128. A 0 separates two strings.
+void append_word_id(std::uint32_t id_plus_one, std::string& sequence) {
+    ByteWriter(sequence).varint(id_plus_one);
 }
 
 std::vector<std::string> unique(std::vector<std::string> words) {
@@ -28,12 +28,12 @@ std::size_t heap_bytes(const std::string& text) {
     return text.capacity() > kWordInlineChars ? text.capacity() + 1 : 0;
 }
 
-text::AnalysisMode family_usage(TextKind kind) {
+text::AnalysisMode analysis_mode_of(TextKind kind) {
     if (kind == TextKind::kPhrase) return text::AnalysisMode::kPhrase;
     return kind == TextKind::kText ? text::AnalysisMode::kFilter : text::AnalysisMode::kAnyWord;
 }
 
-const model::MatchText* by_words(const model::Match& match) {
+const model::MatchText* tokenized_match(const model::Match& match) {
     const auto* text = std::get_if<model::MatchText>(&match);
     const bool by_bytes =
         text == nullptr || text->kind == TextKind::kPrefix || text->kind == TextKind::kSubstring;
@@ -42,8 +42,8 @@ const model::MatchText* by_words(const model::Match& match) {
 
 }  // namespace
 
-void TextIndex::read(ExtractedField& reading) const {
-    reading.text.read(reading.values.elements, *analyzer_, features_.phrases);
+void TextIndex::read(ExtractedField& extracted) const {
+    extracted.text.read(extracted.values.elements, *analyzer_, features_.phrases);
 }
 
 void TextIndex::add_text(Slot slot, const TextDocument& text) {
@@ -59,8 +59,8 @@ void TextIndex::add_text(Slot slot, const TextDocument& text) {
     std::vector<WordId> ids;
     ids.reserve(text.words.size());
     for (const auto& word : text.words) {
-        auto known = words_.find(word.text);
-        if (known == words_.end()) {
+        auto entry = words_.find(word.text);
+        if (entry == words_.end()) {
             auto id = static_cast<WordId>(postings_.size());
             if (free_.empty()) {
                 postings_.emplace_back();
@@ -68,22 +68,22 @@ void TextIndex::add_text(Slot slot, const TextDocument& text) {
                 id = free_.back();
                 free_.pop_back();
             }
-            known = words_.emplace(word.text, id).first;
-            text_bytes_ += heap_bytes(known->first);
+            entry = words_.emplace(word.text, id).first;
+            text_bytes_ += heap_bytes(entry->first);
         }
-        auto& postings = postings_[known->second];
+        auto& postings = postings_[entry->second];
         list_bytes_ -= postings.heap_bytes();
         postings.add(slot, features_.scores ? word.count : 1, length);
         list_bytes_ += postings.heap_bytes();
-        ids.push_back(known->second);
+        ids.push_back(entry->second);
     }
     if (!features_.phrases) return;
     if (slot >= sequences_.size()) sequences_.resize(slot + std::size_t{1});
     auto& sequence = sequences_[slot];
     text_bytes_ -= heap_bytes(sequence);
     sequence.clear();
-    for (const auto place : text.sequence)
-        append_place(place == TextDocument::kBreak ? 0 : ids[place] + 1, sequence);
+    for (const auto word_index : text.sequence)
+        append_word_id(word_index == TextDocument::kBreak ? 0 : ids[word_index] + 1, sequence);
     sequence.shrink_to_fit();
     text_bytes_ += heap_bytes(sequence);
 }
@@ -99,9 +99,9 @@ void TextIndex::erase_text(Slot slot, const TextDocument& text) {
         sequences_[slot] = std::string();
     }
     for (const auto& word : text.words) {
-        const auto known = words_.find(word.text);
-        if (known == words_.end()) continue;
-        auto& postings = postings_[known->second];
+        const auto entry = words_.find(word.text);
+        if (entry == words_.end()) continue;
+        auto& postings = postings_[entry->second];
         list_bytes_ -= postings.heap_bytes();
         postings.remove(slot);
         if (postings.size() > 0) {
@@ -109,9 +109,9 @@ void TextIndex::erase_text(Slot slot, const TextDocument& text) {
             continue;
         }
         postings = {};
-        free_.push_back(known->second);
-        text_bytes_ -= heap_bytes(known->first);
-        words_.erase(known);
+        free_.push_back(entry->second);
+        text_bytes_ -= heap_bytes(entry->first);
+        words_.erase(entry);
     }
 }
 
@@ -142,13 +142,13 @@ Roaring TextIndex::with_all(const std::vector<std::string>& words) const {
 }
 
 Roaring TextIndex::with_any(const std::vector<std::string>& words) const {
-    std::vector<Roaring> all;
+    std::vector<Roaring> bitmaps;
     for (const auto& word : words) {
-        if (const auto* postings = postings_of(word)) all.push_back(postings->to_bitmap());
+        if (const auto* postings = postings_of(word)) bitmaps.push_back(postings->to_bitmap());
     }
     std::vector<const Roaring*> sets;
-    for (const auto& one : all)
-        sets.push_back(&one);
+    for (const auto& bitmap : bitmaps)
+        sets.push_back(&bitmap);
     return sets.empty() ? Roaring() : Roaring::fastunion(sets.size(), sets.data());
 }
 
@@ -159,7 +159,7 @@ Roaring TextIndex::with_phrase(std::string_view phrase) const {
     if (words.size() < 2 || candidates.isEmpty()) return candidates;
     std::string sequence;
     for (const auto& word : words)
-        append_place(words_.find(word)->second + 1, sequence);
+        append_word_id(words_.find(word)->second + 1, sequence);
     std::vector<Slot> slots;
     for (const auto slot : candidates) {
         if (has_sequence(sequences_[slot], sequence)) slots.push_back(slot);
@@ -170,28 +170,30 @@ Roaring TextIndex::with_phrase(std::string_view phrase) const {
 bool TextIndex::has_sequence(std::string_view text, std::string_view sequence) {
     for (auto at = text.find(sequence); at != std::string_view::npos;
          at = text.find(sequence, at + 1)) {
-        constexpr unsigned char kGoesOn = 0x80;
-        if (at == 0 || static_cast<unsigned char>(text[at - 1]) < kGoesOn) return true;
+        constexpr unsigned char kContinuationBit = 0x80;
+        if (at == 0 || static_cast<unsigned char>(text[at - 1]) < kContinuationBit) return true;
     }
     return false;
 }
 
-MatchBounds TextIndex::find(const model::DatetimeRange& /*range*/) const { return any_value_may_match(); }
+MatchBounds TextIndex::find(const model::DatetimeRange& /*range*/) const {
+    return any_value_may_match();
+}
 
 MatchBounds TextIndex::find(const model::Match& match) const {
-    const auto* text = by_words(match);
+    const auto* text = tokenized_match(match);
     if (text == nullptr) return find_by_original_text(match);
     if (text->kind == TextKind::kPhrase) return MatchBounds::exactly(with_phrase(text->text));
-    const auto words = unique(analyzer_->tokens(text->text, family_usage(text->kind)));
+    const auto words = unique(analyzer_->tokens(text->text, analysis_mode_of(text->kind)));
     return MatchBounds::exactly(text->kind == TextKind::kText ? with_all(words) : with_any(words));
 }
 
 CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
-    const auto* text = by_words(match);
+    const auto* text = tokenized_match(match);
     if (text == nullptr) return FieldIndex::estimate(match);
     const bool phrase = text->kind == TextKind::kPhrase;
     if (phrase && !features_.phrases) return {};
-    const auto words = unique(analyzer_->tokens(text->text, family_usage(text->kind)));
+    const auto words = unique(analyzer_->tokens(text->text, analysis_mode_of(text->kind)));
     if (text->kind == TextKind::kTextAny) {
         std::uint64_t largest = 0;
         std::uint64_t sum = 0;
@@ -205,64 +207,67 @@ CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
     }
     const auto lists = all_lists(words);
     if (lists.empty()) return {};
-    const std::uint64_t most = lists.front()->size();
-    // A phrase may repeat its only word.
-    if (lists.size() == 1 && !phrase) return {most, most, most};
-    return {0, most / 2, most};
+    const std::uint64_t shortest = lists.front()->size();
+    // A phrase may repeat its only word, so its estimate is never exact.
+    if (lists.size() == 1 && !phrase) return {shortest, shortest, shortest};
+    return {0, shortest / 2, shortest};
 }
 
-model::TermStatistics TextIndex::statistics(const RankQuery& question) const {
-    return statistics(question, unique(analyzer_->tokens(question.text, text::AnalysisMode::kRanking)));
+model::TermStatistics TextIndex::statistics(const RankQuery& query) const {
+    return statistics(query, unique(analyzer_->tokens(query.text, text::AnalysisMode::kRanking)));
 }
 
-model::TermStatistics TextIndex::statistics(const RankQuery& question,
+model::TermStatistics TextIndex::statistics(const RankQuery& query,
                                             const std::vector<std::string>& words) const {
-    model::TermStatistics all;
+    model::TermStatistics stats;
     const auto length_of = [this](const Roaring& documents) {
         std::uint64_t sum = 0;
         for (const auto document : documents)
             sum += lengths_.of(document);
         return sum;
     };
-    const auto counted = documents_ & (question.corpus ? *question.corpus : *question.deleted);
+    const auto counted = documents_ & (query.corpus ? *query.corpus : *query.deleted);
     auto length = length_of(counted);
-    all.documents = counted.cardinality();
-    if (question.corpus == nullptr) {
-        all.documents = documents_.cardinality() - all.documents;
+    stats.documents = counted.cardinality();
+    if (query.corpus == nullptr) {
+        stats.documents = documents_.cardinality() - stats.documents;
         length = length_ - length;
     }
-    all.total_length = length;
+    stats.total_length = length;
     for (const auto& word : words) {
         const auto* postings = postings_of(word);
         if (postings == nullptr) continue;
-        const auto having = question.corpus ? postings->count_in(*question.corpus)
-                                            : postings->size() - postings->count_in(*question.deleted);
-        all.frequencies.push_back({word, having});
+        const auto document_count = query.corpus
+                                        ? postings->count_in(*query.corpus)
+                                        : postings->size() - postings->count_in(*query.deleted);
+        stats.frequencies.push_back({word, document_count});
     }
-    return all;
+    return stats;
 }
 
-std::vector<ScoredDocument> TextIndex::rank(const RankQuery& question) const {
-    const auto tokens = unique(analyzer_->tokens(question.text, text::AnalysisMode::kRanking));
-    const auto all = question.statistics ? *question.statistics : statistics(question, tokens);
+std::vector<ScoredDocument> TextIndex::rank(const RankQuery& query) const {
+    const auto tokens = unique(analyzer_->tokens(query.text, text::AnalysisMode::kRanking));
+    const auto stats = query.statistics ? *query.statistics : statistics(query, tokens);
     std::vector<QueryTerm> words;
     std::uint64_t postings_sum = 0;
     for (const auto& word : tokens) {
         const auto* postings = postings_of(word);
         if (postings == nullptr) continue;
-        words.push_back({postings, inverse_document_frequency(all.documents, all.frequency_of(word))});
+        words.push_back(
+            {postings, inverse_document_frequency(stats.documents, stats.frequency_of(word))});
         postings_sum += postings->size();
     }
-    const double mean_length = all.documents == 0 ? 0.0
-                                                  : static_cast<double>(all.total_length) /
-                                                        static_cast<double>(all.documents);
-    const auto weights = Bm25Weights::of(question.k, question.b, mean_length);
-    Bm25Search ranking(words, weights, lengths_, question.search);
-    // To look a document up costs as much as to add up some postings.
+    const double mean_length = stats.documents == 0 ? 0.0
+                                                    : static_cast<double>(stats.total_length) /
+                                                          static_cast<double>(stats.documents);
+    const auto weights = Bm25Weights::of(query.k, query.b, mean_length);
+    Bm25Search ranking(words, weights, lengths_, query.search);
+    // Looking up one document costs about as much as accumulating this many postings.
     constexpr std::uint64_t kLookUpCost = 16;
-    const bool few = question.among != nullptr &&
-                     question.among->cardinality() * kLookUpCost * words.size() < postings_sum;
-    return few ? ranking.run_over(*question.among) : ranking.run();
+    const bool scores_directly =
+        query.among != nullptr &&
+        query.among->cardinality() * kLookUpCost * words.size() < postings_sum;
+    return scores_directly ? ranking.run_over(*query.among) : ranking.run();
 }
 
 std::size_t TextIndex::bytes() const {

@@ -26,37 +26,38 @@ void UuidIndex::erase(Slot slot, const model::ValueView& value) {
     if (found->second.size() == 0) postings_.erase(found);
 }
 
-UuidIndex::Found UuidIndex::with_any(std::span<const std::string> texts) const {
-    Found all;
-    SlotUnionBuilder gatherer;
+UuidIndex::Lookup UuidIndex::with_any(std::span<const std::string> texts) const {
+    Lookup lookup;
+    SlotUnionBuilder builder;
     for (const auto& text : texts) {
         const auto uuid = model::PointId::parse_uuid(text);
         if (!uuid.ok()) {
-            all.all_uuids = false;
+            lookup.all_uuids = false;
             continue;
         }
         const auto found = postings_.find(*uuid);
         if (found == postings_.end()) continue;
-        gatherer.add(found->second);
-        all.largest = std::max<std::uint64_t>(all.largest, found->second.size());
-        all.sum += found->second.size();
+        builder.add(found->second);
+        lookup.largest = std::max<std::uint64_t>(lookup.largest, found->second.size());
+        lookup.sum += found->second.size();
     }
-    all.slots = gatherer.build();
-    return all;
+    lookup.slots = builder.build();
+    return lookup;
 }
 
 MatchBounds UuidIndex::find(const model::Match& match) const {
-    const auto of = [this](std::span<const std::string> texts) {
+    const auto bounds_for = [this](std::span<const std::string> texts) {
         auto found = with_any(texts);
-        auto exactly = MatchBounds::exactly(std::move(found.slots));
-        return found.all_uuids ? exactly : MatchBounds::unite(exactly, other_types_may_match());
+        auto exact = MatchBounds::exactly(std::move(found.slots));
+        return found.all_uuids ? exact : MatchBounds::unite(exact, other_types_may_match());
     };
     if (const auto* value = std::get_if<model::MatchValue>(&match)) {
-        if (const auto* text = std::get_if<std::string>(&value->value)) return of({text, 1});
+        if (const auto* text = std::get_if<std::string>(&value->value))
+            return bounds_for({text, 1});
     }
     if (const auto* any = std::get_if<model::MatchAny>(&match)) {
         if (const auto* texts = std::get_if<std::vector<std::string>>(&any->values)) {
-            return of(*texts);
+            return bounds_for(*texts);
         }
     }
     if (const auto* except = std::get_if<model::MatchExcept>(&match)) {

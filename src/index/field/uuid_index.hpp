@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Strings that are UUIDs, and the slots that have them. They are compared as UUIDs, however they
-// are written (spec data.md §5.3). Thread safety: none; concurrent const calls are fine.
+// The index of a UUID field. Values are compared as UUIDs, regardless of how they are written.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <unordered_map>
@@ -22,20 +22,20 @@ class UuidIndex final : public FieldIndex {
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
-    /// Slots with one of the texts.
-    struct Found {
+    /// The slots that have one of several UUIDs.
+    struct Lookup {
         Roaring slots;
-        std::uint64_t largest = 0, sum = 0;  // of the slots of each
-        bool all_uuids = true;               // else values of another type may match, too
+        std::uint64_t largest = 0, sum = 0;  // The largest and the total posting list size.
+        bool all_uuids = true;               // If false, values of another type may match too.
     };
-    [[nodiscard]] Found with_any(std::span<const std::string> texts) const;
+    [[nodiscard]] Lookup with_any(std::span<const std::string> texts) const;
 
     [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 
     std::unordered_map<model::PointId, SlotList> postings_;
-    std::size_t list_bytes_ = 0;  // of all slot lists
+    std::size_t list_bytes_ = 0;  // The heap memory of all slot lists.
 };
 
 }  // namespace qdrantd::index

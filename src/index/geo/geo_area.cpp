@@ -12,32 +12,33 @@ namespace qdrantd::index {
 
 namespace {
 
-/// For rounding: far more than doubles lose, far less than anybody measures.
+/// A rounding margin: far above the error of doubles, and far below any measurable distance.
 constexpr double kMargin = 1e-9;
 constexpr double kDegrees = 180.0 / std::numbers::pi;
 
-/// Degrees between two longitudes the short way round.
-double between(double a, double b) {
+/// Returns the shorter angle between two longitudes, in degrees.
+double longitude_distance(double a, double b) {
     const double apart = std::abs(a - b);
     return std::min(apart, 360.0 - apart);
 }
 
-/// Does the line touch the box? Says yes when it is close.
+/// Whether the line touches the box. Near misses count as touching.
 bool touches(const model::GeoPoint& from, const model::GeoPoint& to, const GeoBox& box) {
     if (std::max(from.lon, to.lon) < box.west || std::min(from.lon, to.lon) > box.east ||
         std::max(from.lat, to.lat) < box.south || std::min(from.lat, to.lat) > box.north) {
         return false;
     }
-    // It passes the box where all corners lie on one side of it.
+    // The line misses the box if all corners lie on one side of it.
     const double lon = to.lon - from.lon;
     const double lat = to.lat - from.lat;
     const auto side = [&](double west_east, double south_north) {
         return lon * (south_north - from.lat) - lat * (west_east - from.lon);
     };
-    const auto [least, most] = std::minmax({side(box.west, box.south), side(box.west, box.north),
-                                            side(box.east, box.south), side(box.east, box.north)});
+    const auto [side_min, side_max] =
+        std::minmax({side(box.west, box.south), side(box.west, box.north),
+                     side(box.east, box.south), side(box.east, box.north)});
     const double slack = kMargin * (std::abs(lon) + std::abs(lat) + 1);
-    return least <= slack && most >= -slack;
+    return side_min <= slack && side_max >= -slack;
 }
 
 }  // namespace
@@ -45,7 +46,7 @@ bool touches(const model::GeoPoint& from, const model::GeoPoint& to, const GeoBo
 GeoArea::GeoArea(const model::GeoRadius& circle) : shape_(circle) {
     const double angle = circle.radius / model::kEarthRadius;
     const double lat = std::abs(circle.center.lat) / kDegrees;
-    // With a pole inside it reaches all the way round.
+    // A circle that contains a pole covers all longitudes.
     if (!(lat + angle < std::numbers::pi / 2 - kMargin)) return;
     reach_ = std::asin(std::min(std::sin(angle) / std::cos(lat), 1.0)) * kDegrees + kMargin;
 }
@@ -66,8 +67,8 @@ GeoArea::Lines GeoArea::all_lines() const {
     return all;
 }
 
-bool GeoArea::contains(const model::GeoPoint& place) const {
-    return std::visit([&](const auto& shape) { return model::inside(shape, place); }, shape_);
+bool GeoArea::contains(const model::GeoPoint& point) const {
+    return std::visit([&](const auto& shape) { return model::inside(shape, point); }, shape_);
 }
 
 GeoArea::Relation GeoArea::relate(const GeoBox& box, Lines& lines) const {
@@ -83,11 +84,13 @@ GeoArea::Relation GeoArea::relate(const model::GeoRadius& circle, const GeoBox& 
     if (lat_away / kDegrees * model::kEarthRadius > circle.radius * (1 + kMargin)) {
         return Relation::kOutside;
     }
-    const bool beside = lon < box.west || lon > box.east;
-    const double lon_away = beside ? std::min(between(lon, box.west), between(lon, box.east)) : 0;
+    const bool is_outside_longitudes = lon < box.west || lon > box.east;
+    const double lon_away = is_outside_longitudes ? std::min(longitude_distance(lon, box.west),
+                                                             longitude_distance(lon, box.east))
+                                                  : 0;
     if (lon_away > reach_) return Relation::kOutside;
-    // The farthest place of a box is a corner where the circle is smaller than half the earth and
-    // the box does not reach to the other side of it.
+    // The farthest point of a box is a corner if the circle is smaller than a hemisphere and the
+    // box does not reach the opposite meridian.
     const bool is_small =
         circle.radius < std::numbers::pi / 2 * model::kEarthRadius && box.east - box.west < 91;
     const double opposite = lon > 0 ? lon - 180 : lon + 180;
@@ -124,7 +127,7 @@ GeoArea::Relation GeoArea::relate(const model::GeoPolygon& polygon, const GeoBox
         return !touches(lines_[line].from, lines_[line].to, box);
     });
     if (!lines.empty()) return Relation::kIntersects;
-    // No border runs through it, so one place speaks for all.
+    // No edge crosses the box, so one point decides for all of it.
     const model::GeoPoint middle{std::midpoint(box.west, box.east),
                                  std::midpoint(box.south, box.north)};
     return model::inside(polygon, middle) ? Relation::kInside : Relation::kOutside;

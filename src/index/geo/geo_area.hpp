@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How an area of a geo condition lies to a rectangle of longitudes and latitudes. Answers "inside"
-// or "outside" only where that is sure for each place in it, as model::inside() judges; rectangles
-// are taken a little larger for that. Thread safety: const methods. Ownership: a GeoArea borrows
-// nothing. Units: degrees, metres.
+// Relates the area of a geo condition to a longitude-latitude rectangle. The result is "inside" or
+// "outside" only if model::inside() agrees for every point of the rectangle, which is widened
+// slightly to guarantee this.
+// Thread safety: const methods may be called concurrently. Units: degrees and metres.
 #pragma once
 
 #include <cstdint>
@@ -24,13 +24,13 @@ class GeoArea {
     explicit GeoArea(const model::GeoPolygon& polygon);
 
     enum class Relation { kInside, kOutside, kIntersects };
-    /// Lines of a polygon that matter for a box and all within it; all at first.
+    /// Indexes of the polygon edges that may cross a box or any box within it.
     using Lines = std::vector<std::uint32_t>;
     [[nodiscard]] Lines all_lines() const;
-    /// Leaves in `lines` those that touch the box.
+    /// Also removes the edges that do not touch the box from `lines`.
     [[nodiscard]] Relation relate(const GeoBox& box, Lines& lines) const;
-    [[nodiscard]] bool contains(const model::GeoPoint& place) const;
-    /// What contains() takes, in steps of some nanoseconds.
+    [[nodiscard]] bool contains(const model::GeoPoint& point) const;
+    /// The cost of contains(), in steps of a few nanoseconds.
     [[nodiscard]] std::size_t steps() const { return 8 + lines_.size(); }
 
   private:
@@ -45,8 +45,8 @@ class GeoArea {
                                   Lines& lines) const;
 
     std::variant<model::GeoRadius, model::GeoBoundingBox, model::GeoPolygon> shape_;
-    double reach_ = 180;       // of a circle: degrees of longitude to either side
-    std::vector<Line> lines_;  // of a polygon
+    double reach_ = 180;       // For a circle: its extent in degrees of longitude to either side.
+    std::vector<Line> lines_;  // For a polygon: its edges.
 };
 
 }  // namespace qdrantd::index

@@ -10,17 +10,17 @@ namespace qdrantd::index {
 namespace {
 
 constexpr std::size_t kBlockEntries = 512;
-constexpr unsigned kLevels = 32;               // bits of each axis
-constexpr std::uint64_t kFewEntries = 32;      // are looked at one by one rather than split
-constexpr std::size_t kSearchSteps = 1 << 22;  // of some nanoseconds each
+constexpr unsigned kLevels = 32;           // Bits per axis.
+constexpr std::uint64_t kFewEntries = 32;  // A cell with at most this many entries is not split.
+constexpr std::size_t kSearchSteps = 1 << 22;  // The work limit, in steps of a few nanoseconds.
 
-/// The place of `value` among 2^32 equal parts of a range.
+/// Returns which of 2^32 equal parts of a range contains `value`.
 std::uint64_t part_of(double value, double begin, double length) {
     const double part = std::floor((value - begin) / length * 0x1p32);
     return static_cast<std::uint64_t>(std::clamp(part, 0.0, 0x1p32 - 1));
 }
 
-/// Puts a zero before each of the 32 bits.
+/// Inserts a zero bit before each of the 32 low bits.
 std::uint64_t spread(std::uint64_t bits) {
     bits = (bits | (bits << 16)) & 0x0000FFFF0000FFFF;
     bits = (bits | (bits << 8)) & 0x00FF00FF00FF00FF;
@@ -30,7 +30,7 @@ std::uint64_t spread(std::uint64_t bits) {
 }
 
 struct Cell {
-    std::uint64_t x = 0, y = 0;  // among the 2^level parts of each axis
+    std::uint64_t x = 0, y = 0;  // The position among the 2^level parts of each axis.
     unsigned level = 0;
 
     [[nodiscard]] GeoBox box() const {
@@ -40,11 +40,11 @@ struct Cell {
         const auto south = -90 + static_cast<double>(y) * lat;
         return {west, south, west + lon, south + lat};
     }
-    /// The lowest code in it.
+    /// The lowest Morton code in the cell.
     [[nodiscard]] std::uint64_t code() const {
         return spread(x << (kLevels - level)) << 1 | spread(y << (kLevels - level));
     }
-    /// In the order of their codes.
+    /// Quarters are numbered in the order of their codes.
     [[nodiscard]] Cell quarter(unsigned number) const {
         return {x * 2 + number / 2, y * 2 + number % 2, level + 1};
     }
@@ -59,8 +59,9 @@ GeoCells::Entry GeoCells::entry_of(const model::GeoPoint& place, Slot slot) {
 }
 
 GeoCells::Position GeoCells::lower_bound(const Entry& entry) const {
-    const auto block = std::partition_point(blocks_.begin(), blocks_.end(),
-                                            [&](const Block& one) { return one.back() < entry; });
+    const auto block =
+        std::partition_point(blocks_.begin(), blocks_.end(),
+                             [&](const Block& candidate) { return candidate.back() < entry; });
     const auto number = static_cast<std::size_t>(block - blocks_.begin());
     if (block == blocks_.end()) return {number, 0};
     const auto found = std::lower_bound(block->begin(), block->end(), entry);
@@ -100,8 +101,8 @@ void GeoCells::remove(const model::GeoPoint& place, Slot slot) {
     if (block.empty()) blocks_.erase(blocks_.begin() + static_cast<std::ptrdiff_t>(at.block));
 }
 
-std::uint64_t GeoCells::size_of(const EntryRange& stretch) const {
-    const auto& [begin, end] = stretch;
+std::uint64_t GeoCells::size_of(const EntryRange& range) const {
+    const auto& [begin, end] = range;
     if (begin.block == end.block) return end.entry - begin.entry;
     std::uint64_t sum = blocks_[begin.block].size() - begin.entry + end.entry;
     for (auto block = begin.block + 1; block < end.block; ++block)
@@ -109,28 +110,28 @@ std::uint64_t GeoCells::size_of(const EntryRange& stretch) const {
     return sum;
 }
 
-template <typename Each>
-void GeoCells::each(const EntryRange& stretch, Each each) const {
-    for (auto at = stretch.begin; at != stretch.end;) {
+template <typename Visit>
+void GeoCells::for_each_entry(const EntryRange& range, Visit visit) const {
+    for (auto at = range.begin; at != range.end;) {
         const auto& block = blocks_[at.block];
-        each(block[at.entry]);
+        visit(block[at.entry]);
         if (++at.entry == block.size()) at = {at.block + 1, 0};
     }
 }
 
-/// Goes from the whole earth down into the cells that the border of an area cuts.
+/// Descends from the whole globe into the cells that the border of an area crosses.
 class GeoCells::Search {
   public:
     Search(const GeoCells& cells, const GeoArea& area) : cells_(cells), area_(area) {}
 
-    /// `inside` and `possible` get stretches; those of `possible` have at most `few` entries, or there
-    /// was no time to divide them.
-    template <typename Inside, typename Maybe>
-    void run(std::uint64_t few, Inside inside, Maybe possible) {
+    /// Passes entry ranges to `inside` and `possible`. A possible range has at most `leaf_size`
+    /// entries, unless the work limit was reached before it could be split.
+    template <typename Inside, typename Possible>
+    void run(std::uint64_t leaf_size, Inside inside, Possible possible) {
         const EntryRange all{{0, 0}, {cells_.blocks_.size(), 0}};
-        visit({}, all, area_.all_lines(), few, inside, possible);
+        visit({}, all, area_.all_lines(), leaf_size, inside, possible);
     }
-    /// Whether there is time for so many steps.
+    /// Charges `steps` against the work limit, and returns whether any budget remains.
     bool spend(std::size_t steps) {
         if (steps > steps_left_) steps_left_ = 0;
         steps_left_ -= std::min(steps_left_, steps);
@@ -138,22 +139,23 @@ class GeoCells::Search {
     }
 
   private:
-    template <typename Inside, typename Maybe>
-    void visit(const Cell& cell, const EntryRange& stretch, GeoArea::Lines lines, std::uint64_t few,
-               Inside& inside, Maybe& possible) {
-        if (stretch.begin == stretch.end) return;
-        const bool in_time = spend(area_.steps() + lines.size());
-        const auto relation = in_time ? area_.relate(cell.box(), lines) : GeoArea::Relation::kIntersects;
+    template <typename Inside, typename Possible>
+    void visit(const Cell& cell, const EntryRange& range, GeoArea::Lines lines,
+               std::uint64_t leaf_size, Inside& inside, Possible& possible) {
+        if (range.begin == range.end) return;
+        const bool has_budget = spend(area_.steps() + lines.size());
+        const auto relation =
+            has_budget ? area_.relate(cell.box(), lines) : GeoArea::Relation::kIntersects;
         if (relation == GeoArea::Relation::kOutside) return;
-        if (relation == GeoArea::Relation::kInside) return inside(stretch);
-        if (!in_time || cell.level == kLevels || cells_.size_of(stretch) <= few) {
-            return possible(stretch);
+        if (relation == GeoArea::Relation::kInside) return inside(range);
+        if (!has_budget || cell.level == kLevels || cells_.size_of(range) <= leaf_size) {
+            return possible(range);
         }
-        auto begin = stretch.begin;
+        auto begin = range.begin;
         for (unsigned number = 0; number < 4; ++number) {
-            auto end = stretch.end;
+            auto end = range.end;
             if (number < 3) end = cells_.lower_bound({cell.quarter(number + 1).code(), 0, kLowest});
-            visit(cell.quarter(number), {begin, end}, lines, few, inside, possible);
+            visit(cell.quarter(number), {begin, end}, lines, leaf_size, inside, possible);
             begin = end;
         }
     }
@@ -166,25 +168,25 @@ class GeoCells::Search {
 
 MatchBounds GeoCells::find(const GeoArea& area) const {
     std::vector<Slot> certain;
-    std::vector<Slot> open;
+    std::vector<Slot> untested;
     Search search(*this, area);
     search.run(
         kFewEntries,
-        [&](const EntryRange& stretch) {
-            each(stretch, [&](const Entry& entry) { certain.push_back(entry.slot); });
+        [&](const EntryRange& range) {
+            for_each_entry(range, [&](const Entry& entry) { certain.push_back(entry.slot); });
         },
-        [&](const EntryRange& stretch) {
-            each(stretch, [&](const Entry& entry) {
+        [&](const EntryRange& range) {
+            for_each_entry(range, [&](const Entry& entry) {
                 if (!search.spend(area.steps())) {
-                    open.push_back(entry.slot);
+                    untested.push_back(entry.slot);
                 } else if (area.contains(entry.place)) {
                     certain.push_back(entry.slot);
                 }
             });
         });
     Roaring inside(certain.size(), certain.data());
-    if (open.empty()) return MatchBounds::exactly(std::move(inside));
-    auto possible = inside | Roaring(open.size(), open.data());
+    if (untested.empty()) return MatchBounds::exactly(std::move(inside));
+    auto possible = inside | Roaring(untested.size(), untested.data());
     return MatchBounds::between(std::move(inside), std::move(possible));
 }
 
@@ -194,9 +196,9 @@ GeoCells::Bounds GeoCells::count(const GeoArea& area) const {
     Search(*this, area)
         .run(
             std::max(kFewEntries, size_ / kParts),
-            [&](const EntryRange& stretch) { bounds.least += size_of(stretch); },
-            [&](const EntryRange& stretch) { bounds.most += size_of(stretch); });
-    bounds.most += bounds.least;
+            [&](const EntryRange& range) { bounds.min += size_of(range); },
+            [&](const EntryRange& range) { bounds.max += size_of(range); });
+    bounds.max += bounds.min;
     return bounds;
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Places on earth with the slots that have them, ordered along a Z curve (Morton, 1966), so that
-// each cell of longitudes and latitudes is one stretch of them. An area takes whole cells where
-// they lie inside, and looks at single places only where its border runs. How to use: add/remove as
-// payloads change, then find() an area. Thread safety: none; concurrent const calls are fine.
+// Geo points and their slots, sorted along a Z-order curve (Morton, 1966), so that each quadtree
+// cell is a contiguous range of entries. A query accepts whole cells that lie inside its area, and
+// tests individual points only along the border.
+// How to use: call add() and remove() as payloads change, and find() to query an area.
+// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>
@@ -24,13 +25,13 @@ class GeoCells {
   public:
     void add(const model::GeoPoint& place, Slot slot);
     void remove(const model::GeoPoint& place, Slot slot);
-    /// Slots with a place inside, as model::inside() judges; where that takes too long, with those
-    /// that may have one.
+    /// Returns the slots with a point inside the area, as defined by model::inside(). If the work
+    /// limit is reached, untested slots are reported as possible matches.
     [[nodiscard]] MatchBounds find(const GeoArea& area) const;
-    /// At least and at most so many places are inside. Looks at a few cells only.
+    /// Bounds on the number of points inside an area. count() visits only a few cells.
     struct Bounds {
-        std::uint64_t least = 0;
-        std::uint64_t most = 0;
+        std::uint64_t min = 0;
+        std::uint64_t max = 0;
     };
     [[nodiscard]] Bounds count(const GeoArea& area) const;
     [[nodiscard]] std::size_t bytes() const;
@@ -45,7 +46,7 @@ class GeoCells {
             return {code, slot, place.lon, place.lat};
         }
     };
-    /// Sorted; neither empty nor of more than kBlockEntries.
+    /// A block is sorted and has between 1 and kBlockEntries entries.
     using Block = std::vector<Entry>;
     struct Position {
         std::size_t block = 0, entry = 0;
@@ -57,11 +58,11 @@ class GeoCells {
     class Search;
 
     static Entry entry_of(const model::GeoPoint& place, Slot slot);
-    /// The first entry that is not before this one; at the end {blocks, 0}.
+    /// Returns the first entry that is not less than `entry`, or {blocks_.size(), 0}.
     [[nodiscard]] Position lower_bound(const Entry& entry) const;
-    [[nodiscard]] std::uint64_t size_of(const EntryRange& stretch) const;
-    template <typename Each>
-    void each(const EntryRange& stretch, Each each) const;
+    [[nodiscard]] std::uint64_t size_of(const EntryRange& range) const;
+    template <typename Visit>
+    void for_each_entry(const EntryRange& range, Visit visit) const;
 
     std::vector<Block> blocks_;
     std::uint64_t size_ = 0;

@@ -21,7 +21,7 @@ class GeoCellsTest : public ::testing::Test {
     }
 
     double within(double low, double high) { return low + random_.unit() * (high - low); }
-    /// Everywhere, but mostly near a few towns; some on the poles and on the antimeridian.
+    /// Points lie anywhere, but mostly near a few towns. Some lie on the poles or the antimeridian.
     model::GeoPoint place() {
         if (random_.chance(0.1)) {
             return {static_cast<double>(random_.between(-2, 2)) * 90,
@@ -49,20 +49,20 @@ class GeoCellsTest : public ::testing::Test {
     }
     template <typename Area>
     void expect_same(const Area& area) {
-        Roaring wanted;
+        Roaring expected;
         std::uint64_t inside = 0;
         for (const auto& [slot, at] : places_) {
             if (!model::inside(area, at)) continue;
-            wanted.add(slot);
+            expected.add(slot);
             ++inside;
         }
-        const GeoArea asked(area);
-        const auto found = cells_.find(asked);
+        const GeoArea query(area);
+        const auto found = cells_.find(query);
         ASSERT_TRUE(found.is_exact());
-        ASSERT_EQ(found.certain(), wanted) << "replay: QDRANTD_SEED=" << seed_;
-        const auto bounds = cells_.count(asked);
-        ASSERT_LE(bounds.least, inside);
-        ASSERT_GE(bounds.most, inside);
+        ASSERT_EQ(found.certain(), expected) << "replay: QDRANTD_SEED=" << seed_;
+        const auto bounds = cells_.count(query);
+        ASSERT_LE(bounds.min, inside);
+        ASSERT_GE(bounds.max, inside);
         hits_ += inside;
     }
 
@@ -73,15 +73,15 @@ class GeoCellsTest : public ::testing::Test {
     std::uint64_t hits_ = 0;
 };
 
-TEST_F(GeoCellsTest, FindsWhatLiesInside) {
+TEST_F(GeoCellsTest, FindsThePointsInsideAnArea) {
     for (Slot slot = 0; slot < 5000; ++slot) {
         places_.emplace_back(slot, place());
         cells_.add(places_.back().second, slot);
     }
     for (int i = 0; i < 1000; ++i) {
-        const auto gone = static_cast<std::size_t>(random_.below(places_.size()));
-        cells_.remove(places_[gone].second, places_[gone].first);
-        places_.erase(places_.begin() + static_cast<std::ptrdiff_t>(gone));
+        const auto removed = static_cast<std::size_t>(random_.below(places_.size()));
+        cells_.remove(places_[removed].second, places_[removed].first);
+        places_.erase(places_.begin() + static_cast<std::ptrdiff_t>(removed));
     }
     for (int i = 0; i < 100; ++i) {
         const double radius = random_.chance(0.5) ? within(0, 2e5) : within(0, 2.1e7);
@@ -92,7 +92,7 @@ TEST_F(GeoCellsTest, FindsWhatLiesInside) {
     EXPECT_GT(hits_, 1000U);
 }
 
-TEST_F(GeoCellsTest, KeepsAPlaceOnceForEachSlot) {
+TEST_F(GeoCellsTest, StoresAPointOncePerSlot) {
     cells_.add({1, 2}, 5);
     cells_.add({1, 2}, 5);
     cells_.add({1, 2}, 6);

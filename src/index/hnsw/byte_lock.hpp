@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A lock of one byte, for many small things of which two are never held at once by a thread. Held
-// for microseconds.
+// A one-byte spin lock for many small objects. It is held for microseconds, and a thread never
+// holds two at once.
 #pragma once
 
 #include <emmintrin.h>
@@ -14,7 +14,7 @@ namespace qdrantd::index::hnsw {
 class ByteLock {
   public:
     explicit ByteLock(std::atomic<std::uint8_t>& byte) : byte_(byte) {
-        // The holder may have lost its core, so give way after a while.
+        // The holder may have been preempted, so yield after a short spin.
         for (std::uint32_t tries = 0; byte_.exchange(1, std::memory_order_acquire) != 0; ++tries) {
             if (tries < 64) {
                 _mm_pause();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Candidates of a search, kept in order. A candidate is one 64-bit number: the similarity, mapped
-// so that closer is smaller, then the slot, then whether it was expanded; so comparing numbers
-// orders candidates. Two containers: BeamPool, one sorted array that is both the queue and the
-// result of an unfiltered search (the linear pool known from glass), and BoundedHeap for results
-// where they differ from the queue. Thread safety: none; one user each.
+// Ordered containers for search candidates. A candidate is one 64-bit integer that packs the
+// similarity (mapped so that closer is smaller), the slot and an "expanded" bit, so integer
+// comparison orders candidates. BeamPool is a sorted array that serves as both the queue and the
+// result of an unfiltered search (the linear pool of the Glass library). BoundedHeap holds results
+// when they differ from the queue. Thread safety: none.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ namespace qdrantd::index::hnsw {
 
 using Candidate = std::uint64_t;
 
-/// Turns the bits of a float into a number that falls as it rises, and back.
+/// Maps the bits of a float to an integer in descending order. The function is its own inverse.
 inline std::uint32_t flip_float_order(std::uint32_t bits) { return bits ^ ((bits >> 31) - 1) >> 1; }
 /// Smaller is closer.
 inline std::uint32_t similarity_rank(float similarity) {
@@ -29,7 +29,7 @@ inline std::uint32_t candidate_rank(Candidate candidate) {
     return static_cast<std::uint32_t>(candidate >> 32);
 }
 
-/// `salt` (31 bits) changes the order of equally similar slots, see Linker.
+/// `salt` (31 bits) permutes the order of equally similar slots; see NodeInserter.
 inline Candidate make_candidate(float similarity, Slot slot, Slot salt = 0) {
     return std::uint64_t{similarity_rank(similarity)} << 32 | std::uint64_t{(slot ^ salt) << 1};
 }
@@ -62,7 +62,7 @@ class BeamPool {
         cursor_ = std::min(cursor_, low);
     }
 
-    /// Takes the closest candidate not expanded yet; false when there is none.
+    /// Takes the closest unexpanded candidate. Returns false if there is none.
     bool expand_next(Candidate& out) {
         while (cursor_ < size_ && (entries_[cursor_] & 1) != 0)
             ++cursor_;
@@ -72,7 +72,8 @@ class BeamPool {
         return true;
     }
 
-    /// Drops what `keep(candidate)` refuses, after the walk, and returns how many are left.
+    /// Removes the candidates that `keep` rejects and returns how many remain. Call after the
+    /// search.
     template <typename Keep>
     std::size_t retain(const Keep& keep) {
         Candidate* entries = entries_.data();
@@ -84,13 +85,14 @@ class BeamPool {
 
     void keep_closest(std::size_t count) { size_ = std::min(size_, count); }
 
-    /// Closest first.
+    /// Iterates from the closest candidate to the farthest.
     [[nodiscard]] const Candidate* begin() const { return entries_.data(); }
     [[nodiscard]] const Candidate* end() const { return entries_.data() + size_; }
     [[nodiscard]] std::size_t size() const { return size_; }
 
   private:
-    /// Of the first `length`. Without branches on the data, which nobody could foretell.
+    /// A binary search over the first `length` entries. It is branchless because the comparisons
+    /// are unpredictable.
     [[nodiscard]] std::size_t count_before(Candidate candidate, std::size_t length) const {
         const Candidate* from = entries_.data();
         while (length > 1) {
@@ -105,10 +107,10 @@ class BeamPool {
     std::vector<Candidate> entries_;
     std::size_t capacity_ = 0;
     std::size_t size_ = 0;
-    std::size_t cursor_ = 0;  // every entry before it is expanded
+    std::size_t cursor_ = 0;  // Every entry before this position is expanded.
 };
 
-/// The best `capacity` candidates, the worst of them on top.
+/// Keeps the best `capacity` candidates, with the worst of them on top.
 class BoundedHeap {
   public:
     void reset(std::size_t capacity) {
@@ -130,7 +132,7 @@ class BoundedHeap {
     }
     /// REQUIRES: not empty.
     [[nodiscard]] Candidate worst() const { return entries_.front(); }
-    /// Closest first; the heap order is gone afterwards.
+    /// Sorts the candidates, closest first, which destroys the heap order.
     std::vector<Candidate>& sorted() {
         std::sort_heap(entries_.begin(), entries_.end());
         return entries_;

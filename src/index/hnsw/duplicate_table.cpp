@@ -13,11 +13,11 @@
 namespace qdrantd::index::hnsw {
 namespace {
 
-/// Some steps of a float, and less than what any two embeddings differ by.
+/// A few float rounding errors, and less than the difference between any two real embeddings.
 constexpr float kTolerance = 4e-6F;
 constexpr std::size_t kFirstEntries = 1024;
 
-/// The row of a slot, with zeros up to a whole step of row_sums.hpp.
+/// Returns the vector of a slot, zero-padded to the multiple of 8 that quantizer_kernels.hpp needs.
 std::vector<float> decoded(const vec::VectorStorage& rows, Slot slot) {
     std::vector<float> vector((std::size_t{rows.dimension()} + 7) / 8 * 8);
     rows.codec().decode(rows.encoded(slot), vector.data());
@@ -26,21 +26,21 @@ std::vector<float> decoded(const vec::VectorStorage& rows, Slot slot) {
 
 }  // namespace
 
-/// Coarse enough that most equal vectors share it.
+/// The fingerprint is coarse enough that most equal vectors share it.
 std::uint32_t DuplicateTable::fingerprint(const std::vector<float>& vector) const {
     const float largest = max_abs(vector.data(), vector.size());
-    std::vector<std::int16_t> rough(vector.size());
+    std::vector<std::int16_t> coarse(vector.size());
     const float scale = largest > 1e-30F ? 127.0F / largest : 0.0F;
-    round_and_clamp(vector.data(), vector.size(), scale, 127, rough.data());
+    round_and_clamp(vector.data(), vector.size(), scale, 127, coarse.data());
     const std::uint32_t size = (std::bit_cast<std::uint32_t>(largest) + 0x2000U) >> 14;
-    return static_cast<std::uint32_t>(checksum64(std::as_bytes(std::span(rough)), size));
+    return static_cast<std::uint32_t>(checksum64(std::as_bytes(std::span(coarse)), size));
 }
 
 bool DuplicateTable::equals(const std::vector<float>& vector, Slot node) const {
     const std::vector<float> other = decoded(rows_, node);
-    const float most = kTolerance * max_abs(vector.data(), vector.size());
+    const float tolerance = kTolerance * max_abs(vector.data(), vector.size());
     return std::equal(vector.begin(), vector.end(), other.begin(),
-                      [most](float a, float b) { return std::fabs(a - b) <= most; });
+                      [tolerance](float a, float b) { return std::fabs(a - b) <= tolerance; });
 }
 
 void DuplicateTable::grow() {
@@ -57,21 +57,21 @@ void DuplicateTable::grow() {
 
 Slot DuplicateTable::node_of(Slot slot) {
     const std::vector<float> vector = decoded(rows_, slot);
-    const std::uint32_t print = fingerprint(vector);
+    const std::uint32_t hash = fingerprint(vector);
     const std::lock_guard lock(mutex_);
     if (count_ * 4 >= entries_.size() * 3) grow();
-    std::size_t at = print & (entries_.size() - 1);
+    std::size_t at = hash & (entries_.size() - 1);
     for (; entries_[at] != 0; at = (at + 1) & (entries_.size() - 1)) {
-        if (entries_[at] >> 32 != print) continue;
+        if (entries_[at] >> 32 != hash) continue;
         const Slot node = static_cast<Slot>(entries_[at]) - 1;
         if (node == slot || equals(vector, node)) return node;
     }
-    entries_[at] = std::uint64_t{print} << 32 | (slot + 1);
+    entries_[at] = std::uint64_t{hash} << 32 | (slot + 1);
     ++count_;
     return slot;
 }
 
-void DuplicateTable::forget() {
+void DuplicateTable::clear() {
     const std::lock_guard lock(mutex_);
     entries_ = std::vector<std::uint64_t>();
     count_ = 0;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the node of a graph whose vector a new one equals, so that it becomes a twin (graph.hpp).
-// Vectors count as equal where they differ by no more than what rounding does to them: a vector and
-// its double, normalised, are. Thread safety: all methods. Ownership: borrows the rows.
+// Finds the graph node whose vector equals a new vector, so that the new one can be stored as a
+// duplicate (graph.hpp). Vectors are equal if they differ only by rounding errors, as a vector and
+// its double do after normalization.
+// Thread safety: all methods are thread-safe. Ownership: borrows the vector storage.
 #pragma once
 
 #include <cstddef>
@@ -18,10 +19,11 @@ class DuplicateTable {
   public:
     explicit DuplicateTable(const vec::VectorStorage& rows) : rows_(rows) {}
 
-    /// The node with the vector of `slot`, or else `slot`, which is the node of its vector now.
+    /// Returns the node with the same vector as `slot`. If there is none, registers and returns
+    /// `slot`.
     Slot node_of(Slot slot);
-    /// All nodes.
-    void forget();
+    /// Removes all nodes.
+    void clear();
     [[nodiscard]] std::size_t bytes() const;
 
   private:
@@ -31,7 +33,7 @@ class DuplicateTable {
 
     const vec::VectorStorage& rows_;
     mutable std::mutex mutex_;
-    /// Open addressing; an entry is the fingerprint above the slot plus one, or 0.
+    /// Open addressing. An entry is `fingerprint << 32 | (slot + 1)`, or 0 if it is empty.
     std::vector<std::uint64_t> entries_;
     std::size_t count_ = 0;
 };

@@ -11,11 +11,11 @@ namespace {
 constexpr std::size_t kMaxBlocks = std::size_t{Graph::kMaxSlots} >> Graph::kBlockShift;
 constexpr std::uint32_t kUpperShift = 9;
 constexpr std::uint32_t kUpperRows = 1U << kUpperShift;
-// One node in m is above level 0; m >= 2 keeps the sum of upper rows below the number of slots.
+// One node in m is above level 0, so m >= 2 keeps the number of upper lists below that of slots.
 constexpr std::size_t kMaxUpperBlocks = std::size_t{Graph::kMaxSlots} >> kUpperShift;
 
-// In place of the level plus one.
-constexpr std::uint8_t kTwinState = 0x7f;
+// The state of a duplicate. The state of a node is its level plus one.
+constexpr std::uint8_t kDuplicateState = 0x7f;
 
 std::size_t aligned(std::size_t bytes) { return (bytes + 63) / 64 * 64; }
 
@@ -29,7 +29,8 @@ Graph::Graph(std::uint32_t m) : m_(m) {
     states_offset_ = upper_indexes_offset_ + slots * sizeof(std::uint32_t);
     locks_offset_ = states_offset_ + slots;
     block_bytes_ = locks_offset_ + slots;
-    // Zero bytes are null pointers. One piece, so that it lies in the first region, of small pages.
+    // Zeroed memory reads as null pointers. A single allocation keeps both tables in the arena's
+    // first region, which uses small pages.
     blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(
         allocate(tables_, (kMaxBlocks + kMaxUpperBlocks) * sizeof(std::byte*)));
     upper_blocks_ = blocks_ + kMaxBlocks;
@@ -89,21 +90,22 @@ void Graph::add(Slot slot, std::uint32_t level) {
         for (std::uint32_t i = 0; i < width(l); ++i)
             row[i].store(kNoSlot, std::memory_order_relaxed);
     }
-    // Bit 7: published. The level tells that the rows exist.
+    // A non-zero level shows that the lists exist. publish() sets bit 7 later.
     state(slot).store(static_cast<std::uint8_t>(level + 1), std::memory_order_release);
     raise_bound(slot);
 }
 
 void Graph::add_duplicate(Slot slot, Slot node) {
     make_block(slot);
-    // Another thread may be about to add it.
+    // Another thread may be about to add the node, so its block may not exist yet.
     make_block(node);
     QD_ASSERT(state(slot).load(std::memory_order_relaxed) == 0);
     raise_bound(slot);
-    state(slot).store(kTwinState, std::memory_order_relaxed);
+    state(slot).store(kDuplicateState, std::memory_order_relaxed);
     {
         const NodeLock lock(*this, node);
-        duplicate(slot).store(duplicate(node).load(std::memory_order_relaxed), std::memory_order_relaxed);
+        duplicate(slot).store(duplicate(node).load(std::memory_order_relaxed),
+                              std::memory_order_relaxed);
         duplicate(node).store(slot + 1, std::memory_order_release);
     }
     duplicates_.fetch_add(1, std::memory_order_acq_rel);
@@ -111,7 +113,7 @@ void Graph::add_duplicate(Slot slot, Slot node) {
 }
 
 bool Graph::is_duplicate(Slot slot) const {
-    return (state(slot).load(std::memory_order_relaxed) & 0x7f) == kTwinState;
+    return (state(slot).load(std::memory_order_relaxed) & 0x7f) == kDuplicateState;
 }
 
 void Graph::publish(Slot slot) {
@@ -130,8 +132,8 @@ std::uint32_t Graph::level(Slot slot) const {
 
 std::uint32_t Graph::levels(Slot slot) const {
     if (slot >= kMaxSlots || block(slot) == nullptr) return 0;
-    const std::uint32_t now = state(slot).load(std::memory_order_acquire);
-    return (now & 0x80U) == 0 || (now & 0x7fU) == kTwinState ? 0 : now & 0x7fU;
+    const std::uint32_t current = state(slot).load(std::memory_order_acquire);
+    return (current & 0x80U) == 0 || (current & 0x7fU) == kDuplicateState ? 0 : current & 0x7fU;
 }
 
 EntryPoint Graph::entry() const {

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The memory of one HNSW graph: for every slot its level, its links on level 0 (a fixed row of 2m,
-// ended by kNoSlot when shorter) and on the levels above (rows of m), and a lock byte. Addressed by
-// slot, in blocks that never move. A slot whose vector equals that of a node is no node itself: it
-// is a twin, one of a list behind that node, so that crowds of equal vectors take one place in
-// links and beams.
+// The storage of one HNSW graph. Each slot has a level, a lock byte, a neighbour list of 2m edges
+// on level 0 and one of m edges on each higher level. A shorter list ends with kNoSlot. The data is
+// addressed by slot and lives in blocks that never move. A slot whose vector equals that of a node
+// is not a node itself but a duplicate in a linked list behind that node, so any number of equal
+// vectors takes one position in neighbour lists and beams.
 //
-// Thread safety: any number of readers at any time. A slot's own rows are written by the thread
-// that adds it until it is published (a link to it, or entry, stored with release order); after
-// that, under its NodeLock. Readers may see a row while it is rewritten: a mixture of old and new
-// links, each of them valid. Ownership: one arena, freed with the graph.
+// Thread safety: readers may run at any time. The thread that adds a node writes its lists without
+// a lock until the node is published (by a release store of an edge or of the entry point). After
+// that, writers hold the node's NodeLock. A reader may see a list while it is being rewritten, as a
+// mixture of old and new edges that are all valid.
+// Ownership: all memory is in arenas that are freed with the graph.
 #pragma once
 
 #include <atomic>
@@ -25,7 +26,7 @@ namespace qdrantd::index::hnsw {
 
 using Edge = std::atomic<Slot>;
 
-/// Where searches start, and on which level.
+/// The node and level at which searches start.
 struct EntryPoint {
     Slot slot = kNoSlot;
     std::uint32_t level = 0;
@@ -47,28 +48,30 @@ class Graph {
         return level == 0 ? 2 * m_ : m_;
     }
 
-    /// Prepares empty rows for a new node. REQUIRES: slot < kMaxSlots, not added before. Throws
-    /// std::bad_alloc.
+    /// Prepares empty neighbour lists for a new node. Throws std::bad_alloc.
+    /// REQUIRES: slot < kMaxSlots, and the slot has not been added before.
     void add(Slot slot, std::uint32_t level);
     [[nodiscard]] bool contains(Slot slot) const;
     /// REQUIRES: contains(slot).
     [[nodiscard]] std::uint32_t level(Slot slot) const;
-    /// Marks a node whose rows are complete as present.
+    /// Marks a node whose neighbour lists are complete as present.
     void publish(Slot slot);
-    /// Makes `slot` present as a twin of `node`, which was added or is about to be. Throws
+    /// Publishes `slot` as a duplicate of `node`, which has been added or is about to be. Throws
     /// std::bad_alloc.
     void add_duplicate(Slot slot, Slot node);
-    /// On how many levels a published slot has links: none where it is a twin, or not contained.
+    /// The number of levels on which a slot has edges: 0 for a duplicate or an unpublished slot.
     [[nodiscard]] std::uint32_t levels(Slot slot) const;
     /// REQUIRES: contains(slot).
     [[nodiscard]] bool is_duplicate(Slot slot) const;
-    [[nodiscard]] bool has_duplicates() const { return duplicates_.load(std::memory_order_acquire) > 0; }
-    /// The next twin in the list of a node, from the node on; kNoSlot at the end.
+    [[nodiscard]] bool has_duplicates() const {
+        return duplicates_.load(std::memory_order_acquire) > 0;
+    }
+    /// Iterates over the duplicates of a node, starting from the node. Returns kNoSlot at the end.
     [[nodiscard]] Slot next_duplicate(Slot slot) const {
         return duplicate(slot).load(std::memory_order_acquire) - 1;
     }
 
-    /// The links of an added node; `width(level)` long.
+    /// Returns the `width(level)` edges of an added node.
     [[nodiscard]] Edge* edges(Slot slot, std::uint32_t level) const {
         return level == 0 ? base_edges(slot) : upper_edges(slot, level);
     }
@@ -77,9 +80,9 @@ class Graph {
     }
     [[nodiscard]] EntryPoint entry() const;
     void set_entry(EntryPoint entry);
-    /// Number of published nodes and twins.
+    /// The number of published nodes and duplicates.
     [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
-    /// One more than the largest slot added; links read afterwards may exceed an older value.
+    /// One more than the largest slot added. Edges that are read later may exceed this value.
     [[nodiscard]] Slot slot_bound() const { return slot_bound_.load(std::memory_order_acquire); }
     [[nodiscard]] std::size_t bytes() const;
 
@@ -91,12 +94,14 @@ class Graph {
         return blocks_[slot >> kBlockShift].load(std::memory_order_acquire);
     }
     [[nodiscard]] std::atomic<std::uint8_t>& state(Slot slot) const {
-        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + states_offset_)[offset(slot)];
+        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) +
+                                                            states_offset_)[offset(slot)];
     }
     [[nodiscard]] std::atomic<std::uint8_t>& lock_byte(Slot slot) const {
-        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) + locks_offset_)[offset(slot)];
+        return reinterpret_cast<std::atomic<std::uint8_t>*>(block(slot) +
+                                                            locks_offset_)[offset(slot)];
     }
-    /// The next twin, plus one.
+    /// Holds the slot of the next duplicate plus one.
     [[nodiscard]] Edge& duplicate(Slot slot) const {
         return reinterpret_cast<Edge*>(block(slot) + duplicates_offset_)[offset(slot)];
     }
@@ -109,15 +114,16 @@ class Graph {
     static std::byte* allocate(vec::PageArena& arena, std::size_t size);
     std::uint32_t allocate_upper(std::uint32_t rows);
 
-    // Constant.
+    // These members are constant after construction.
     const std::uint32_t m_;
     std::size_t duplicates_offset_ = 0;
     std::size_t upper_indexes_offset_ = 0;
     std::size_t states_offset_ = 0;
     std::size_t locks_offset_ = 0;
     std::size_t block_bytes_ = 0;
-    // Self-synchronized.
-    vec::PageArena tables_;  // of blocks_ and upper_blocks_: large, and touched where used only
+    // These members synchronize themselves.
+    // Holds blocks_ and upper_blocks_, which are large but only touched where used.
+    vec::PageArena tables_;
     vec::PageArena arena_;
     std::atomic<std::byte*>* blocks_ = nullptr;
     std::atomic<std::byte*>* upper_blocks_ = nullptr;
@@ -126,10 +132,10 @@ class Graph {
     std::atomic<std::size_t> duplicates_{0};
     std::atomic<Slot> slot_bound_{0};
     std::atomic<std::uint32_t> upper_used_{0};
-    std::mutex grow_mutex_;  // guards the growth of blocks_ and upper_blocks_
+    std::mutex grow_mutex_;  // Guards the growth of blocks_ and upper_blocks_.
 };
 
-/// Holds the lock byte of one node. Two are never held at once by a thread.
+/// Holds the lock of one node. A thread never holds two at once.
 class NodeLock : ByteLock {
   public:
     NodeLock(const Graph& graph, Slot slot) : ByteLock(graph.lock_byte(slot)) {}

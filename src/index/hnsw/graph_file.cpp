@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view kMagic = "QDHNSW\r\n";
 constexpr std::uint32_t kGraphFileVersion = 1;
-constexpr std::uint32_t kVersionWithTwins = 2;
+constexpr std::uint32_t kVersionWithDuplicates = 2;
 constexpr std::uint32_t kVersionInverted = 3;
 constexpr std::size_t kHeaderBytes = 64;
 constexpr std::size_t kBlockHeaderBytes = 12;
@@ -43,14 +43,14 @@ class File {
     const int descriptor_;
 };
 
-Error io_error(std::string_view what, const std::string& path) {
-    return storage::file_error(errno, fmt::format("cannot {}", what), path);
+Error io_error(std::string_view action, const std::string& path) {
+    return storage::file_error(errno, fmt::format("cannot {}", action), path);
 }
-Error corrupt(const std::string& path, std::string_view what) {
-    return {ErrorCode::kChecksum, fmt::format("{}: {}", path, what)};
+Error corrupt(const std::string& path, std::string_view problem) {
+    return {ErrorCode::kChecksum, fmt::format("{}: {}", path, problem)};
 }
-Error mismatch(const std::string& path, std::string_view what) {
-    return {ErrorCode::kFormat, fmt::format("{}: {}", path, what)};
+Error mismatch(const std::string& path, std::string_view problem) {
+    return {ErrorCode::kFormat, fmt::format("{}: {}", path, problem)};
 }
 
 Status write_all(const File& file, std::string_view bytes, const std::string& path) {
@@ -63,15 +63,15 @@ Status write_all(const File& file, std::string_view bytes, const std::string& pa
     return {};
 }
 
-/// Reads exactly `size` bytes; an end before that is damage.
+/// Reads exactly `size` bytes. A premature end of file is corruption.
 Status read_exactly(const File& file, std::size_t size, std::string& out, const std::string& path) {
     out.resize(size);
     for (std::size_t done = 0; done < size;) {
-        const ssize_t got = ::read(file.get(), out.data() + done, size - done);
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return io_error("read", path);
-        if (got == 0) return corrupt(path, "the file is cut short");
-        done += static_cast<std::size_t>(got);
+        const ssize_t bytes_read = ::read(file.get(), out.data() + done, size - done);
+        if (bytes_read < 0 && errno == EINTR) continue;
+        if (bytes_read < 0) return io_error("read", path);
+        if (bytes_read == 0) return corrupt(path, "the graph file is truncated");
+        done += static_cast<std::size_t>(bytes_read);
     }
     return {};
 }
@@ -83,7 +83,7 @@ struct Header {
     std::uint32_t nodes = 0;
     Slot slot_bound = 0;
     std::uint32_t blocks = 0;
-    std::uint32_t twin_blocks = 0;  // behind the others
+    std::uint32_t duplicate_blocks = 0;  // These blocks follow the node blocks.
     EdgeMetric edges = EdgeMetric::kSimilarity;
 };
 
@@ -91,7 +91,8 @@ std::string encode_header(const Header& header) {
     std::string bytes;
     ByteWriter out(bytes);
     out.raw(kMagic.data(), kMagic.size());
-    const std::uint32_t plain = header.twin_blocks > 0 ? kVersionWithTwins : kGraphFileVersion;
+    const std::uint32_t plain =
+        header.duplicate_blocks > 0 ? kVersionWithDuplicates : kGraphFileVersion;
     out.u32(header.edges == EdgeMetric::kInvertedDistance ? kVersionInverted : plain);
     out.u32(header.m);
     out.u32(header.key.dimension);
@@ -102,7 +103,7 @@ std::string encode_header(const Header& header) {
     out.u32(header.nodes);
     out.u32(header.slot_bound);
     out.u32(header.blocks);
-    out.u32(header.twin_blocks);
+    out.u32(header.duplicate_blocks);
     bytes.resize(kHeaderBytes - sizeof(std::uint64_t), '\0');
     out.u64(checksum64(bytes));
     return bytes;
@@ -131,7 +132,7 @@ Result<Header> decode_header(std::string_view bytes, const std::string& path) {
     header.nodes = in.u32();
     header.slot_bound = in.u32();
     header.blocks = in.u32();
-    header.twin_blocks = in.u32();
+    header.duplicate_blocks = in.u32();
     return header;
 }
 
@@ -168,7 +169,7 @@ Status sync_directory(const std::string& path) {
     return {};
 }
 
-/// Adds the nodes of one block to `graph`. `next` is the lowest slot that may come.
+/// Adds the nodes of one block to `graph`. `next` is the lowest slot that may follow.
 Status decode_block(std::string_view payload, Graph& graph, const Header& header,
                     const vec::VectorStorage& rows, std::uint64_t& next, const std::string& path) {
     ByteReader in(payload);
@@ -176,31 +177,32 @@ Status decode_block(std::string_view payload, Graph& graph, const Header& header
         const std::uint64_t delta = in.varint();
         const std::uint32_t level = in.u8();
         if (!in.ok() || delta >= header.slot_bound || next + delta >= header.slot_bound)
-            return mismatch(path, "a node lies outside the slots");
+            return mismatch(path, "a node is outside the slot range");
         const auto slot = static_cast<Slot>(next + delta);
         if (level > Graph::kMaxLevel || !rows.has_chunk(slot))
-            return mismatch(path, fmt::format("node {} has no row or a bad level", slot));
+            return mismatch(path, fmt::format("node {} has no vector or an invalid level", slot));
         next = std::uint64_t{slot} + 1;
         graph.add(slot, level);
         for (std::uint32_t l = 0; l <= level; ++l) {
             const std::uint64_t count = in.varint();
-            if (count > graph.width(l)) return mismatch(path, "a row of links is too long");
+            if (count > graph.width(l)) return mismatch(path, "a neighbour list is too long");
             Edge* edges = graph.edges(slot, l);
             for (std::uint64_t i = 0; i < count; ++i) {
                 const Slot edge = in.u32();
-                if (edge >= header.slot_bound) return mismatch(path, "a link leads nowhere");
+                if (edge >= header.slot_bound)
+                    return mismatch(path, "an edge is outside the slot range");
                 edges[i].store(edge, std::memory_order_relaxed);
             }
         }
-        if (!in.ok()) return mismatch(path, "a node is cut short");
+        if (!in.ok()) return mismatch(path, "a node record is truncated");
         graph.publish(slot);
     }
     return {};
 }
 
-/// Pairs of a node and a twin of it.
-Status decode_twins(std::string_view payload, Graph& graph, const Header& header,
-                    const vec::VectorStorage& rows, const std::string& path) {
+/// The block consists of (node, duplicate) pairs.
+Status decode_duplicates(std::string_view payload, Graph& graph, const Header& header,
+                         const vec::VectorStorage& rows, const std::string& path) {
     ByteReader in(payload);
     while (!in.at_end()) {
         const Slot node = in.u32();
@@ -208,15 +210,15 @@ Status decode_twins(std::string_view payload, Graph& graph, const Header& header
         if (!in.ok() || node >= header.slot_bound || duplicate >= header.slot_bound ||
             !graph.contains(node) || graph.is_duplicate(node) || graph.contains(duplicate) ||
             !rows.has_chunk(duplicate))
-            return mismatch(path, "a twin of no node");
+            return mismatch(path, "a duplicate vector record is invalid");
         graph.add_duplicate(duplicate, node);
     }
     return {};
 }
 
-/// Every link must lead to another node that exists on its level.
-Status check_links(const Graph& graph, const Header& header, const std::string& path) {
-    // Links lead anywhere, and these lie closer together than those of the graph.
+/// Every edge must lead to another node that exists on the edge's level.
+Status check_edges(const Graph& graph, const Header& header, const std::string& path) {
+    // Edges are followed in random order, so a compact copy of the levels saves cache misses.
     std::vector<std::uint8_t> levels(header.slot_bound);
     for (Slot slot = 0; slot < header.slot_bound; ++slot)
         levels[slot] = static_cast<std::uint8_t>(graph.levels(slot));
@@ -227,7 +229,7 @@ Status check_links(const Graph& graph, const Header& header, const std::string& 
                 const Slot edge = edges[i].load(std::memory_order_relaxed);
                 if (edge == kNoSlot) break;
                 if (edge == slot || edge >= levels.size() || levels[edge] <= l)
-                    return mismatch(path, fmt::format("a link of node {} leads nowhere", slot));
+                    return mismatch(path, fmt::format("node {} has a dangling edge", slot));
             }
         }
     }
@@ -237,7 +239,7 @@ Status check_links(const Graph& graph, const Header& header, const std::string& 
 Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
                    const std::string& path) {
     Header header{graph.m(), key, graph.entry(), 0, graph.slot_bound(), 0, 0, edges};
-    // The header is written last, so a file cut short by a crash has none.
+    // The header is written last, so a file that a crash truncated has none.
     QD_TRY(write_all(file, std::string(kHeaderBytes, '\0'), path));
     std::string payload;
     ByteWriter out(payload);
@@ -255,16 +257,17 @@ Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key
     payload.clear();
     for (Slot slot = 0; graph.has_duplicates() && slot < header.slot_bound; ++slot) {
         if (!graph.contains(slot) || graph.is_duplicate(slot)) continue;
-        for (Slot duplicate = graph.next_duplicate(slot); duplicate != kNoSlot; duplicate = graph.next_duplicate(duplicate)) {
+        for (Slot duplicate = graph.next_duplicate(slot); duplicate != kNoSlot;
+             duplicate = graph.next_duplicate(duplicate)) {
             out.u32(slot);
             out.u32(duplicate);
             if (payload.size() < kBlockTarget) continue;
-            QD_TRY(write_block(file, payload, header.blocks + header.twin_blocks++, path));
+            QD_TRY(write_block(file, payload, header.blocks + header.duplicate_blocks++, path));
             payload.clear();
         }
     }
     if (!payload.empty())
-        QD_TRY(write_block(file, payload, header.blocks + header.twin_blocks++, path));
+        QD_TRY(write_block(file, payload, header.blocks + header.duplicate_blocks++, path));
     const std::string head = encode_header(header);
     if (::lseek(file.get(), 0, SEEK_SET) != 0) return io_error("seek in", path);
     QD_TRY(write_all(file, head, path));
@@ -279,8 +282,8 @@ Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
     const File file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
     if (!file.open()) return io_error("create", path);
     auto written = write_graph(file, graph, key, edges, path);
-    // Half a graph is of no use and keeps space from what failed for want of it. That it could not
-    // be removed, either, says less than why it is incomplete.
+    // A partial file is useless and wastes disk space, which may be what ran out. A failure to
+    // remove it is ignored, because the original error is more informative.
     if (!written.ok()) ::unlink(path.c_str());
     return written;
 }
@@ -294,12 +297,12 @@ Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::
     QD_ASSIGN(const Header header, decode_header(bytes, path));
     if (header.m != graph.m() || header.key.dimension != key.dimension ||
         header.key.distance != key.distance || header.key.seed != key.seed) {
-        return mismatch(path, "the graph was built with other parameters");
+        return mismatch(path, "the graph was built with different parameters");
     }
     if (header.slot_bound > Graph::kMaxSlots || header.nodes > header.slot_bound)
-        return mismatch(path, "more nodes than slots");
+        return mismatch(path, "the header has an invalid node or slot count");
     std::uint64_t next = 0;
-    const std::uint64_t blocks = std::uint64_t{header.blocks} + header.twin_blocks;
+    const std::uint64_t blocks = std::uint64_t{header.blocks} + header.duplicate_blocks;
     for (std::uint32_t block = 0; block < blocks; ++block) {
         QD_TRY(read_exactly(file, kBlockHeaderBytes, bytes, path));
         ByteReader head(bytes);
@@ -312,19 +315,20 @@ Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::
         if (block >= header.blocks) {
             if (block == header.blocks && graph.size() != header.nodes)
                 return mismatch(path, "nodes are missing");
-            QD_TRY(decode_twins(bytes, graph, header, rows, path));
+            QD_TRY(decode_duplicates(bytes, graph, header, rows, path));
         } else {
             QD_TRY(decode_block(bytes, graph, header, rows, next, path));
         }
     }
-    char more = 0;
-    if (::read(file.get(), &more, 1) != 0) return corrupt(path, "bytes follow the last block");
-    if (header.twin_blocks == 0 && graph.size() != header.nodes)
+    char trailing = 0;
+    if (::read(file.get(), &trailing, 1) != 0)
+        return corrupt(path, "unexpected data follows the last block");
+    if (header.duplicate_blocks == 0 && graph.size() != header.nodes)
         return mismatch(path, "nodes are missing");
-    QD_TRY(check_links(graph, header, path));
+    QD_TRY(check_edges(graph, header, path));
     if (header.nodes == 0) return header.edges;
     if (!graph.contains(header.entry.slot) || graph.level(header.entry.slot) != header.entry.level)
-        return mismatch(path, "the entry is not a node");
+        return mismatch(path, "the entry point is not a node");
     graph.set_entry(header.entry);
     return header.edges;
 }

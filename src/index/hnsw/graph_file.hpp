@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A graph on disk: docs/formats/hnsw-graph.md. Codes are not stored; they are made again from the
-// rows. Thread safety: save_graph beside readers of the graph, without writers; load_graph into a
-// graph nobody else sees yet. Errors: kIo; load_graph: kChecksum for damage, kFormat for another
-// version, other parameters, or links that lead nowhere. After a failed load the graph is useless.
+// Saves and loads a graph (docs/formats/hnsw-graph.md). The file contains no quantized vectors.
+// Thread safety: save_graph() may run concurrently with readers, but not with writers. load_graph()
+// needs a graph that no other thread can see yet.
+// Errors: kIo. load_graph() also returns kChecksum for corruption, and kFormat for an unknown
+// version, different parameters or dangling edges. After a failed load the graph is unusable.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +17,14 @@
 
 namespace qdrantd::index::hnsw {
 
-/// What a file must agree on with its reader, besides m.
+/// The parameters, in addition to m, on which a file and its reader must agree.
 struct GraphFileKey {
     std::uint64_t seed = 0;
     std::uint32_t dimension = 0;
     model::Distance distance = model::Distance::kCosine;
 };
 
-/// What the edges of a graph were selected by (row_lengths.hpp).
+/// The metric by which the edges of a graph were selected (vector_norms.hpp).
 enum class EdgeMetric : bool { kSimilarity, kInvertedDistance };
 
 Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,

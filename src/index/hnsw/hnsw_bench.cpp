@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Our graph against hnswlib in one process, on the same rows, M and ef_construct, one thread.
-//   hnsw_bench [--json FILE] [--limit ROWS] [--dimension NUMBERS] [--rounds N] [--build-rounds N]
-//              [--ef-construct A,B] [--no-peer]
-// Ours is built as a server builds the graph of many points that wait for it: all but the first
-// together; inserts one by one are measured beside it. Times are CPU times of the thread, taken in
-// alternation A-B-B-A; medians are compared. Queries per second are interpolated at recall@10 0.95
-// and 0.99. Building is measured with two threads, too. Data: bench_data.hpp.
+// Compares HnswIndex with hnswlib in one process, with the same vectors, M and ef_construct.
+//
+// `hnsw_bench [--json FILE] [--limit VECTORS] [--dimension N] [--rounds N] [--build-rounds N]
+// [--ef-construct A,B] [--no-peer]`
+//
+// The index is built as a server builds it for a large backlog: in bulk, apart from the first
+// vectors. Incremental inserts are measured separately. Times are the CPU time of one thread, taken
+// in A-B-B-A order, and medians are compared. Queries per second are interpolated at recall@10 of
+// 0.95 and 0.99. The build is also measured with two threads. For the data, see
+// testing/bench_data.hpp.
 
 #include <algorithm>
 #include <atomic>
@@ -57,7 +60,7 @@ struct Entry {
     std::string unit;
     double peer = 0;
     bool smaller_is_better = false;
-    double recall = 0;  // of both, where there is one
+    double recall = 0;  // The recall of both sides, if applicable.
     [[nodiscard]] double ratio() const {
         if (peer == 0 || value == 0) return 0;
         return smaller_is_better ? peer / value : value / peer;
@@ -74,7 +77,7 @@ struct Options {
     std::vector<std::uint32_t> ef_construct{100, 128};
 };
 
-/// Anything that answers queries: sets the beam, then finds slots.
+/// A common interface for both implementations: set `ef`, then search.
 struct Searcher {
     std::function<void(std::size_t)> set_ef;
     std::function<void(Slot, std::vector<Slot>&)> search;
@@ -131,7 +134,7 @@ class Bench {
                   const std::function<double(std::size_t)>& seconds);
     void compare_search(const std::string& name, const Searcher& ours, const Searcher* peer);
     void compare(std::uint32_t ef_construct);
-    /// By the clock on the wall.
+    /// Measures wall-clock time.
     void compare_two_threads(std::uint32_t ef_construct);
 
     const Options options_;
@@ -139,22 +142,22 @@ class Bench {
     Report report_;
 };
 
-void by_threads(unsigned threads, const std::function<void()>& work) {
-    std::vector<std::jthread> helpers;
+void run_on_threads(unsigned threads, const std::function<void()>& work) {
+    std::vector<std::jthread> workers;
     for (unsigned i = 1; i < threads; ++i)
-        helpers.emplace_back(work);
+        workers.emplace_back(work);
     work();
 }
 
 void insert_all(Slot count, unsigned threads, const std::function<void(Slot)>& insert) {
     std::atomic<Slot> next{0};
-    by_threads(threads, [&] {
+    run_on_threads(threads, [&] {
         for (Slot slot = 0; (slot = next++) < count;)
             insert(slot);
     });
 }
 
-/// Links all slots, by as many threads.
+/// Indexes all slots with the given number of threads.
 void index_all(index::HnswIndex& index, Slot count, unsigned threads) {
     const Slot first = std::min<Slot>(count, 2048);
     insert_all(first, threads, [&](Slot slot) { index.insert(slot); });
@@ -162,7 +165,7 @@ void index_all(index::HnswIndex& index, Slot count, unsigned threads) {
     std::iota(others.begin(), others.end(), first);
     const auto batch = index.begin_bulk_build(std::move(others));
     QD_ASSERT(batch != nullptr);
-    by_threads(threads, [&] {
+    run_on_threads(threads, [&] {
         while (batch->work()) {
         }
     });
@@ -219,7 +222,7 @@ double Bench::build_wall(std::uint32_t ef_construct, unsigned threads) {
 
 void Bench::compare_two_threads(std::uint32_t ef_construct) {
     std::vector<double> ours{build_wall(ef_construct, 2)};
-    const double one = build_wall(ef_construct, 1);
+    const double single_thread = build_wall(ef_construct, 1);
     ours.push_back(build_wall(ef_construct, 2));
     double peer_rate = 0;
     if (options_.peer) {
@@ -229,7 +232,7 @@ void Bench::compare_two_threads(std::uint32_t ef_construct) {
     }
     ours.push_back(build_wall(ef_construct, 2));
     report_.add({"two_thread_build_rate", data_.count / median(ours), "inserts/s", peer_rate});
-    report_.add({"two_thread_build_scaling", one / median(ours), "x", 0});
+    report_.add({"two_thread_build_scaling", single_thread / median(ours), "x", 0});
 }
 
 Searcher Bench::searcher(const Index& index) {
@@ -252,16 +255,16 @@ Searcher Bench::searcher(HnswlibBaseline& peer) {
 double Bench::recall(const Searcher& searcher, std::size_t ef) {
     searcher.set_ef(ef);
     std::vector<Slot> found;
-    std::size_t right = 0;
+    std::size_t correct = 0;
     for (Slot query = 0; query < data_.query_count; ++query) {
         searcher.search(query, found);
         for (const Slot slot : found) {
             const float score = vec::kernels().dot(data_.queries->row(query), data_.rows->row(slot),
                                                    data_.rows->stride());
-            right += score >= data_.recall_thresholds[query] ? 1U : 0U;
+            correct += score >= data_.recall_thresholds[query] ? 1U : 0U;
         }
     }
-    return static_cast<double>(right) / static_cast<double>(data_.query_count * kTop);
+    return static_cast<double>(correct) / static_cast<double>(data_.query_count * kTop);
 }
 
 double Bench::seconds_per_pass(const Searcher& searcher, std::size_t ef) {
@@ -282,7 +285,7 @@ std::vector<double> Bench::recalls(const Searcher& searcher) {
     return result;
 }
 
-/// Log of the rate is taken as linear in the recall between the two beams around the target.
+/// Interpolates the logarithm of the rate linearly in the recall between the two adjacent beams.
 double Bench::qps_at(double target, const std::vector<double>& recalls,
                      const std::function<double(std::size_t)>& seconds) {
     std::size_t high = 0;
@@ -340,10 +343,10 @@ void Bench::compare(std::uint32_t ef_construct) {
     std::unique_ptr<Index> index;
     std::unique_ptr<HnswlibBaseline> peer;
     for (int round = 0; round < 2 * options_.build_rounds; ++round) {
-        // A-B-B-A over the rounds.
-        for (const bool our_turn : {round % 2 == 0, round % 2 != 0}) {
+        // The order alternates between rounds: A-B-B-A.
+        for (const bool is_ours : {round % 2 == 0, round % 2 != 0}) {
             double seconds = 0;
-            if (our_turn) {
+            if (is_ours) {
                 index = build(ef_construct, seconds);
                 ours.push_back(seconds);
             } else if (options_.peer) {
@@ -368,8 +371,8 @@ void Bench::compare(std::uint32_t ef_construct) {
     } else {
         compare_search("search" + suffix, our_searcher, nullptr);
     }
-    // What hnswlib 0.6 keeps per element: links, row and label in one record, the list pointer, the
-    // level, a mutex, and about 40 bytes of the label's hash table.
+    // Per element, hnswlib 0.6 stores one record with the edges, vector and label, the list
+    // pointer, the level, a mutex, and about 40 bytes of the label hash table.
     const double row = static_cast<double>(data_.rows->stride() * sizeof(float));
     report_.add({"bytes_per_vector" + suffix, static_cast<double>(index->bytes()) / count + row,
                  "bytes", 4 + 2 * kM * 4 + data_.dimension * 4.0 + 8 + 8 + 4 + 40 + 40 + 4, true});

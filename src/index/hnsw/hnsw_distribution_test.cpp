@@ -44,7 +44,7 @@ void append_vector(TestVectors& data, const Floats& vector) {
     data.append([&](float* row) { std::copy(vector.begin(), vector.end(), row); });
 }
 
-/// Indexes all rows; from slot `batch_from` on in one batch.
+/// Indexes all vectors, using one bulk build for the slots from `batch_from` on.
 void build_index(HnswIndex& index, Slot size, Slot batch_from = kNoSlot) {
     for (Slot slot = 0; slot < std::min(size, batch_from); ++slot) {
         index.insert(slot);
@@ -61,9 +61,9 @@ void build_index(HnswIndex& index, Slot size, Slot batch_from = kNoSlot) {
     ASSERT_TRUE(index.commit_bulk_build(*batch));
 }
 
-double recall_of(const TestVectors& data, const HnswIndex& index, const std::vector<Floats>& queries,
-                 std::size_t k = 10) {
-    std::size_t right = 0;
+double recall_of(const TestVectors& data, const HnswIndex& index,
+                 const std::vector<Floats>& queries, std::size_t k = 10) {
+    std::size_t correct = 0;
     for (const Floats& query : queries) {
         vec::VectorStorage aligned(kSourceDimensions, vec::make_anonymous_chunks());
         EXPECT_TRUE(aligned.reserve(0).ok());
@@ -71,9 +71,9 @@ double recall_of(const TestVectors& data, const HnswIndex& index, const std::vec
         auto hits = index.search(query.data(), k, k + kAddedBeam, {});
         for (auto& hit : hits)
             hit.raw = data.similarity(aligned.row(0), hit.slot);
-        right += test::count_correct(hits, data.exact(aligned.row(0), k));
+        correct += test::count_correct(hits, data.exact(aligned.row(0), k));
     }
-    return static_cast<double>(right) / static_cast<double>(k * queries.size());
+    return static_cast<double>(correct) / static_cast<double>(k * queries.size());
 }
 
 struct DriftCase {
@@ -128,14 +128,14 @@ INSTANTIATE_TEST_SUITE_P(
             Distance::kEuclid,
             {model::ProductQuantization{model::ProductQuantization::Compression::kX8}, {}, {}}},
         DriftCase{"TurboDot", Distance::kDot, {model::TurboQuantization{}, {}, {}}}),
-    [](const auto& one) { return one.param.name; });
+    [](const auto& test_case) { return test_case.param.name; });
 
 struct LengthCase {
     std::string name;
-    float common;        // deviation of the part that all vectors share
-    float spread;        // of the vectors within a cluster
-    float log_length;    // deviation of the logarithm of the lengths
-    Slot outlier_every;  // so many vectors have one that is 100 times as long
+    float common;        // The standard deviation of the component that all vectors share.
+    float spread;        // The standard deviation within a cluster.
+    float log_length;    // The standard deviation of the logarithm of the lengths.
+    Slot outlier_every;  // One in this many vectors is 100 times as long.
 };
 
 class UnequalLengths : public testing::TestWithParam<LengthCase> {};
@@ -180,13 +180,13 @@ INSTANTIATE_TEST_SUITE_P(Shapes, UnequalLengths,
                          testing::Values(LengthCase{"LogNormal", 1, 0.7F, 1, kNoSlot},
                                          LengthCase{"FewOutliers", 0.3F, 1, 0.02F, 1000},
                                          LengthCase{"FarFromOrigin", 3, 1, 0.05F, kNoSlot}),
-                         [](const auto& one) { return one.param.name; });
+                         [](const auto& test_case) { return test_case.param.name; });
 
-TEST(DotGraphFile, IsOutdatedOnlyIfUnequalRowsWereLinkedByInnerProduct) {
+TEST(DotGraphFile, IsOutdatedOnlyIfUnequalVectorsWereIndexedByInnerProduct) {
     const std::string path = testing::TempDir() + "/dot_graph_" + std::to_string(Random::entropy());
     HnswOptions options;
     options.distance = Distance::kDot;
-    // The same directions with equal and with unequal lengths.
+    // Both data sets have the same directions, with equal and with unequal lengths.
     TestVectors equal(kSourceDimensions, Distance::kCosine, 1);
     TestVectors unequal(kSourceDimensions, Distance::kDot, 1);
     equal.append_random(300);

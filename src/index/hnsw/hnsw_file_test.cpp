@@ -42,7 +42,8 @@ std::string hex(const std::string& bytes) {
 class HnswFile : public testing::Test {
   protected:
     void SetUp() override {
-        directory_ = fs::temp_directory_path() / fmt::format("hnsw_file_test_{:x}", Random::entropy());
+        directory_ =
+            fs::temp_directory_path() / fmt::format("hnsw_file_test_{:x}", Random::entropy());
         fs::create_directory(directory_);
     }
     void TearDown() override { fs::remove_all(directory_); }
@@ -53,7 +54,7 @@ class HnswFile : public testing::Test {
     fs::path directory_;
 };
 
-/// 40 points of a small lattice: all distances are exact, so the graph is the same on any CPU.
+/// Adds 40 points of a small lattice. All distances are exact, so the graph is the same on any CPU.
 void fill_lattice(TestVectors& data) {
     for (int i = 0; i < 40; ++i) {
         data.append([i](float* row) {
@@ -73,7 +74,7 @@ HnswOptions lattice_options() {
     return options;
 }
 
-TEST_F(HnswFile, LoadedGraphAnswersLikeTheSavedOne) {
+TEST_F(HnswFile, LoadedGraphReturnsTheSameResults) {
     for (const Slot count : {0U, 1U, 300U, 2500U}) {
         TestVectors data(48, Distance::kCosine, 21);
         data.append_random(count);
@@ -94,20 +95,20 @@ TEST_F(HnswFile, LoadedGraphAnswersLikeTheSavedOne) {
                 EXPECT_EQ(actual[j].raw, expected[j].raw);
             }
         }
-        // It goes on growing.
+        // A loaded graph accepts further inserts.
         const Slot next = data.append_random();
         (*loaded)->insert(next);
         EXPECT_TRUE((*loaded)->contains(next));
     }
 }
 
-TEST_F(HnswFile, AFileThatFindsNoSpaceIsRemoved) {
+TEST_F(HnswFile, RemovesThePartialFileWhenTheDiskIsFull) {
     TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
         index.insert(slot);
-    // A device that is always full; what is removed is the link to it.
+    // /dev/full always reports ENOSPC. Only the symbolic link to it is removed.
     fs::create_symlink("/dev/full", path("graph"));
     const auto saved = index.save(path("graph"));
     ASSERT_FALSE(saved.ok());
@@ -117,7 +118,7 @@ TEST_F(HnswFile, AFileThatFindsNoSpaceIsRemoved) {
     ASSERT_TRUE(index.save(path("graph")).ok());
 }
 
-TEST_F(HnswFile, BytesAreThoseOfTheGoldenFile) {
+TEST_F(HnswFile, MatchesTheGoldenFile) {
     TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
@@ -131,32 +132,32 @@ TEST_F(HnswFile, BytesAreThoseOfTheGoldenFile) {
     EXPECT_TRUE(HnswIndex::load(lattice_options(), data.rows(), path("copy")).ok());
 }
 
-TEST_F(HnswFile, NoDamagedByteIsServed) {
+TEST_F(HnswFile, DetectsEveryCorruptByte) {
     TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
         index.insert(slot);
     ASSERT_TRUE(index.save(path("graph")).ok());
-    const std::string whole = read_file(path("graph"));
-    for (std::size_t i = 0; i < whole.size(); ++i) {
-        std::string bytes = whole;
+    const std::string intact = read_file(path("graph"));
+    for (std::size_t i = 0; i < intact.size(); ++i) {
+        std::string bytes = intact;
         bytes[i] = static_cast<char>(bytes[i] ^ (1 << (i % 8)));
-        write_file(path("damaged"), bytes);
-        EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("damaged")).ok())
+        write_file(path("corrupt"), bytes);
+        EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("corrupt")).ok())
             << "flipped a bit of byte " << i;
     }
-    for (std::size_t size = 0; size < whole.size(); size += 7) {
-        write_file(path("damaged"), whole.substr(0, size));
-        EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("damaged")).ok())
-            << "cut to " << size;
+    for (std::size_t size = 0; size < intact.size(); size += 7) {
+        write_file(path("corrupt"), intact.substr(0, size));
+        EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("corrupt")).ok())
+            << "truncated to " << size;
     }
-    write_file(path("damaged"), whole + '\0');
-    EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("damaged")).ok());
+    write_file(path("corrupt"), intact + '\0');
+    EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("corrupt")).ok());
     EXPECT_FALSE(HnswIndex::load(lattice_options(), data.rows(), path("missing")).ok());
 }
 
-/// Rewrites both checksums, as if the writer had been wrong.
+/// Recomputes both checksums, to simulate a bug in the writer.
 std::string sealed(std::string bytes) {
     const auto put = [&](std::size_t at, std::uint64_t value) {
         bytes.replace(at, 8, reinterpret_cast<const char*>(&value), 8);
@@ -166,7 +167,7 @@ std::string sealed(std::string bytes) {
     return bytes;
 }
 
-TEST_F(HnswFile, WrongBytesUnderRightChecksumsNeverCrash) {
+TEST_F(HnswFile, SurvivesInvalidContentWithValidChecksums) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     Random random(seed);
@@ -176,27 +177,27 @@ TEST_F(HnswFile, WrongBytesUnderRightChecksumsNeverCrash) {
     for (Slot slot = 0; slot < data.size(); ++slot)
         index.insert(slot);
     ASSERT_TRUE(index.save(path("graph")).ok());
-    const std::string whole = read_file(path("graph"));
-    ASSERT_EQ(sealed(whole), whole) << "the graph fits one block";
-    int refused = 0;
+    const std::string intact = read_file(path("graph"));
+    ASSERT_EQ(sealed(intact), intact) << "the graph fits one block";
+    int rejected = 0;
     for (int i = 0; i < 600; ++i) {
-        std::string bytes = whole;
+        std::string bytes = intact;
         for (std::uint64_t n = 1 + random.below(3); n > 0; --n)
             bytes[random.below(bytes.size())] = static_cast<char>(random.below(256));
         write_file(path("wrong"), sealed(bytes));
         auto loaded = HnswIndex::load(lattice_options(), data.rows(), path("wrong"));
         if (!loaded.ok()) {
-            ++refused;
+            ++rejected;
             continue;
         }
-        // What passes all checks is a graph, if not the one that was saved.
+        // A file that passes all checks is a valid graph, though not the one that was saved.
         for (const ScoredSlot& hit : (*loaded)->search(data.rows().row(5), 10, 20, {}))
             EXPECT_LT(hit.slot, data.size());
     }
-    EXPECT_GT(refused, 300);
+    EXPECT_GT(rejected, 300);
 }
 
-TEST_F(HnswFile, OtherParametersAreRefused) {
+TEST_F(HnswFile, RejectsDifferentParameters) {
     TestVectors data(3, Distance::kEuclid, 1);
     fill_lattice(data);
     HnswIndex index(lattice_options(), data.rows());
@@ -220,10 +221,10 @@ TEST_F(HnswFile, OtherParametersAreRefused) {
     EXPECT_EQ(load(lattice_options(), no_rows), ErrorCode::kFormat);
 }
 
-/// In memory; counts what is read.
-class KeptPages final : public SavedQuantizedPages {
+/// Keeps pages in memory and counts the reads.
+class InMemoryPages final : public SavedQuantizedPages {
   public:
-    KeptPages(const QuantizedPages& pages, std::size_t count) : pages_(count) {
+    InMemoryPages(const QuantizedPages& pages, std::size_t count) : pages_(count) {
         for (std::size_t i = 0; i < count; ++i) {
             pages_[i].resize(QuantizedPages::kBytes);
             pages.write(i, pages_[i]);
@@ -244,9 +245,9 @@ class KeptPages final : public SavedQuantizedPages {
     std::vector<std::vector<std::byte>> pages_;
 };
 
-TEST_F(HnswFile, CodesAreTakenFromPagesWhereTheseHaveThem) {
+TEST_F(HnswFile, ReusesSavedQuantizedPages) {
     constexpr Slot kRows = 16000;
-    constexpr std::size_t kPages = 3;  // the last one ends behind slot 14,000
+    constexpr std::size_t kPages = 3;  // The last page ends after slot 14,000.
     for (const Distance distance : {Distance::kCosine, Distance::kManhattan}) {
         TestVectors data(96, distance, 5);
         data.append_random(kRows);
@@ -261,12 +262,13 @@ TEST_F(HnswFile, CodesAreTakenFromPagesWhereTheseHaveThem) {
         ASSERT_TRUE(index.save(path("graph")).ok());
         ASSERT_TRUE(index.quantized_pages().has_value());
         EXPECT_EQ(index.quantized_pages()->whole(kRows), kPages);
-        const auto expect_same = [&](const std::shared_ptr<KeptPages>& kept, std::size_t reads) {
-            const auto loaded = HnswIndex::load(options, data.rows(), path("graph"), kept).value();
+        const auto expect_same = [&](const std::shared_ptr<InMemoryPages>& saved,
+                                     std::size_t reads) {
+            const auto loaded = HnswIndex::load(options, data.rows(), path("graph"), saved).value();
             EXPECT_FALSE(loaded->quantized_pages().has_value());
             while (loaded->quantize_some(1000) > 0) {
             }
-            EXPECT_EQ(kept->reads, reads);
+            EXPECT_EQ(saved->reads, reads);
             ASSERT_TRUE(loaded->quantized_pages().has_value());
             std::vector<std::byte> before(QuantizedPages::kBytes);
             std::vector<std::byte> after(QuantizedPages::kBytes);
@@ -276,26 +278,26 @@ TEST_F(HnswFile, CodesAreTakenFromPagesWhereTheseHaveThem) {
                 EXPECT_TRUE(before == after) << page;
             }
         };
-        auto kept = std::make_shared<KeptPages>(*index.quantized_pages(), kPages);
-        expect_same(kept, kPages);
-        kept = std::make_shared<KeptPages>(*index.quantized_pages(), kPages);
-        kept->lose(1);
-        expect_same(kept, kPages - 1);
-        // Of another kind only the first is looked at.
-        kept = std::make_shared<KeptPages>(*index.quantized_pages(), kPages);
-        options.codes.reach = 1;
-        const auto other = HnswIndex::load(options, data.rows(), path("graph"), kept).value();
+        auto saved = std::make_shared<InMemoryPages>(*index.quantized_pages(), kPages);
+        expect_same(saved, kPages);
+        saved = std::make_shared<InMemoryPages>(*index.quantized_pages(), kPages);
+        saved->lose(1);
+        expect_same(saved, kPages - 1);
+        // If the quantization differs, only the first page is read.
+        saved = std::make_shared<InMemoryPages>(*index.quantized_pages(), kPages);
+        options.codes.quantile = 1;
+        const auto other = HnswIndex::load(options, data.rows(), path("graph"), saved).value();
         while (other->quantize_some(1000) > 0) {
         }
-        EXPECT_EQ(kept->reads, 1U);
+        EXPECT_EQ(saved->reads, 1U);
         EXPECT_TRUE(other->quantized_pages().has_value());
     }
 }
 
-TEST_F(HnswFile, SavingWhereItCannotIsAnError) {
+TEST_F(HnswFile, FailsToSaveIntoAMissingDirectory) {
     TestVectors data(3, Distance::kEuclid, 1);
     const HnswIndex index({}, data.rows());
-    const Status status = index.save(path("no/such/folder"));
+    const Status status = index.save(path("no/such/directory"));
     ASSERT_FALSE(status.ok());
     EXPECT_EQ(status.error().code, ErrorCode::kIo);
 }

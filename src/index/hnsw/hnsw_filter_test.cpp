@@ -38,8 +38,8 @@ class HnswFilter : public testing::Test {
     }
     double recall(const Accepted& accepted, double selectivity, int queries, std::size_t k = 10,
                   std::size_t ef = 64) {
-        std::size_t right = 0;
-        std::size_t wanted = 0;
+        std::size_t correct = 0;
+        std::size_t expected = 0;
         for (int i = 0; i < queries; ++i) {
             const float* query = data_->query();
             const auto exact =
@@ -48,30 +48,31 @@ class HnswFilter : public testing::Test {
             EXPECT_EQ(hits.size(), exact.size()) << "results that exist were not found";
             for (const ScoredSlot& hit : hits)
                 EXPECT_TRUE(accepted[hit.slot]);
-            right += test::count_correct(hits, exact);
-            wanted += exact.size();
+            correct += test::count_correct(hits, exact);
+            expected += exact.size();
         }
-        return static_cast<double>(right) / static_cast<double>(std::max<std::size_t>(wanted, 1));
+        return static_cast<double>(correct) /
+               static_cast<double>(std::max<std::size_t>(expected, 1));
     }
-    /// Of 200 hits for 20 rows as queries, those that are right, where only rows are accepted that
-    /// are less similar to the query than the one at `rank`.
-    std::size_t right_behind(std::size_t rank) {
+    /// Uses 20 stored vectors as queries and returns how many of the 200 hits are correct. The
+    /// filter accepts only vectors that are less similar to the query than the one at `rank`.
+    std::size_t correct_hits_beyond(std::size_t rank) {
         const Slot count = data_->size();
-        std::size_t right = 0;
+        std::size_t correct = 0;
         for (Slot centre = 0; centre < 20; ++centre) {
             const float* query = data_->rows().row(centre);
-            const float border = data_->exact(query, count)[rank];
+            const float cutoff = data_->exact(query, count)[rank];
             Accepted accepted(count);
             for (Slot slot = 0; slot < count; ++slot)
-                accepted[slot] = data_->similarity(query, slot) < border;
+                accepted[slot] = data_->similarity(query, slot) < cutoff;
             const auto exact =
                 data_->exact(query, 10, [&](Slot slot) { return accepts(&accepted, slot); });
             const double share = 1 - static_cast<double>(rank + 1) / count;
             const auto hits = index_->search(query, 10, 64, filter_of(accepted, share));
             EXPECT_EQ(hits.size(), 10U);
-            right += test::count_correct(hits, exact);
+            correct += test::count_correct(hits, exact);
         }
-        return right;
+        return correct;
     }
 
     const std::uint64_t seed_ = test::test_seed();
@@ -90,7 +91,7 @@ TEST_F(HnswFilter, KeepsItsRecallAtEverySelectivity) {
     }
 }
 
-TEST(FilteredBeam, GrowsMoreSlowlyThanAFilterNarrows) {
+TEST(FilteredEf, GrowsSublinearlyWithInverseSelectivity) {
     EXPECT_EQ(filtered_ef(10, 325, 1), 325U);
     EXPECT_EQ(filtered_ef(10, 325, 0.5), 650U);
     EXPECT_EQ(filtered_ef(10, 325, 0.1), 1238U);
@@ -100,29 +101,29 @@ TEST(FilteredBeam, GrowsMoreSlowlyThanAFilterNarrows) {
     EXPECT_EQ(filtered_ef(10, 325, 0), 0U);
 }
 
-TEST_F(HnswFilter, KeepsItsRecallWhereFewerPassNearTheQueryThanElsewhere) {
+TEST_F(HnswFilter, KeepsItsRecallWhenTheFilterIsCorrelatedWithTheQuery) {
     SCOPED_TRACE(test::replay(seed_));
     constexpr Slot kCount = 6000;
     build(kCount);
     for (const double near_share : {0.0, 0.02, 0.08, 0.6}) {
-        std::size_t right = 0;
+        std::size_t correct = 0;
         for (int i = 0; i < 20; ++i) {
             const float* query = data_->query();
-            const float border = data_->exact(query, kCount)[300];
+            const float cutoff = data_->exact(query, kCount)[300];
             Accepted accepted(kCount);
             for (Slot slot = 0; slot < kCount; ++slot) {
-                const bool is_near = data_->similarity(query, slot) > border;
+                const bool is_near = data_->similarity(query, slot) > cutoff;
                 accepted[slot] = data_->random().chance(is_near ? near_share : 0.2);
             }
-            right += test::count_correct(
+            correct += test::count_correct(
                 index_->search(query, 10, 100, filter_of(accepted, 0.2)),
                 data_->exact(query, 10, [&](Slot slot) { return accepts(&accepted, slot); }));
         }
-        EXPECT_GE(right, 188U) << "of 200, where " << near_share << " pass near the query";
+        EXPECT_GE(correct, 188U) << "of 200, where " << near_share << " pass near the query";
     }
 }
 
-TEST_F(HnswFilter, GivesUpWhenToldTo) {
+TEST_F(HnswFilter, StopsWhenCancelled) {
     constexpr Slot kCount = 3000;
     build(kCount);
     for (const double selectivity : {1.0, 0.1}) {
@@ -137,44 +138,44 @@ TEST_F(HnswFilter, GivesUpWhenToldTo) {
     }
 }
 
-TEST_F(HnswFilter, LeavesToItsCallerWhatTakesTooMuchWork) {
+TEST_F(HnswFilter, ReturnsNothingAboveTheWorkLimit) {
     SCOPED_TRACE(test::replay(seed_));
     constexpr Slot kCount = 3000;
     build(kCount);
     for (const double share : {0.05, 0.5}) {
         const float* query = data_->query();
-        const float border = data_->exact(
+        const float cutoff = data_->exact(
             query, kCount)[static_cast<std::size_t>(static_cast<double>(kCount) * (1 - share))];
         Accepted far(kCount);
         for (Slot slot = 0; slot < kCount; ++slot)
-            far[slot] = data_->similarity(query, slot) < border;
+            far[slot] = data_->similarity(query, slot) < cutoff;
         SlotFilter filter = filter_of(far, share);
         EXPECT_EQ(index_->search(query, 10, 64, filter).size(), 10U) << share;
         filter.work_limit = 1;
         EXPECT_TRUE(index_->search(query, 10, 64, filter).empty()) << share;
         filter.work_limit = std::size_t{100} * kCount;
-        // Where few are accepted, and none of them lies near, a walk would miss some.
+        // If few slots are accepted and none is near the query, a graph search would miss some.
         EXPECT_EQ(index_->search(query, 10, 64, filter).size(), share < 0.1 ? 0U : 10U) << share;
     }
 }
 
-TEST_F(HnswFilter, LeavesToAScanWhatLiesBehindTheNearestHalf) {
+TEST_F(HnswFilter, FallsBackToAScanWhenTheNearestHalfIsRejected) {
     SCOPED_TRACE(test::replay(seed_));
     constexpr Slot kCount = 12'000;
     build(kCount);
     const float* query = data_->query();
-    const float border = data_->exact(query, kCount)[kCount / 2];
+    const float cutoff = data_->exact(query, kCount)[kCount / 2];
     Accepted far(kCount);
     for (Slot slot = 0; slot < kCount; ++slot)
-        far[slot] = data_->similarity(query, slot) < border;
+        far[slot] = data_->similarity(query, slot) < cutoff;
     SlotFilter filter = filter_of(far, 0.5);
     filter.work_limit = kCount / 2;
     SearchCost cost;
     EXPECT_TRUE(index_->search(query, 10, 32, filter, {}, &cost).empty());
-    EXPECT_LT(cost.scored, kCount / 6) << "it walked on";
+    EXPECT_LT(cost.scored, kCount / 6) << "the graph search did not stop early";
 }
 
-TEST_F(HnswFilter, FindsNothingWhereNothingMatches) {
+TEST_F(HnswFilter, FindsNothingWhenNothingMatches) {
     build(1500);
     const Accepted none(1500, false);
     EXPECT_TRUE(index_->search(data_->query(), 10, 64, filter_of(none, 0.0)).empty());
@@ -188,28 +189,28 @@ TEST_F(HnswFilter, FindsTheOnlyMatchesWhereverTheyLie) {
     for (int i = 0; i < 5; ++i)
         accepted[data_->random().below(2000)] = true;
     EXPECT_GE(recall(accepted, 0.002, 10), 1.0);
-    // A wrong estimate costs time, never results.
+    // A wrong selectivity estimate costs time but never loses results.
     EXPECT_GE(recall(accepted, 1.0, 10), 1.0);
 }
 
 TEST_F(HnswFilter, FindsMatchesFarFromTheQuery) {
     SCOPED_TRACE(test::replay(seed_));
     build(3000, Distance::kEuclid);
-    EXPECT_GE(right_behind(2700), 150U);
+    EXPECT_GE(correct_hits_beyond(2700), 150U);
 }
 
-TEST_F(HnswFilter, FindsMatchesBehindRejectedOnesWhereMostAreAccepted) {
+TEST_F(HnswFilter, FindsMatchesBehindRejectedNodesWhenMostAreAccepted) {
     SCOPED_TRACE(test::replay(seed_));
     build(3000, Distance::kEuclid);
-    EXPECT_GE(right_behind(99), 190U) << "more are rejected than the beam holds";
+    EXPECT_GE(correct_hits_beyond(99), 190U) << "more are rejected than the beam holds";
 }
 
-TEST_F(HnswFilter, HalfOverwrittenKeepsItsRecall) {
+TEST_F(HnswFilter, KeepsItsRecallWhenHalfTheNodesAreDeleted) {
     SCOPED_TRACE(test::replay(seed_));
     build(3000);
     Accepted live(3000, true);
     const double before = recall(live, 1.0, 60);
-    // Five rounds that each replace a tenth: half of the graph is tombstones of old rows.
+    // In five rounds, 600 vectors each are replaced, until half of the graph is tombstones.
     for (int round = 0; round < 5; ++round) {
         for (int i = 0; i < 600; ++i) {
             Slot dead = 0;

@@ -31,15 +31,15 @@ void insert_all(HnswIndex& index, Slot from, Slot to) {
 
 double measure_recall(TestVectors& data, const HnswIndex& index, std::size_t k, std::size_t ef,
                       int queries) {
-    std::size_t right = 0;
-    std::size_t wanted = 0;
+    std::size_t correct = 0;
+    std::size_t expected = 0;
     for (int i = 0; i < queries; ++i) {
         const float* query = data.query();
         const auto exact = data.exact(query, k);
-        right += test::count_correct(index.search(query, k, ef, {}), exact);
-        wanted += exact.size();
+        correct += test::count_correct(index.search(query, k, ef, {}), exact);
+        expected += exact.size();
     }
-    return static_cast<double>(right) / static_cast<double>(wanted);
+    return static_cast<double>(correct) / static_cast<double>(expected);
 }
 
 struct RecallCase {
@@ -137,7 +137,7 @@ TEST(HnswIndex, EqualVectorsAreAllReachable) {
     }
 }
 
-TEST(HnswIndex, CrowdsOfDuplicatesDoNotHideTheRest) {
+TEST(HnswIndex, DuplicatesDoNotHideOtherVectors) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     TestVectors data(40, Distance::kEuclid, seed);
@@ -151,7 +151,7 @@ TEST(HnswIndex, CrowdsOfDuplicatesDoNotHideTheRest) {
     data.append_random(500);
     HnswIndex index(options_for(Distance::kEuclid), data.rows());
     insert_all(index, 0, data.size());
-    // One crowd nearly fills the beam, so this is harder than it looks.
+    // One group of duplicates nearly fills the beam, so this is harder than it looks.
     EXPECT_GE(measure_recall(data, index, 10, 100, 60), 0.88);
 }
 
@@ -173,10 +173,10 @@ TEST(HnswIndex, ZeroVectorsAreFoundAndHarmless) {
     }
 }
 
-TEST(HnswIndex, RowsThatGrowAfterTheFirstKeepTheirRecall) {
+TEST(HnswIndex, KeepsItsRecallWhenLaterVectorsAreLarger) {
     TestVectors data(64, Distance::kEuclid, 11);
     data.append_random(1500);
-    // Later rows lie in a box a hundred times as large.
+    // Later vectors lie in a box that is a hundred times as large.
     for (Slot slot = 0; slot < 1500; ++slot) {
         data.append([&](float* row) {
             for (int i = 0; i < 64; ++i)
@@ -185,12 +185,12 @@ TEST(HnswIndex, RowsThatGrowAfterTheFirstKeepTheirRecall) {
     }
     HnswIndex index(options_for(Distance::kEuclid), data.rows());
     insert_all(index, 0, data.size());
-    std::size_t right = 0;
+    std::size_t correct = 0;
     for (Slot slot = 1500; slot < 1600; ++slot) {
         const float* query = data.rows().row(slot);
-        right += test::count_correct(index.search(query, 5, 64, {}), data.exact(query, 5));
+        correct += test::count_correct(index.search(query, 5, 64, {}), data.exact(query, 5));
     }
-    EXPECT_GE(right, 450U);
+    EXPECT_GE(correct, 450U);
 }
 
 TEST(HnswIndex, SlotsMayBeSparse) {
@@ -214,7 +214,7 @@ TEST(HnswIndex, LargeBeamsFindNearlyEverything) {
     EXPECT_GE(index.search(data.query(), 5000, 10, {}).size(), 2990U);
 }
 
-TEST(HnswIndex, InsertsAndSearchesRunAtOnce) {
+TEST(HnswIndex, InsertsAndSearchesRunConcurrently) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     constexpr Slot kCount = 3000;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A filter of slots, asked about nodes: one is accepted when it or one of its twins is. Thread
-// safety: none; one for each walk. Ownership: borrows the graph and the filter.
+// Applies a slot filter to graph nodes: a node is accepted if it or one of its duplicates is.
+// Thread safety: none; each search has its own. Ownership: borrows the graph and the filter.
 #pragma once
 
 #include <array>
@@ -28,15 +28,15 @@ class NodeFilter {
         bool accepted = false;
     };
 
-    /// Crowds may have thousands of twins, and walks may ask again: the answer is kept.
+    /// A node may have thousands of duplicates and be checked repeatedly, so the result is cached.
     bool accepts_duplicate(Slot node) noexcept {
-        CacheEntry& known = cache_[node % cache_.size()];
-        if (known.node == node) return known.accepted;
+        CacheEntry& cached = cache_[node % cache_.size()];
+        if (cached.node == node) return cached.accepted;
         Slot duplicate = graph_.next_duplicate(node);
         while (duplicate != kNoSlot && !slots_(duplicate))
             duplicate = graph_.next_duplicate(duplicate);
-        known = {node, duplicate != kNoSlot};
-        return known.accepted;
+        cached = {node, duplicate != kNoSlot};
+        return cached.accepted;
     }
 
     const Graph& graph_;

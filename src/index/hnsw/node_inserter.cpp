@@ -5,14 +5,14 @@
 #include <array>
 #include <cmath>
 
-#include "index/hnsw/vector_norms.hpp"
 #include "index/hnsw/scoring_views.hpp"
+#include "index/hnsw/vector_norms.hpp"
 
 namespace qdrantd::index::hnsw {
 namespace {
 
-constexpr std::uint64_t kMostDraws = 1000;
-// So few nodes are scanned, not walked: none of them is lost.
+constexpr std::uint64_t kDrawsMax = 1000;
+// A graph this small is scanned rather than searched, so no node can be missed.
 constexpr std::size_t kScannedNodes = 256;
 constexpr Candidate kNoCandidate = UINT64_MAX;
 
@@ -23,7 +23,7 @@ Slot salt_of(Slot slot) {
 }  // namespace
 
 std::uint64_t slot_hash(std::uint64_t seed, Slot slot) {
-    // The finalizer of splitmix64 (Steele, Lea and Flood, 2014).
+    // This is the finalizer of splitmix64 (Steele, Lea and Flood, 2014).
     std::uint64_t z = seed + (std::uint64_t{slot} + 1) * 0x9e3779b97f4a7c15U;
     z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9U;
     z = (z ^ (z >> 27)) * 0x94d049bb133111ebU;
@@ -31,21 +31,22 @@ std::uint64_t slot_hash(std::uint64_t seed, Slot slot) {
 }
 
 std::uint32_t draw_level(std::uint64_t seed, Slot slot, std::uint32_t m) {
-    // 53 random bits in (0, 1].
+    // Converts 53 random bits to a number in (0, 1].
     const double unit = (static_cast<double>(slot_hash(seed, slot) >> 11) + 1) * 0x1p-53;
     const double level = -std::log(unit) / std::log(static_cast<double>(m));
     return std::min(static_cast<std::uint32_t>(level), Graph::kMaxLevel);
 }
 
 template <typename View>
-void NodeInserter<View>::select_neighbours(std::span<Candidate> candidates, Slot salt, std::size_t limit) {
+void NodeInserter<View>::select_neighbours(std::span<Candidate> candidates, Slot salt,
+                                           std::size_t limit) {
     chosen_.clear();
-    const std::size_t all = candidates.size();
+    const std::size_t count = candidates.size();
     open_.assign(candidates.begin(), candidates.end());
-    slots_.resize(all);
-    scores_.resize(std::max(scores_.size(), all));
+    slots_.resize(count);
+    scores_.resize(std::max(scores_.size(), count));
     Candidate closest = kNoCandidate;
-    for (std::size_t i = 0; i < all; ++i) {
+    for (std::size_t i = 0; i < count; ++i) {
         slots_[i] = candidate_slot(open_[i], salt);
         closest = std::min(closest, open_[i]);
     }
@@ -54,13 +55,13 @@ void NodeInserter<View>::select_neighbours(std::span<Candidate> candidates, Slot
         if (chosen_.size() == limit) break;
         closest = prune_occluded(closest, chosen_.back());
     }
-    const std::size_t least = std::min(std::max<std::size_t>(limit / 4, 2), all);
-    if (chosen_.size() >= least) return;
-    const auto first = candidates.first(least);
+    const std::size_t selected_min = std::min(std::max<std::size_t>(limit / 4, 2), count);
+    if (chosen_.size() >= selected_min) return;
+    const auto first = candidates.first(selected_min);
     std::partial_sort(candidates.begin(), first.end(), candidates.end());
     for (const Candidate candidate : first) {
         const Slot slot = candidate_slot(candidate, salt);
-        if (chosen_.size() == least) break;
+        if (chosen_.size() == selected_min) break;
         if (std::find(chosen_.begin(), chosen_.end(), slot) == chosen_.end())
             chosen_.push_back(slot);
     }
@@ -75,37 +76,38 @@ Candidate NodeInserter<View>::prune_occluded(Candidate taken, Slot slot) {
     Candidate* const open = open_.data();
     Slot* const slots = slots_.data();
     const float* const scores = scores_.data();
-    const std::uint32_t of_taken = candidate_rank(taken);
+    const std::uint32_t taken_rank = candidate_rank(taken);
     Candidate closest = kNoCandidate;
-    std::size_t left = 0;
-    // Without branches, which nobody could foretell.
+    std::size_t remaining = 0;
+    // The loop is branchless because the comparisons are unpredictable.
     for (std::size_t i = 0; i < count; ++i) {
         const Candidate candidate = open[i];
-        const std::uint32_t own = candidate_rank(candidate);
-        // Of candidates that equal a chosen one in all three sides, one is enough.
-        const std::uint32_t border = own + (own == of_taken ? 1U : 0U);
-        const auto stays = static_cast<std::uint64_t>(similarity_rank(scores[i]) >= border) &
+        const std::uint32_t rank = candidate_rank(candidate);
+        // If a candidate, the selected node and the base are equidistant, the candidate is pruned.
+        const std::uint32_t rank_min = rank + (rank == taken_rank ? 1U : 0U);
+        const auto stays = static_cast<std::uint64_t>(similarity_rank(scores[i]) >= rank_min) &
                            static_cast<std::uint64_t>(candidate != taken);
-        open[left] = candidate;
-        slots[left] = slots[i];
-        left += stays;
+        open[remaining] = candidate;
+        slots[remaining] = slots[i];
+        remaining += stays;
         closest = std::min(closest, candidate | (stays - 1));
     }
-    open_.resize(left);
+    open_.resize(remaining);
     return closest;
 }
 
 template <typename View>
 void NodeInserter<View>::store_edges(Slot slot, std::uint32_t level) {
-    Edge* row = graph_.edges(slot, level);
+    Edge* edges = graph_.edges(slot, level);
     const std::uint32_t width = graph_.width(level);
     for (std::uint32_t i = 0; i < width; ++i)
-        row[i].store(i < chosen_.size() ? chosen_[i] : kNoSlot, std::memory_order_release);
+        edges[i].store(i < chosen_.size() ? chosen_[i] : kNoSlot, std::memory_order_release);
 }
 
 template <typename View>
-std::span<const Slot> NodeInserter<View>::select_neighbours_among(Slot slot, std::span<const Slot> near,
-                                                 std::size_t limit) {
+std::span<const Slot> NodeInserter<View>::select_neighbours_among(Slot slot,
+                                                                  std::span<const Slot> near,
+                                                                  std::size_t limit) {
     if (context_.scores.size() < near.size()) context_.scores.resize(near.size());
     query_.bind_stored(slot);
     query_.score(near.data(), near.size(), context_.scores.data());
@@ -121,15 +123,15 @@ std::span<const Slot> NodeInserter<View>::select_neighbours_among(Slot slot, std
 template <typename View>
 void NodeInserter<View>::add_reverse_edge(Slot base, std::uint32_t level, Slot slot) {
     const NodeLock lock(graph_, base);
-    Edge* row = graph_.edges(base, level);
+    Edge* edges = graph_.edges(base, level);
     const std::uint32_t width = graph_.width(level);
-    auto& slots = context_.fresh;
+    auto& slots = context_.pending;
     std::size_t count = 0;
     for (; count < width; ++count) {
-        slots[count] = row[count].load(std::memory_order_relaxed);
+        slots[count] = edges[count].load(std::memory_order_relaxed);
         if (slots[count] == slot) return;
         if (slots[count] == kNoSlot) {
-            row[count].store(slot, std::memory_order_release);
+            edges[count].store(slot, std::memory_order_release);
             return;
         }
     }
@@ -138,33 +140,35 @@ void NodeInserter<View>::add_reverse_edge(Slot base, std::uint32_t level, Slot s
     store_edges(base, level);
 }
 
-/// The nearest of an outlier are near to many: their rows fill again and again, and each time lose
-/// their farthest links. Nothing would lead to it without a link from a row that has much room.
+/// The nearest neighbours of an outlier are hubs, whose lists fill up repeatedly and lose their
+/// longest edges each time. The outlier stays reachable only through an edge from a list that is at
+/// most half full.
 template <typename View>
 void NodeInserter<View>::add_permanent_edge(Slot slot, Slot salt) {
     const std::uint32_t half = graph_.width(0) / 2;
-    const auto is_own = [slot](const Edge& insert_node) {
-        return insert_node.load(std::memory_order_relaxed) == slot;
+    const auto points_to_slot = [slot](const Edge& edge) {
+        return edge.load(std::memory_order_relaxed) == slot;
     };
     for (const Candidate candidate : context_.beam) {
         const Slot base = candidate_slot(candidate, salt);
-        const Edge* const row = graph_.base_edges(base);
-        if (row[half].load(std::memory_order_relaxed) != kNoSlot) continue;
-        if (std::none_of(row, row + half, is_own)) return add_reverse_edge(base, 0, slot);
+        const Edge* const edges = graph_.base_edges(base);
+        if (edges[half].load(std::memory_order_relaxed) != kNoSlot) continue;
+        if (std::none_of(edges, edges + half, points_to_slot))
+            return add_reverse_edge(base, 0, slot);
     }
 }
 
-/// Any node of the level: where many are much alike, nothing would lead from them to others if they
-/// knew each other alone.
+/// Picks a random node of the level. Without such edges, a tight cluster would be connected only
+/// internally.
 template <typename View>
 Slot NodeInserter<View>::pick_random_neighbour(Slot slot, std::uint32_t level) const {
-    // So many that one of them should be on the level, most often.
+    // This many draws usually include a node of the level.
     std::uint64_t tries = 2;
-    for (std::uint32_t l = 0; l < level && tries < kMostDraws; ++l)
+    for (std::uint32_t l = 0; l < level && tries < kDrawsMax; ++l)
         tries *= graph_.m();
     const Slot bound = graph_.slot_bound();
-    for (std::uint64_t i = 0; i < std::min(tries, kMostDraws); ++i) {
-        const auto other = static_cast<Slot>(slot_hash(level + kMostDraws * i, slot) % bound);
+    for (std::uint64_t i = 0; i < std::min(tries, kDrawsMax); ++i) {
+        const auto other = static_cast<Slot>(slot_hash(level + kDrawsMax * i, slot) % bound);
         if (other != slot && graph_.levels(other) > level) return other;
     }
     return kNoSlot;
@@ -175,17 +179,17 @@ void NodeInserter<View>::insert_node(Slot slot, std::uint32_t ef_construct) {
     const EntryPoint entry = graph_.entry();
     const std::uint32_t level = graph_.level(slot);
     const Slot salt = salt_of(slot);
-    const std::uint32_t linked = std::min(level, entry.level);
+    const std::uint32_t top_level = std::min(level, entry.level);
     ScoredNode from{entry.slot, 0};
     query_.score(&from.slot, 1, &from.similarity);
     context_.visited.start(graph_.slot_bound());
     context_.visited.visit(slot);
-    from = descend(graph_, query_, from, entry.level, linked + 1, context_);
+    from = descend(graph_, query_, from, entry.level, top_level + 1, context_);
 
-    // Own rows first, on all levels, so that whoever reaches this node finds a way on.
+    // Fill the node's own lists on all levels first, so that a search that reaches it can continue.
     std::vector<Slot> neighbours;
     std::array<std::size_t, Graph::kMaxLevel + 2> ends{};
-    for (std::uint32_t l = linked + 1; l-- > 0;) {
+    for (std::uint32_t l = top_level + 1; l-- > 0;) {
         context_.visited.start(graph_.slot_bound());
         context_.visited.visit(slot);
         beam(graph_, query_, from, l, ef_construct, salt, context_);
@@ -193,11 +197,11 @@ void NodeInserter<View>::insert_node(Slot slot, std::uint32_t ef_construct) {
                 candidate_similarity(*context_.beam.begin())};
         auto& candidates = context_.chosen;
         candidates.assign(context_.beam.begin(), context_.beam.end());
-        const Slot stranger = pick_random_neighbour(slot, l);
-        if (stranger != kNoSlot && context_.visited.visit(stranger)) {
+        const Slot random_node = pick_random_neighbour(slot, l);
+        if (random_node != kNoSlot && context_.visited.visit(random_node)) {
             float similarity = 0;
-            query_.score(&stranger, 1, &similarity);
-            candidates.push_back(make_candidate(similarity, stranger, salt));
+            query_.score(&random_node, 1, &similarity);
+            candidates.push_back(make_candidate(similarity, random_node, salt));
         }
         select_neighbours(candidates, salt, graph_.m());
         store_edges(slot, l);
@@ -205,8 +209,8 @@ void NodeInserter<View>::insert_node(Slot slot, std::uint32_t ef_construct) {
         ends[l] = neighbours.size();
     }
     graph_.publish(slot);
-    for (std::uint32_t l = 0; l <= linked; ++l) {
-        for (std::size_t i = l == linked ? 0 : ends[l + 1]; i < ends[l]; ++i)
+    for (std::uint32_t l = 0; l <= top_level; ++l) {
+        for (std::size_t i = l == top_level ? 0 : ends[l + 1]; i < ends[l]; ++i)
             add_reverse_edge(neighbours[i], l, slot);
     }
     if (graph_.size() > kScannedNodes) add_permanent_edge(slot, salt);

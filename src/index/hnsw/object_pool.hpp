@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lends things that are dear to make, and keeps those that come back for the next borrower. Thread
-// safety: all methods; what is lent belongs to its borrower. Ownership: the pool outlives its
-// leases.
+// An object pool for objects that are expensive to construct.
+// Thread safety: all methods are thread-safe. A borrowed object belongs to its borrower.
+// Ownership: the pool must outlive its leases.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +17,9 @@ class ObjectPool {
   public:
     class Lease {
       public:
-        Lease(ObjectPool& pool, std::unique_ptr<T> lent) : pool_(pool), object_(std::move(lent)) {}
-        ~Lease() { pool_.give_back(std::move(object_)); }
+        Lease(ObjectPool& pool, std::unique_ptr<T> object)
+            : pool_(pool), object_(std::move(object)) {}
+        ~Lease() { pool_.release(std::move(object_)); }
         Lease(const Lease&) = delete;
         Lease& operator=(const Lease&) = delete;
         T& operator*() const { return *object_; }
@@ -31,14 +32,14 @@ class ObjectPool {
 
     [[nodiscard]] Lease borrow() {
         const std::lock_guard lock(mutex_);
-        idle_.reserve(kMaxIdle);  // so that nothing can fail when it comes back
+        idle_.reserve(kMaxIdle);  // Returning an object must not allocate.
         if (idle_.empty()) return {*this, std::make_unique<T>()};
-        auto lent = std::move(idle_.back());
+        auto object = std::move(idle_.back());
         idle_.pop_back();
-        return {*this, std::move(lent)};
+        return {*this, std::move(object)};
     }
 
-    /// Gives back the memory of all that is not lent.
+    /// Frees all idle objects.
     void clear() {
         const std::lock_guard lock(mutex_);
         idle_.clear();
@@ -47,9 +48,9 @@ class ObjectPool {
   private:
     static constexpr std::size_t kMaxIdle = 16;
 
-    void give_back(std::unique_ptr<T> lent) {
+    void release(std::unique_ptr<T> object) {
         const std::lock_guard lock(mutex_);
-        if (idle_.size() < kMaxIdle) idle_.push_back(std::move(lent));
+        if (idle_.size() < kMaxIdle) idle_.push_back(std::move(object));
     }
 
     std::mutex mutex_;

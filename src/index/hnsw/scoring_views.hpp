@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Two ways to score rows against one vector: by the rows themselves, or by their codes. The
-// walks are templates over a view, so nothing is decided inside them. How to use: bind a query or a
-// row, then score batches of slots; or prefetch_data() slots, do something else, and score_prefetched().
-// Thread safety: none; the graph, codes and rows are shared, a view is not. Ownership: borrows
-// everything.
+// Views that score slots against one vector, using either the original or the quantized vectors.
+// The search algorithms are templates over a view, so their inner loops need no dispatch.
+// How to use: bind a query or a stored vector, then score() batches of slots. To hide memory
+// latency, call prefetch_data(), do other work, and then call score_prefetched().
+// Thread safety: none; each thread has its own view. Ownership: a view borrows everything.
 #pragma once
 
 #include <algorithm>
@@ -14,9 +14,9 @@
 #include <span>
 
 #include <qdrantd/base/prefetch.hpp>
+#include <qdrantd/vector/disk_prefetcher.hpp>
 #include <qdrantd/vector/kernel_table.hpp>
 #include <qdrantd/vector/vector_codec.hpp>
-#include <qdrantd/vector/disk_prefetcher.hpp>
 #include <qdrantd/vector/vector_storage.hpp>
 
 #include "index/quantization/quantized_vectors.hpp"
@@ -25,16 +25,17 @@ namespace qdrantd::index::hnsw {
 
 inline constexpr std::size_t kScoreBatch = 32;
 
-/// Fetches the start of a row or code that is read soon. A batch of them fills half of a
-/// first-level cache; what lies behind the start the processor fetches by itself.
+/// Prefetches the start of a vector or code. A batch of these prefixes fills half of the L1 cache,
+/// and the hardware prefetcher fetches the rest.
 inline void prefetch_prefix(const void* memory, std::size_t bytes) {
-    constexpr std::size_t kMost = 512;
-    prefetch(memory, std::min(bytes, kMost));
+    constexpr std::size_t kPrefixBytes = 512;
+    prefetch(memory, std::min(bytes, kPrefixBytes));
 }
 
 class ExactView {
   public:
-    ExactView(const vec::VectorStorage& rows, vec::VectorScorer& query) : rows_(rows), query_(query) {}
+    ExactView(const vec::VectorStorage& rows, vec::VectorScorer& query)
+        : rows_(rows), query_(query) {}
 
     void bind_query(const float* query) { query_.set_vector(query); }
     void bind_stored(Slot slot) { query_.set_stored_for_indexing(rows_.encoded(slot)); }
@@ -68,10 +69,13 @@ class ExactView {
 class QuantizedView {
   public:
     QuantizedView(const QuantizedVectors& codes, QuantizedQuery& scratch)
-        : codes_(codes), quantizer_(codes.quantizer()), kernel_(quantizer_.kernel()), query_(scratch) {}
+        : codes_(codes),
+          quantizer_(codes.quantizer()),
+          kernel_(quantizer_.kernel()),
+          query_(scratch) {}
 
     void bind_query(const float* query) { quantizer_.quantize_query(query, query_); }
-    /// REQUIRES: codes of 8 bits.
+    /// REQUIRES: the codes have 8 bits.
     void bind_stored(Slot slot) {
         quantizer_.query_from_code(codes_.code(slot), codes_.scale(slot), query_);
     }
@@ -96,13 +100,15 @@ class QuantizedView {
     QuantizedQuery& query_;
 };
 
-/// Scores rows by any function of their slots, for rankings that are not a distance to one vector.
+/// Scores slots with an arbitrary function, for rankings that are not a distance to one vector.
 class FunctionView {
   public:
     FunctionView(const vec::VectorStorage& rows, const std::function<float(Slot)>& function)
         : rows_(rows), function_(function) {}
 
-    void prefetch_data(Slot slot) const { prefetch_prefix(rows_.encoded(slot), rows_.codec().encoded_bytes()); }
+    void prefetch_data(Slot slot) const {
+        prefetch_prefix(rows_.encoded(slot), rows_.codec().encoded_bytes());
+    }
     void score(const Slot* slots, std::size_t count, float* out) const {
         score_prefetched(slots, count, out);
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The scratch memory of one search or insert: visited marks, candidate containers, encoded queries.
-// Lent by a pool, so that a running system allocates nothing per query. Thread safety: the pool's
-// methods; a context belongs to its borrower.
+// The scratch memory of one search or insert: the visited set, candidate containers and encoded
+// queries. Contexts are pooled, so that a query allocates nothing in the steady state.
+// Thread safety: the pool is thread-safe. A context belongs to its borrower.
 #pragma once
 
 #include <algorithm>
@@ -18,10 +18,11 @@
 
 namespace qdrantd::index::hnsw {
 
-/// One byte per slot holds the number of the walk that saw it last; wiped every 255 walks.
+/// Stores, in one byte per slot, the epoch of the last search that visited it. The bytes are
+/// cleared every 255 searches.
 class VisitedSet {
   public:
-    /// Starts a walk over slots below `bound`; others count as visited.
+    /// Starts a search over the slots below `bound`. All other slots count as visited.
     void start(Slot bound) {
         if (marks_.size() <= bound) marks_.resize(std::size_t{bound} + bound / 4 + 1, 0);
         bound_ = bound;
@@ -32,13 +33,15 @@ class VisitedSet {
         marks_[bound] = epoch_;
     }
     [[nodiscard]] Slot bound() const { return bound_; }
-    /// For loops: a compiler takes each mark for a change of all that it does not hold itself.
+    /// A local copy of the state for use in loops. Byte stores may alias anything, so the compiler
+    /// would otherwise reload the members after each mark.
     struct Marker {
         std::uint8_t* marks;
         Slot bound;
         std::uint8_t epoch;
 
-        /// Marks `slot`; true when it was not marked. Without branches: nobody can foretell them.
+        /// Marks `slot` and returns true if it was unmarked. Branchless, as the result is
+        /// unpredictable.
         [[nodiscard]] bool visit(Slot slot) const {
             std::uint8_t& mark = marks[std::min(slot, bound)];
             const bool is_new = mark != epoch;
@@ -62,14 +65,14 @@ struct SearchContext {
     BoundedHeap results;
     std::vector<Candidate> queue;
     std::vector<Candidate> chosen;
-    std::vector<Slot> seeds;  // further nodes that walks of level 0 start from
+    std::vector<Slot> seeds;  // Additional start nodes on level 0.
     std::vector<float> seed_scores;
-    std::vector<Slot> fresh;     // neighbours collected before scoring
-    std::vector<Slot> upcoming;    // those of the next node, being fetched
-    std::vector<Slot> rejected;  // neighbours to look past
+    std::vector<Slot> pending;   // Neighbours that are waiting to be scored.
+    std::vector<Slot> upcoming;  // The next node's neighbours, being prefetched.
+    std::vector<Slot> rejected;  // Rejected neighbours, whose own neighbours ACORN checks.
     std::vector<float> scores;
-    std::size_t scored = 0;  // neighbours, since it was set to 0
-    std::size_t passed = 0;  // rejected nodes whose links were read, likewise
+    std::size_t scored = 0;  // Nodes scored since the last reset.
+    std::size_t passed = 0;  // Rejected nodes expanded since the last reset.
     QuantizedQuery quantized_query;
     QuantizedQuery quantized_stored;
     std::optional<vec::VectorScorer> query_scorer;

@@ -15,7 +15,7 @@ namespace {
 // Unit vectors that were rounded to bytes stay within this ratio of squared lengths.
 constexpr double kEqualLengthsRatio = 1.1 * 1.1;
 constexpr double kWideLengthsRatio = 4 * 4;
-constexpr std::size_t kLongestRows = 64;
+constexpr std::size_t kLongestVectors = 64;
 // Sums of inverse squares within these bounds stay finite and normal floats.
 constexpr double kSquaredLengthMin = 1e-36;
 constexpr double kSquaredLengthMax = 1e36;
@@ -44,7 +44,7 @@ void VectorNorms::observe(Slot slot) {
     squared_norm_min_ = std::min(squared_norm_min_, squared);
     squared_norm_max_ = std::max(squared_norm_max_, squared);
     if (squared_norm_max_ > kEqualLengthsRatio * squared_norm_min_) start_varying();
-    if (longest_.size() == kLongestRows) {
+    if (longest_.size() == kLongestVectors) {
         if (squared <= longest_.front().first) return;
         std::pop_heap(longest_.begin(), longest_.end(), std::greater<>{});
         longest_.pop_back();
@@ -71,8 +71,8 @@ void VectorNorms::start_varying() {
 
 void VectorNorms::append_longest(std::vector<Slot>& out) const {
     const std::lock_guard lock(mutex_);
-    for (const auto& row : longest_)
-        out.push_back(row.second);
+    for (const auto& entry : longest_)
+        out.push_back(entry.second);
 }
 
 float VectorNorms::compute(Slot slot) const {

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lengths of the rows of an inner-product (Dot) graph. If they differ, edges cannot be selected
-// by inner product, because a few long rows would prune all others. They are selected by Euclidean
-// distance after the inversion x -> x / |x|^2 instead (Zhou and others, "Möbius transformation for
-// fast inner product search on graph", 2019). For equal lengths both give the same graph.
-// How to use: observe() each row before it is linked; once norms_vary() holds, link through InvertedView.
-// Thread safety: all methods. Ownership: borrows the rows. Errors: std::bad_alloc.
+// The vector norms of an inner-product (Dot) graph. If the norms differ, edges cannot be selected
+// by inner product, because a few long vectors would prune all others. They are selected by
+// Euclidean distance after the inversion x -> x / |x|^2 instead (Zhou et al., "Möbius
+// transformation for fast inner product search on graph", 2019). For equal norms both give the same
+// graph.
+// How to use: observe() each vector before inserting it. Once norms_vary(), insert through an
+// InvertedView.
+// Thread safety: all methods are thread-safe. Ownership: borrows the vector storage.
+// Errors: throws std::bad_alloc.
 #pragma once
 
 #include <atomic>
@@ -27,19 +30,19 @@ class VectorNorms {
     explicit VectorNorms(const vec::VectorStorage& rows) : rows_(rows) {}
 
     void observe(Slot slot);
-    /// Whether the observed lengths, apart from zero, differ by more than a tenth. Stays true.
+    /// Whether the observed non-zero norms differ by more than a tenth. Once true, it stays true.
     [[nodiscard]] bool norms_vary() const { return norms_vary_.load(std::memory_order_acquire); }
     void assume_varying();
-    /// Whether some observed row is more than four times as long as another.
+    /// Whether some observed vector is more than four times as long as another.
     [[nodiscard]] bool norms_vary_widely() const;
-    /// Appends the slots of the longest observed rows.
+    /// Appends the slots of the longest observed vectors.
     void append_longest(std::vector<Slot>& out) const;
 
-    /// 1 / |x|^2, positive and finite; computed on first use. REQUIRES: norms_vary().
+    /// Returns 1 / |x|^2, positive and finite, computing it on first use. REQUIRES: norms_vary().
     [[nodiscard]] float inverse_square(Slot slot) const {
         const Cell* cell = cell_of(slot);
-        const float known = cell == nullptr ? 0.0F : cell->load(std::memory_order_relaxed);
-        return known > 0 ? known : compute(slot);
+        const float cached = cell == nullptr ? 0.0F : cell->load(std::memory_order_relaxed);
+        return cached > 0 ? cached : compute(slot);
     }
     /// REQUIRES: norms_vary().
     void prefetch_data(Slot slot) const {
@@ -63,30 +66,30 @@ class VectorNorms {
 
     const vec::VectorStorage& rows_;
     std::atomic<bool> norms_vary_{false};
-    // The table exists only once lengths vary, so that graphs of unit vectors pay nothing.
+    // The table exists only once norms vary, so that graphs of unit vectors pay nothing.
     std::atomic<Cell*>* blocks_ = nullptr;
     vec::PageArena table_;
     mutable vec::PageArena cells_;
-    mutable std::mutex mutex_;  // guards the growth of blocks_, and the members below
-    double squared_norm_min_ = std::numeric_limits<double>::infinity();  // squared lengths
+    mutable std::mutex mutex_;  // Guards the growth of blocks_ and the members below.
+    double squared_norm_min_ = std::numeric_limits<double>::infinity();
     double squared_norm_max_ = 0;
-    std::vector<std::pair<double, Slot>> longest_;  // a heap with the shortest in front
+    std::vector<std::pair<double, Slot>> longest_;  // A min-heap by squared norm.
 };
 
-/// Turns the inner products of a view into negative squared distances between the inverted rows.
-/// REQUIRES: lengths.norms_vary().
+/// Turns the inner products of a view into negative squared distances between the inverted vectors.
+/// REQUIRES: norms.norms_vary().
 template <typename View>
 class InvertedView {
   public:
-    InvertedView(View& view, const VectorNorms& lengths) : view_(view), lengths_(lengths) {}
+    InvertedView(View& view, const VectorNorms& norms) : view_(view), norms_(norms) {}
 
     void bind_stored(Slot slot) {
         view_.bind_stored(slot);
-        bound_inverse_square_ = lengths_.inverse_square(slot);
+        bound_inverse_square_ = norms_.inverse_square(slot);
     }
     void prefetch_data(Slot slot) const {
         view_.prefetch_data(slot);
-        lengths_.prefetch_data(slot);
+        norms_.prefetch_data(slot);
     }
     void score(const Slot* slots, std::size_t count, float* out) const {
         for (std::size_t i = 0; i < count; ++i)
@@ -96,14 +99,15 @@ class InvertedView {
     void score_prefetched(const Slot* slots, std::size_t count, float* out) const {
         view_.score_prefetched(slots, count, out);
         for (std::size_t i = 0; i < count; ++i) {
-            const float other = lengths_.inverse_square(slots[i]);
-            out[i] = vec::clamp_similarity(out[i] * bound_inverse_square_ * other * 2 - bound_inverse_square_ - other);
+            const float other = norms_.inverse_square(slots[i]);
+            out[i] = vec::clamp_similarity(out[i] * bound_inverse_square_ * other * 2 -
+                                           bound_inverse_square_ - other);
         }
     }
 
   private:
     View& view_;
-    const VectorNorms& lengths_;
+    const VectorNorms& norms_;
     float bound_inverse_square_ = 0;
 };
 

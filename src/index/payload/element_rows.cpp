@@ -15,31 +15,31 @@ ElementRows::Range ElementRows::place(Slot slot, std::uint32_t count) {
             all_.remove(before.first + i);
         free_[before.count].push_back(before.first);
     }
-    Range now{0, count};
+    Range range{0, count};
     if (count > 0) {
-        auto& left = free_[count];
-        if (left.empty() && slots_.size() + count >= kNoSlot) {
+        auto& reusable = free_[count];
+        if (reusable.empty() && slots_.size() + count >= kNoSlot) {
             complete_ = false;
-            now = {};
-        } else if (left.empty()) {
-            now.first = static_cast<Row>(slots_.size());
+            range = {};
+        } else if (reusable.empty()) {
+            range.first = static_cast<Row>(slots_.size());
             slots_.resize(slots_.size() + count);
         } else {
-            now.first = left.back();
-            left.pop_back();
+            range.first = reusable.back();
+            reusable.pop_back();
         }
-        if (left.empty()) free_.erase(count);
-        std::fill_n(slots_.begin() + now.first, now.count, slot);
-        all_.addRange(now.first, std::uint64_t{now.first} + now.count);
+        if (reusable.empty()) free_.erase(count);
+        std::fill_n(slots_.begin() + range.first, range.count, slot);
+        all_.addRange(range.first, std::uint64_t{range.first} + range.count);
     }
-    ranges_[slot] = now;
-    return now;
+    ranges_[slot] = range;
+    return range;
 }
 
 Roaring ElementRows::slots_of(const Roaring& rows) const {
     std::vector<Slot> slots;
     for (const auto row : rows) {
-        // Rows of one slot follow each other.
+        // The rows of one slot are consecutive.
         if (slots.empty() || slots.back() != slots_[row]) slots.push_back(slots_[row]);
     }
     return {slots.size(), slots.data()};

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers the objects of one array in all payloads, so that indexes of single elements can be asked
-// and joined as those of points are. The rows of a slot follow each other and stay the same as long
-// as it has as many objects. How to use: place() before the elements of a slot are indexed,
-// release() after they were removed. Thread safety: none; concurrent const calls are fine.
+// Assigns a row number to each object of one array in all payloads, so that indexes of array
+// elements can be queried and combined like indexes of points. The rows of a slot are consecutive,
+// and stay the same as long as its number of objects does.
+// How to use: call place() before indexing the elements of a slot, and release() after removing
+// them. Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,7 @@ namespace qdrantd::index {
 
 class ElementRows {
   public:
-    /// Numbers of elements, used where others have slots.
+    /// Element indexes store rows where other indexes store slots.
     using Row = Slot;
     struct Range {
         Row first = 0;
@@ -31,27 +32,27 @@ class ElementRows {
     [[nodiscard]] Range of(Slot slot) const {
         return slot < ranges_.size() ? ranges_[slot] : Range();
     }
-    /// The rows of `count` objects; other ones than before where their number differs.
+    /// Assigns rows to `count` objects. The slot gets new rows if its count has changed.
     Range place(Slot slot, std::uint32_t count);
     void release(Slot slot) { place(slot, 0); }
-    /// False once numbers ran out: elements are missing from then on.
+    /// False once the row numbers are exhausted, after which some elements are not indexed.
     [[nodiscard]] bool complete() const { return complete_; }
     [[nodiscard]] Slot slot_of(Row row) const { return slots_[row]; }
     /// All rows in use.
     [[nodiscard]] const Roaring& all() const { return all_; }
 
-    /// Slots with at least one of the rows.
+    /// Returns the slots that own at least one of the rows.
     [[nodiscard]] Roaring slots_of(const Roaring& rows) const;
-    /// Slots where one element satisfies what `rows` do.
+    /// Converts bounds on matching elements into bounds on the slots with a matching element.
     [[nodiscard]] MatchBounds slots_of(const MatchBounds& rows) const;
     [[nodiscard]] Roaring rows_of(const Roaring& slots) const;
     [[nodiscard]] std::size_t bytes() const;
 
   private:
-    std::vector<Range> ranges_;  // by slot
-    std::vector<Slot> slots_;    // by row; kNoSlot where it is free
+    std::vector<Range> ranges_;  // Indexed by slot.
+    std::vector<Slot> slots_;    // Indexed by row; kNoSlot for a free row.
     Roaring all_;
-    std::map<std::uint32_t, std::vector<Row>> free_;  // first rows, by their number
+    std::map<std::uint32_t, std::vector<Row>> free_;  // The first rows of free ranges, by length.
     bool complete_ = true;
 };
 

@@ -6,7 +6,7 @@
 namespace qdrantd::index {
 namespace {
 
-TEST(ElementRows, KeepsRowsWhileTheirNumberStaysTheSame) {
+TEST(ElementRows, KeepsRowsWhileTheCountIsUnchanged) {
     ElementRows rows;
     const auto first = rows.place(7, 3);
     EXPECT_EQ(first.count, 3U);
@@ -19,7 +19,7 @@ TEST(ElementRows, KeepsRowsWhileTheirNumberStaysTheSame) {
     EXPECT_EQ(rows.rows_of(Roaring::bitmapOf(2, 7, 9)).cardinality(), 3U);
 }
 
-TEST(ElementRows, UsesRowsAgainThatWereGivenBack) {
+TEST(ElementRows, ReusesReleasedRows) {
     ElementRows rows;
     const auto first = rows.place(1, 2);
     rows.place(1, 5);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Estimates of how many points match (spec search.md §7.2). Parts are taken as independent; bounds
-// are those that hold however they depend on each other.
+// Cardinality estimation for filters. The expected value assumes that conditions are independent,
+// whereas the minimum and maximum hold under any correlation.
 #include <algorithm>
 #include <cmath>
 
@@ -15,7 +15,7 @@ namespace {
 using model::Condition;
 using model::Filter;
 
-/// Ids hash evenly.
+/// Returns the fraction of the hash space that the ranges cover. Ids hash uniformly.
 double share_of(const std::vector<std::uint64_t>& bounds) {
     constexpr double kAll = 18446744073709551616.0;  // 2^64
     double sum = 0;
@@ -26,8 +26,9 @@ double share_of(const std::vector<std::uint64_t>& bounds) {
     return sum / kAll;
 }
 
-/// Does the index go over all its values to tell how many satisfy the clause?
-bool compares_all(const PathIndex& index, const decltype(model::FieldCondition::clause)& clause) {
+/// Whether the index must scan all of its values to estimate the clause.
+bool scans_all_values(const PathIndex& index,
+                      const decltype(model::FieldCondition::clause)& clause) {
     if (index.schema.type != model::FieldType::kKeyword) return false;
     const auto* match = std::get_if<model::Match>(&clause);
     return match != nullptr ? std::holds_alternative<model::MatchText>(*match)
@@ -36,10 +37,13 @@ bool compares_all(const PathIndex& index, const decltype(model::FieldCondition::
 
 class Estimator {
   public:
-    /// `is_long`: set in place of comparing all values of an index; null: that does not matter.
+    /// If `needs_scan` is not null, it is set to true instead of scanning all values of an index.
     Estimator(const PathIndexes& indexes, std::uint64_t total, Deadline deadline,
-              bool* is_long = nullptr)
-        : indexes_(indexes), total_(total), deadline_(std::move(deadline)), is_long_(is_long) {}
+              bool* needs_scan = nullptr)
+        : indexes_(indexes),
+          total_(total),
+          deadline_(std::move(deadline)),
+          needs_scan_(needs_scan) {}
 
     CardinalityEstimate of(const Filter& filter, const model::JsonPath* outer) const {
         std::vector<CardinalityEstimate> parts;
@@ -52,7 +56,7 @@ class Estimator {
             parts.push_back(at_least(all_of(filter.min_should->conditions, outer),
                                      filter.min_should->min_count));
         }
-        return both(parts);
+        return conjunction_of(parts);
     }
 
   private:
@@ -67,7 +71,7 @@ class Estimator {
         return all;
     }
 
-    /// `outer`: the array whose elements are asked, inside nested; else null.
+    /// `outer` is the array of the enclosing nested condition, or null.
     CardinalityEstimate of(const Condition& condition, const model::JsonPath* outer) const {
         if (deadline_.passed()) return unknown();
         const auto at = [&](const model::JsonPath& key) { return outer ? outer->join(key) : key; };
@@ -84,7 +88,7 @@ class Estimator {
         if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
             const auto path = at(in->key);
             auto inside = of(*in->filter, &path);
-            inside.min = 0;  // different elements may meet the parts
+            inside.min = 0;  // Different elements may satisfy the individual conditions.
             return inside;
         }
         if (const auto* sub = std::get_if<model::SubFilter>(&condition)) {
@@ -93,18 +97,18 @@ class Estimator {
         return of_point(condition, outer != nullptr);
     }
 
-    /// Conditions on the point itself; inside nested they never hold.
+    /// Estimates a condition on the point itself, which never holds inside a nested condition.
     [[nodiscard]] CardinalityEstimate of_point(const Condition& condition, bool nested) const {
         if (nested) return {};
         if (const auto* ids = std::get_if<model::HasIdCondition>(&condition)) {
-            const auto most = std::min<std::uint64_t>(ids->ids.size(), total_);
-            return {0, most, most};
+            const auto count = std::min<std::uint64_t>(ids->ids.size(), total_);
+            return {0, count, count};
         }
         if (const auto* slice = std::get_if<model::SliceCondition>(&condition)) {
             return {0, total_ / std::max<std::uint64_t>(slice->total, 1), total_};
         }
-        if (const auto* arcs = std::get_if<model::HashRangesCondition>(&condition)) {
-            return bounded(0, share_of(arcs->bounds), total_);
+        if (const auto* ranges = std::get_if<model::HashRangesCondition>(&condition)) {
+            return bounded(0, share_of(ranges->bounds), total_);
         }
         return unknown();
     }
@@ -113,30 +117,30 @@ class Estimator {
                                  bool nested) const {
         const auto* index = ready(key);
         if (!index || (nested && !needs_value(field))) return unknown();
-        if (is_long_ != nullptr && compares_all(*index, field.clause)) {
-            *is_long_ = true;
+        if (needs_scan_ != nullptr && scans_all_values(*index, field.clause)) {
+            *needs_scan_ = true;
             return unknown();
         }
-        if (!index->rows) return clamped(std::visit(OfClause{*index, total_}, field.clause));
+        if (!index->rows) return clamped(std::visit(ClauseEstimator{*index, total_}, field.clause));
         if (std::holds_alternative<model::ValuesCount>(field.clause)) return unknown();
-        // So many elements; a point may have several of them.
-        const OfClause of_rows{*index, index->rows->all().cardinality()};
-        const auto rows = std::visit(of_rows, field.clause);
+        // This estimate counts elements, of which a point may have several.
+        const ClauseEstimator row_estimator{*index, index->rows->all().cardinality()};
+        const auto rows = std::visit(row_estimator, field.clause);
         return clamped({std::min<std::uint64_t>(rows.min, 1), rows.expected, rows.max});
     }
 
-    /// A clause among `total` slots, or rows.
-    struct OfClause {
+    /// Estimates one clause among `total` slots or rows.
+    struct ClauseEstimator {
         const PathIndex& index;
         std::uint64_t total;
 
         CardinalityEstimate operator()(const model::FieldIsEmpty& empty) const {
-            const auto some = index.presence.not_empty().cardinality();
-            return exactly(empty.wanted ? total - std::min(some, total) : some);
+            const auto count = index.presence.not_empty().cardinality();
+            return exactly(empty.wanted ? total - std::min(count, total) : count);
         }
         CardinalityEstimate operator()(const model::FieldIsNull& null) const {
-            const auto some = index.presence.null_elements().cardinality();
-            return exactly(null.wanted ? some : total - std::min(some, total));
+            const auto count = index.presence.null_elements().cardinality();
+            return exactly(null.wanted ? count : total - std::min(count, total));
         }
         CardinalityEstimate operator()(const model::ValuesCount& bounds) const {
             const auto with_count = index.presence.with_count(bounds).cardinality();
@@ -179,46 +183,47 @@ class Estimator {
     [[nodiscard]] double share(std::uint64_t n) const {
         return total_ == 0 ? 0 : static_cast<double>(n) / static_cast<double>(total_);
     }
-    [[nodiscard]] std::uint64_t part(double of_all) const {
+    [[nodiscard]] std::uint64_t part(double fraction) const {
         return static_cast<std::uint64_t>(
-            std::llround(std::clamp(of_all, 0.0, 1.0) * static_cast<double>(total_)));
+            std::llround(std::clamp(fraction, 0.0, 1.0) * static_cast<double>(total_)));
     }
 
-    [[nodiscard]] CardinalityEstimate bounded(std::uint64_t min, double of_all,
+    [[nodiscard]] CardinalityEstimate bounded(std::uint64_t min, double fraction,
                                               std::uint64_t max) const {
-        return {min, std::clamp(part(of_all), min, std::max(min, max)), max};
+        return {min, std::clamp(part(fraction), min, std::max(min, max)), max};
     }
 
-    [[nodiscard]] CardinalityEstimate both(const Estimates& parts) const {
-        double of_all = 1;
-        std::uint64_t missing = 0;  // at most so many fail one part or another
+    [[nodiscard]] CardinalityEstimate conjunction_of(const Estimates& parts) const {
+        double fraction = 1;
+        std::uint64_t missing = 0;  // An upper bound on the slots that fail some part.
         std::uint64_t max = total_;
         for (const auto& e : parts) {
-            of_all *= share(e.expected);
+            fraction *= share(e.expected);
             missing += total_ - e.min;
             max = std::min(max, e.max);
         }
-        return bounded(total_ > missing ? total_ - missing : 0, of_all, max);
+        return bounded(total_ > missing ? total_ - missing : 0, fraction, max);
     }
 
     [[nodiscard]] CardinalityEstimate any_of(const Estimates& parts) const {
-        double of_none = 1;
+        double none_fraction = 1;
         std::uint64_t min = 0;
         std::uint64_t max = 0;
         for (const auto& e : parts) {
-            of_none *= 1 - share(e.expected);
+            none_fraction *= 1 - share(e.expected);
             min = std::max(min, e.min);
             max = std::min(total_, max + e.max);
         }
-        return bounded(min, 1 - of_none, max);
+        return bounded(min, 1 - none_fraction, max);
     }
 
-    /// The probability that at least `count` of independent parts hold, by the sums of each number
-    /// of parts instead of all subsets.
+    /// Computes the probability that at least `count` independent parts hold, by dynamic
+    /// programming over the number of parts that hold rather than by enumerating subsets.
     [[nodiscard]] CardinalityEstimate at_least(const Estimates& parts, std::uint64_t count) const {
         if (count == 0) return exact(total_);
         if (count > parts.size()) return {};
-        std::vector<double> exactly(parts.size() + 1, 0.0);  // [k]: k of the parts so far hold
+        // exactly[k] is the probability that k of the parts so far hold.
+        std::vector<double> exactly(parts.size() + 1, 0.0);
         exactly[0] = 1;
         std::uint64_t sum = 0;
         for (const auto& e : parts) {
@@ -229,19 +234,19 @@ class Estimator {
             exactly[0] *= 1 - holds;
             sum += e.max;
         }
-        double of_all = 0;
+        double fraction = 0;
         for (auto k = static_cast<std::size_t>(count); k <= parts.size(); ++k)
-            of_all += exactly[k];
-        // Each match takes `count` of the places that the parts have together.
+            fraction += exactly[k];
+        // Each matching slot uses up `count` of the matches that all parts have in total.
         const auto max = std::min(total_, sum / count);
-        const auto min = count == parts.size() ? both(parts).min : 0;
-        return bounded(std::min(min, max), of_all, max);
+        const auto min = count == parts.size() ? conjunction_of(parts).min : 0;
+        return bounded(std::min(min, max), fraction, max);
     }
 
     const PathIndexes& indexes_;
     std::uint64_t total_;
     const Deadline deadline_;
-    bool* const is_long_;
+    bool* const needs_scan_;
 };
 
 }  // namespace
@@ -252,11 +257,11 @@ CardinalityEstimate estimate_filter(const PathIndexes& indexes, const Filter& fi
 }
 
 std::optional<CardinalityEstimate> try_estimate_filter(const PathIndexes& indexes,
-                                                    const Filter& filter, std::uint64_t total) {
-    bool is_long = false;
+                                                       const Filter& filter, std::uint64_t total) {
+    bool needs_scan = false;
     const auto estimate =
-        Estimator(indexes, total, Deadline::never(), &is_long).of(filter, nullptr);
-    return is_long ? std::nullopt : std::optional(estimate);
+        Estimator(indexes, total, Deadline::never(), &needs_scan).of(filter, nullptr);
+    return needs_scan ? std::nullopt : std::optional(estimate);
 }
 
 }  // namespace qdrantd::index

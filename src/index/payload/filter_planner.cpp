@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Why nested conditions can be answered at all. An index with `nested` has its entries by element:
-// the whole inner filter is answered for elements, as others are for points, and then it is asked
-// which points have one. With others: `nested a { b = 1 }` says that one element of `a` has a `b`
-// of 1, and the index of `a[].b` says in which slots some element has. For one condition both are
-// the same; so they are for a disjunction. For a conjunction the index only bounds the answer from
-// above, since each part may be met by another element. A negation, and conditions that hold for
-// missing values, are not "some value is such" at all; the index says nothing about them.
+// Nested conditions are evaluated in one of two ways. An index with the `nested` option has one
+// entry per element, so the whole inner filter is evaluated on elements and the result is mapped to
+// points.
+//
+// Other indexes know only points. `nested a { b = 1 }` requires one element of `a` with b = 1, and
+// the index on `a[].b` yields the slots where some element has it. The two are equivalent for a
+// single condition and for a disjunction. For a conjunction the index gives only an upper bound,
+// since different elements may satisfy the parts. It gives no information about a negation, or
+// about a condition that holds for missing values.
 #include "index/payload/filter_planner.hpp"
 
 #include <qdrantd/model/filter/match.hpp>
@@ -25,8 +27,8 @@ MatchBounds conjunction(const std::vector<MatchBounds>& parts) {
     return all;
 }
 
-/// The slots, or rows, out of `all` that satisfy a clause.
-struct OfClause {
+/// Finds the slots or rows in `all` that satisfy a clause.
+struct ClauseEvaluator {
     const PathIndex& index;
     const Roaring& all;
 
@@ -56,8 +58,8 @@ struct OfClause {
     }
 };
 
-/// Does the index take the strings of several elements for one text, which the condition asks of
-/// one?
+/// Whether the index treats the strings of several elements as one text, although the condition
+/// applies to a single element.
 bool joins_texts(const PathIndex& index, const model::FieldCondition& field) {
     const auto* match = std::get_if<model::Match>(&field.clause);
     const auto* text = match ? std::get_if<model::MatchText>(match) : nullptr;
@@ -78,35 +80,35 @@ bool needs_value(const model::FieldCondition& field) {
 const PathIndex* FilterPlanner::ready(const model::JsonPath& path) const {
     const auto found = indexes_.find(path);
     if (found == indexes_.end() || !found->second.is_queryable()) return nullptr;
-    // Elements are told apart only by an index of these elements.
+    // Only an index over the same rows can distinguish these elements.
     if (elements_ && found->second.rows.get() != elements_->rows) return nullptr;
     return &found->second;
 }
 
-MatchBounds FilterPlanner::span(const model::Filter& filter) const {
+MatchBounds FilterPlanner::evaluate(const model::Filter& filter) const {
     std::vector<MatchBounds> parts;
     for (const auto& condition : filter.must)
-        parts.push_back(span(condition));
+        parts.push_back(evaluate(condition));
     for (const auto& condition : filter.must_not)
-        parts.push_back(span(condition).negated(universe_));
+        parts.push_back(evaluate(condition).negated(universe_));
     if (!filter.should.empty()) parts.push_back(any_of(filter.should));
     if (filter.min_should) {
         std::vector<MatchBounds> options;
         for (const auto& condition : filter.min_should->conditions)
-            options.push_back(span(condition));
+            options.push_back(evaluate(condition));
         parts.push_back(MatchBounds::at_least(options, filter.min_should->min_count, universe_));
     }
     return parts.empty() ? MatchBounds::exactly(universe_) : conjunction(parts);
 }
 
 MatchBounds FilterPlanner::any_of(const std::vector<model::Condition>& conditions) const {
-    MatchBounds any = span(conditions.front());
+    MatchBounds any = evaluate(conditions.front());
     for (std::size_t i = 1; i < conditions.size(); ++i)
-        any = MatchBounds::unite(any, span(conditions[i]));
+        any = MatchBounds::unite(any, evaluate(conditions[i]));
     return any;
 }
 
-MatchBounds FilterPlanner::span(const model::Condition& condition) const {
+MatchBounds FilterPlanner::evaluate(const model::Condition& condition) const {
     if (deadline_.passed()) return MatchBounds::open();
     if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
         return field(full_path(on->key), *on);
@@ -124,30 +126,32 @@ MatchBounds FilterPlanner::span(const model::Condition& condition) const {
         const auto bounds = nested(array, *in->filter);
         return exact ? MatchBounds::tighten(*exact, bounds) : bounds;
     }
-    if (const auto* sub = std::get_if<model::SubFilter>(&condition)) return span(*sub->filter);
-    if (elements_) return MatchBounds::exactly({});  // conditions on the point never hold there
+    if (const auto* sub = std::get_if<model::SubFilter>(&condition)) return evaluate(*sub->filter);
+    // Conditions on the point never hold for an element.
+    if (elements_) return MatchBounds::exactly({});
     if (const auto* ids = std::get_if<model::HasIdCondition>(&condition)) {
         return MatchBounds::exactly(ids_.at(ids));
     }
-    return MatchBounds::open();  // has_vector and slice are not in the payload
+    return MatchBounds::open();  // has_vector and slice do not depend on the payload.
 }
 
 MatchBounds FilterPlanner::field(const model::JsonPath& path,
-                              const model::FieldCondition& field) const {
+                                 const model::FieldCondition& field) const {
     const auto* index = ready(path);
     if (!index || deadline_.passed()) return MatchBounds::open();
     if (const auto* bounds = std::get_if<model::ValuesCount>(&field.clause)) {
         return with_count(*index, *bounds);
     }
-    if (elements_ || !index->rows) return std::visit(OfClause{*index, universe_}, field.clause);
-    // Of a point one element has to satisfy it, also where that is to lack a value
-    // (new-in-1.20.md §4).
+    if (elements_ || !index->rows)
+        return std::visit(ClauseEvaluator{*index, universe_}, field.clause);
+    // A point matches if one element does, even if the condition is that a value is absent.
     const auto& rows = *index->rows;
-    return rows.slots_of(std::visit(OfClause{*index, rows.all()}, field.clause));
+    return rows.slots_of(std::visit(ClauseEvaluator{*index, rows.all()}, field.clause));
 }
 
-/// Missing values count as one of no length, but only where all are missing.
-MatchBounds FilterPlanner::with_count(const PathIndex& index, const model::ValuesCount& bounds) const {
+/// Missing values count as one value of length zero, but only if all values are missing.
+MatchBounds FilterPlanner::with_count(const PathIndex& index,
+                                      const model::ValuesCount& bounds) const {
     const bool by_row = index.rows && !elements_;
     const auto slots_of = [&](Roaring found) {
         return by_row ? index.rows->slots_of(found) : std::move(found);
@@ -158,11 +162,11 @@ MatchBounds FilterPlanner::with_count(const PathIndex& index, const model::Value
 }
 
 std::optional<MatchBounds> FilterPlanner::by_elements(const model::JsonPath& array,
-                                                   const model::Filter& filter) const {
+                                                      const model::Filter& filter) const {
     for (const auto& [path, index] : indexes_) {
         if (!index.is_queryable() || index.schema.nested != array) continue;
         const FilterPlanner elements(*this, {index.rows.get(), array});
-        return index.rows->slots_of(elements.span(filter));
+        return index.rows->slots_of(elements.evaluate(filter));
     }
     return std::nullopt;
 }
@@ -177,7 +181,7 @@ MatchBounds FilterPlanner::nested(const model::JsonPath& array, const model::Fil
         for (const auto& condition : filter.min_should->conditions)
             options.push_back(nested(array, condition));
         auto part = MatchBounds::at_least(options, filter.min_should->min_count, universe_);
-        // More than one option asks them of the same element, as a conjunction does.
+        // Several options must hold for the same element, as in a conjunction.
         if (filter.min_should->min_count > 1 && !part.is_open()) {
             part = MatchBounds::between({}, part.possible());
         }
@@ -190,7 +194,7 @@ MatchBounds FilterPlanner::nested(const model::JsonPath& array, const model::Fil
 }
 
 MatchBounds FilterPlanner::nested_any(const model::JsonPath& array,
-                                   const std::vector<model::Condition>& conditions) const {
+                                      const std::vector<model::Condition>& conditions) const {
     MatchBounds any = nested(array, conditions.front());
     for (std::size_t i = 1; i < conditions.size(); ++i)
         any = MatchBounds::unite(any, nested(array, conditions[i]));
@@ -198,13 +202,14 @@ MatchBounds FilterPlanner::nested_any(const model::JsonPath& array,
 }
 
 MatchBounds FilterPlanner::nested(const model::JsonPath& array,
-                               const model::Condition& condition) const {
+                                  const model::Condition& condition) const {
     if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
         if (!needs_value(*on)) return MatchBounds::open();
         const auto path = array.join(on->key);
         auto found = field(path, *on);
         const auto* index = ready(path);
-        return index && joins_texts(*index, *on) ? MatchBounds::between({}, found.possible()) : found;
+        return index && joins_texts(*index, *on) ? MatchBounds::between({}, found.possible())
+                                                 : found;
     }
     if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
         return field(array.join(null->key), {null->key, model::FieldIsNull{true}});
@@ -216,11 +221,11 @@ MatchBounds FilterPlanner::nested(const model::JsonPath& array,
         return nested(array, *sub->filter);
     }
     if (std::holds_alternative<model::IsEmptyCondition>(condition)) return MatchBounds::open();
-    return MatchBounds::exactly({});  // conditions on the point never hold inside nested
+    return MatchBounds::exactly({});  // Conditions on the point never hold for an element.
 }
 
 void FilterPlanner::collect_fields(const model::Filter& filter, const model::JsonPath* array,
-                                FilterFields& fields) const {
+                                   FilterFields& fields) const {
     for (const auto* conditions : {&filter.must, &filter.should, &filter.must_not}) {
         for (const auto& condition : *conditions)
             collect_field(condition, array, fields);
@@ -231,27 +236,28 @@ void FilterPlanner::collect_fields(const model::Filter& filter, const model::Jso
 }
 
 void FilterPlanner::collect_field(const model::Condition& condition, const model::JsonPath* array,
-                               FilterFields& fields) const {
-    const auto note = [&](const model::JsonPath& key) {
+                                  FilterFields& fields) const {
+    const auto add_field = [&](const model::JsonPath& key) {
         const auto path = array == nullptr ? key : array->join(key);
         const auto* index = ready(path);
         const bool is_queryable =
-            index != nullptr &&
-            (array == nullptr ? !span(condition).is_open() : !nested(*array, condition).is_open());
+            index != nullptr && (array == nullptr ? !evaluate(condition).is_open()
+                                                  : !nested(*array, condition).is_open());
         if (is_queryable) {
             fields.indexed.emplace_back(path, index->schema.type);
         } else {
             fields.unindexed.push_back(path);
         }
     };
-    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) return note(on->key);
+    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) return add_field(on->key);
     if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition))
-        return note(empty->key);
-    if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) return note(null->key);
+        return add_field(empty->key);
+    if (const auto* null = std::get_if<model::IsNullCondition>(&condition))
+        return add_field(null->key);
     if (const auto* sub = std::get_if<model::SubFilter>(&condition))
         return collect_fields(*sub->filter, array, fields);
     const auto* in = std::get_if<model::NestedCondition>(&condition);
-    if (in == nullptr) return;  // about the point, not its payload
+    if (in == nullptr) return;  // The condition is on the point, not on its payload.
     const auto path = array == nullptr ? in->key : array->join(in->key);
     collect_fields(*in->filter, &path, fields);
 }

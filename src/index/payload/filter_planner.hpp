@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Answers a filter from the field indexes of a segment: the slots that match, as a span, and about
-// how many. How to use: resolve ids and take the lock first, then one planner for each question.
-// Thread safety: none. Ownership: borrows everything it is given.
+// Evaluates a filter on the field indexes of a segment, giving bounds on the matching slots or an
+// estimate of their number.
+// How to use: resolve the ids, take the lock, and create one planner per query.
+// Thread safety: none. Ownership: borrows all constructor arguments.
 #pragma once
 
 #include <cstdint>
@@ -11,28 +12,28 @@
 
 #include <qdrantd/index/payload_index.hpp>
 
-#include "index/payload/path_index.hpp"
 #include "index/payload/match_bounds.hpp"
+#include "index/payload/path_index.hpp"
 
 namespace qdrantd::index {
 
-/// Slots of has_id conditions, resolved before the lock is taken.
+/// The slots of has_id conditions, resolved before the lock is taken.
 using ResolvedIds = std::unordered_map<const model::HasIdCondition*, Roaring>;
 
 class FilterPlanner {
   public:
-    /// Once `deadline` has passed, no further index is consulted and the spans are open.
+    /// Once `deadline` has passed, no further index is consulted and the bounds are open.
     FilterPlanner(const PathIndexes& indexes, const Roaring& universe, const ResolvedIds& ids,
                   const Deadline& deadline)
         : indexes_(indexes), universe_(universe), ids_(ids), deadline_(deadline) {}
 
-    [[nodiscard]] MatchBounds span(const model::Filter& filter) const;
-    /// Adds the fields that the filter asks about. `array`: whose elements are asked, or null.
+    [[nodiscard]] MatchBounds evaluate(const model::Filter& filter) const;
+    /// Adds the fields that the filter refers to. `array` is the enclosing nested array, or null.
     void collect_fields(const model::Filter& filter, const model::JsonPath* array,
-                     FilterFields& fields) const;
+                        FilterFields& fields) const;
 
   private:
-    /// What is asked in place of points: the objects of an array, by their rows.
+    /// Makes the planner select the objects of an array, by row, instead of points.
     struct Elements {
         const ElementRows* rows;
         model::JsonPath array;
@@ -45,28 +46,30 @@ class FilterPlanner {
           elements_(std::move(elements)) {}
 
     void collect_field(const model::Condition& condition, const model::JsonPath* array,
-                    FilterFields& fields) const;
-    [[nodiscard]] MatchBounds span(const model::Condition& condition) const;
+                       FilterFields& fields) const;
+    [[nodiscard]] MatchBounds evaluate(const model::Condition& condition) const;
     [[nodiscard]] MatchBounds any_of(const std::vector<model::Condition>& conditions) const;
-    /// `path` is whole, as in all that follow.
+    /// Here and below, `path` is the full path from the payload root.
     [[nodiscard]] MatchBounds field(const model::JsonPath& path,
-                                 const model::FieldCondition& field) const;
+                                    const model::FieldCondition& field) const;
     [[nodiscard]] MatchBounds with_count(const PathIndex& index,
-                                      const model::ValuesCount& bounds) const;
+                                         const model::ValuesCount& bounds) const;
     [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const;
     [[nodiscard]] model::JsonPath full_path(const model::JsonPath& key) const {
         return elements_ ? elements_->array.join(key) : key;
     }
 
-    /// Where one element of the array satisfies the filter, by indexes of the elements.
+    /// Finds the slots in which one array element satisfies the filter, using element indexes.
     [[nodiscard]] std::optional<MatchBounds> by_elements(const model::JsonPath& array,
-                                                      const model::Filter& filter) const;
-    /// The same by indexes that do not tell the elements apart: see filter_planner.cpp.
-    [[nodiscard]] MatchBounds nested(const model::JsonPath& array, const model::Filter& filter) const;
+                                                         const model::Filter& filter) const;
+    /// Like by_elements(), but uses indexes that do not distinguish elements (see
+    /// filter_planner.cpp).
     [[nodiscard]] MatchBounds nested(const model::JsonPath& array,
-                                  const model::Condition& condition) const;
+                                     const model::Filter& filter) const;
+    [[nodiscard]] MatchBounds nested(const model::JsonPath& array,
+                                     const model::Condition& condition) const;
     [[nodiscard]] MatchBounds nested_any(const model::JsonPath& array,
-                                      const std::vector<model::Condition>& conditions) const;
+                                         const std::vector<model::Condition>& conditions) const;
 
     const PathIndexes& indexes_;
     const Roaring& universe_;
@@ -75,16 +78,16 @@ class FilterPlanner {
     const std::optional<Elements> elements_;
 };
 
-/// Is the clause about a value that is there? Only then is "in some element" what an index of the
-/// elements tells.
+/// Whether the clause can only hold for a value that exists. Only then does an index over all
+/// elements show that some element satisfies it.
 bool needs_value(const model::FieldCondition& field);
 
-/// The estimate of spec search.md §7.2 over `total` slots.
+/// Estimates the number of matches among `total` slots.
 CardinalityEstimate estimate_filter(const PathIndexes& indexes, const model::Filter& filter,
                                     std::uint64_t total, const Deadline& deadline);
-/// The same; nothing where an index would have to compare all its values.
+/// Like estimate_filter(), but returns nullopt if an index would have to scan all of its values.
 std::optional<CardinalityEstimate> try_estimate_filter(const PathIndexes& indexes,
-                                                    const model::Filter& filter,
-                                                    std::uint64_t total);
+                                                       const model::Filter& filter,
+                                                       std::uint64_t total);
 
 }  // namespace qdrantd::index

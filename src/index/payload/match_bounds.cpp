@@ -8,12 +8,13 @@ namespace qdrantd::index {
 
 namespace {
 
-// The work of at_least() is the product of its list and its count; past this it says "any slot".
+// at_least() takes conditions * count steps. Above this limit it returns open bounds.
 constexpr std::size_t kMaxCountingSteps = 4096;
 
-/// Slots that are in at least `count` of the sets.
+/// Returns the slots that are in at least `count` of the sets.
 Roaring in_at_least(const std::vector<const Roaring*>& sets, std::size_t count) {
-    std::vector<Roaring> reached(count);  // [i]: slots in at least i + 1 sets so far
+    // reached[i] holds the slots in at least i + 1 sets so far.
+    std::vector<Roaring> reached(count);
     for (const auto* set : sets) {
         for (std::size_t i = count; i-- > 1;)
             reached[i] |= reached[i - 1] & *set;
@@ -25,27 +26,27 @@ Roaring in_at_least(const std::vector<const Roaring*>& sets, std::size_t count) 
 }  // namespace
 
 MatchBounds MatchBounds::exactly(Roaring slots) {
-    MatchBounds span;
-    span.certain_ = std::move(slots);
-    return span;
+    MatchBounds bounds;
+    bounds.certain_ = std::move(slots);
+    return bounds;
 }
 
 MatchBounds MatchBounds::between(Roaring certain, Roaring possible) {
-    MatchBounds span;
-    // sure is a part of maybe, so equal sizes mean equal sets.
+    MatchBounds bounds;
+    // `certain` is a subset of `possible`, so equal sizes mean equal sets.
     if (certain.cardinality() != possible.cardinality()) {
-        span.kind_ = Kind::kBetween;
-        span.possible_ = std::move(possible);
+        bounds.kind_ = Kind::kBetween;
+        bounds.possible_ = std::move(possible);
     }
-    span.certain_ = std::move(certain);
-    return span;
+    bounds.certain_ = std::move(certain);
+    return bounds;
 }
 
 MatchBounds MatchBounds::open(Roaring certain) {
-    MatchBounds span;
-    span.kind_ = Kind::kOpen;
-    span.certain_ = std::move(certain);
-    return span;
+    MatchBounds bounds;
+    bounds.kind_ = Kind::kOpen;
+    bounds.certain_ = std::move(certain);
+    return bounds;
 }
 
 MatchBounds MatchBounds::intersect(const MatchBounds& a, const MatchBounds& b) {
@@ -67,7 +68,8 @@ MatchBounds MatchBounds::tighten(const MatchBounds& a, const MatchBounds& b) {
     if (b.is_exact()) return b;
     auto certain = a.certain_ | b.certain_;
     if (a.is_open() && b.is_open()) return open(std::move(certain));
-    if (a.is_open() || b.is_open()) return between(std::move(certain), (a.is_open() ? b : a).possible_);
+    if (a.is_open() || b.is_open())
+        return between(std::move(certain), (a.is_open() ? b : a).possible_);
     return between(std::move(certain), a.possible_ & b.possible_);
 }
 
@@ -77,19 +79,19 @@ MatchBounds MatchBounds::negated(const Roaring& universe) const {
     return between(universe - possible_, universe - certain_);
 }
 
-MatchBounds MatchBounds::at_least(std::span<const MatchBounds> spans, std::size_t count,
-                            const Roaring& universe) {
+MatchBounds MatchBounds::at_least(std::span<const MatchBounds> conditions, std::size_t count,
+                                  const Roaring& universe) {
     if (count == 0) return exactly(universe);
-    if (count > spans.size()) return exactly({});
-    if (spans.size() * count > kMaxCountingSteps) return open();
+    if (count > conditions.size()) return exactly({});
+    if (conditions.size() * count > kMaxCountingSteps) return open();
     std::vector<const Roaring*> certain;
     std::vector<const Roaring*> possible;
-    for (const auto& span : spans) {
-        certain.push_back(&span.certain());
-        possible.push_back(span.is_open() ? &universe : &span.possible());
+    for (const auto& bounds : conditions) {
+        certain.push_back(&bounds.certain());
+        possible.push_back(bounds.is_open() ? &universe : &bounds.possible());
     }
-    const bool exact = std::all_of(spans.begin(), spans.end(),
-                                   [](const MatchBounds& span) { return span.is_exact(); });
+    const bool exact = std::all_of(conditions.begin(), conditions.end(),
+                                   [](const MatchBounds& bounds) { return bounds.is_exact(); });
     if (exact) return exactly(in_at_least(certain, count));
     return between(in_at_least(certain, count), in_at_least(possible, count));
 }

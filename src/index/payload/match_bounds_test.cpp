@@ -13,12 +13,12 @@ Roaring set(std::initializer_list<std::uint32_t> slots) {
     return bitmap;
 }
 
-TEST(MatchBounds, NegatesASupersetByWhatIsSure) {
+TEST(MatchBounds, NegationSwapsTheBounds) {
     const auto universe = set({1, 2, 3, 4});
-    const auto span = MatchBounds::between(set({1}), set({1, 2})).negated(universe);
-    EXPECT_FALSE(span.is_exact());
-    EXPECT_EQ(span.certain(), set({3, 4}));
-    EXPECT_EQ(span.possible(), set({2, 3, 4}));
+    const auto bounds = MatchBounds::between(set({1}), set({1, 2})).negated(universe);
+    EXPECT_FALSE(bounds.is_exact());
+    EXPECT_EQ(bounds.certain(), set({3, 4}));
+    EXPECT_EQ(bounds.possible(), set({2, 3, 4}));
     EXPECT_EQ(MatchBounds::exactly(set({1})).negated(universe).possible(), set({2, 3, 4}));
     EXPECT_TRUE(MatchBounds::open().negated(universe).is_open());
     EXPECT_EQ(MatchBounds::open(set({1})).negated(universe).possible(), set({2, 3, 4}));
@@ -28,10 +28,11 @@ TEST(MatchBounds, IsExactWhenItsBoundsMeet) {
     EXPECT_TRUE(MatchBounds::between(set({1, 2}), set({1, 2})).is_exact());
     EXPECT_TRUE(MatchBounds::intersect(MatchBounds::open(), MatchBounds::exactly({})).is_exact());
     EXPECT_TRUE(
-        MatchBounds::intersect(MatchBounds::between({}, set({1})), MatchBounds::exactly(set({2}))).is_exact());
+        MatchBounds::intersect(MatchBounds::between({}, set({1})), MatchBounds::exactly(set({2})))
+            .is_exact());
 }
 
-TEST(MatchBounds, CombinesAsConditionsDo) {
+TEST(MatchBounds, IntersectsAndUnites) {
     const auto a = MatchBounds::between(set({1}), set({1, 2}));
     const auto b = MatchBounds::exactly(set({1, 2, 3}));
     EXPECT_EQ(MatchBounds::intersect(a, b).certain(), set({1}));
@@ -43,14 +44,15 @@ TEST(MatchBounds, CombinesAsConditionsDo) {
     EXPECT_EQ(MatchBounds::unite(a, MatchBounds::open()).certain(), set({1}));
 }
 
-TEST(MatchBounds, CountsHowManyHold) {
+TEST(MatchBounds, EvaluatesAtLeast) {
     const auto universe = set({1, 2, 3, 4});
-    const MatchBounds spans[] = {MatchBounds::exactly(set({1, 2})), MatchBounds::exactly(set({2, 3})),
-                              MatchBounds::exactly(set({2, 4}))};
-    EXPECT_EQ(MatchBounds::at_least(spans, 1, universe).possible(), universe);
-    EXPECT_EQ(MatchBounds::at_least(spans, 2, universe).possible(), set({2}));
-    EXPECT_EQ(MatchBounds::at_least(spans, 3, universe).possible(), set({2}));
-    EXPECT_TRUE(MatchBounds::at_least(spans, 4, universe).possible().isEmpty());
+    const MatchBounds conditions[] = {MatchBounds::exactly(set({1, 2})),
+                                      MatchBounds::exactly(set({2, 3})),
+                                      MatchBounds::exactly(set({2, 4}))};
+    EXPECT_EQ(MatchBounds::at_least(conditions, 1, universe).possible(), universe);
+    EXPECT_EQ(MatchBounds::at_least(conditions, 2, universe).possible(), set({2}));
+    EXPECT_EQ(MatchBounds::at_least(conditions, 3, universe).possible(), set({2}));
+    EXPECT_TRUE(MatchBounds::at_least(conditions, 4, universe).possible().isEmpty());
     const MatchBounds loose[] = {MatchBounds::exactly(set({1})), MatchBounds::open()};
     EXPECT_EQ(MatchBounds::at_least(loose, 2, universe).possible(), set({1}));
     EXPECT_TRUE(MatchBounds::at_least(loose, 2, universe).certain().isEmpty());

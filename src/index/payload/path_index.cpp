@@ -9,8 +9,8 @@
 namespace qdrantd::index {
 
 const ExtractedField& ExtractedPath::at(std::size_t number) const {
-    static const ExtractedField kNothing;
-    return number < count ? all[number] : kNothing;
+    static const ExtractedField kEmpty;
+    return number < count ? all[number] : kEmpty;
 }
 
 void FieldExtractor::read(const model::PayloadReader& payload, ExtractedPath& out) const {
@@ -29,9 +29,9 @@ void FieldExtractor::read(const model::PayloadReader& payload, ExtractedPath& ou
         index->read(out.all[i]);
 }
 
-bool PathIndex::reassign_rows(Slot slot, const ExtractedPath& readings) const {
+bool PathIndex::reassign_rows(Slot slot, const ExtractedPath& extracted) const {
     if (!rows) return true;
-    const auto count = static_cast<std::uint32_t>(readings.count);
+    const auto count = static_cast<std::uint32_t>(extracted.count);
     if (rows->of(slot).count == 0) rows->place(slot, count);
     return rows->of(slot).count == count;
 }
@@ -42,21 +42,21 @@ bool PathIndex::in_files() const {
     return schema.on_disk.value_or(false);
 }
 
-void PathIndex::put(Slot slot, const ExtractedPath& readings) {
+void PathIndex::put(Slot slot, const ExtractedPath& extracted) {
     const FileBackedHeap::Scope scope(in_files());
     const auto range = rows ? rows->of(slot) : ElementRows::Range{slot, 1};
     for (std::uint32_t i = 0; i < range.count; ++i) {
-        values->put(range.first + i, readings.at(i));
-        presence.put(range.first + i, readings.at(i).values);
+        values->put(range.first + i, extracted.at(i));
+        presence.put(range.first + i, extracted.at(i).values);
     }
 }
 
-void PathIndex::remove(Slot slot, const ExtractedPath& readings) {
+void PathIndex::remove(Slot slot, const ExtractedPath& extracted) {
     const FileBackedHeap::Scope scope(in_files());
     const auto range = rows ? rows->of(slot) : ElementRows::Range{slot, 1};
     for (std::uint32_t i = 0; i < range.count; ++i) {
-        values->remove(range.first + i, readings.at(i));
-        presence.remove(range.first + i, readings.at(i).values);
+        values->remove(range.first + i, extracted.at(i));
+        presence.remove(range.first + i, extracted.at(i).values);
     }
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a segment has indexed of one path, and how payloads come in. How to use: read() a payload
-// before the lock is taken, then put() or remove() under it. Thread safety: none for a PathIndex;
-// FieldExtractors beside everything else. Invariants: where `rows` is, all indexes of the same array
-// share it, and `values` and `presence` have its rows in place of slots.
+// The index that a segment has on one payload path, and the extraction of its values.
+// How to use: read() a payload before taking the lock, then put() or remove() under the lock.
+// Thread safety: none for PathIndex. A FieldExtractor may run concurrently with anything.
+// Invariants: if `rows` is set, all indexes on the same array share it, and `values` and `presence`
+// store its rows instead of slots.
 #pragma once
 
 #include <cstddef>
@@ -13,24 +14,24 @@
 
 #include <qdrantd/model/point/payload_reader.hpp>
 
-#include "index/payload/element_rows.hpp"
-#include "index/field/presence_index.hpp"
 #include "index/field/field_index.hpp"
+#include "index/field/presence_index.hpp"
+#include "index/payload/element_rows.hpp"
 
 namespace qdrantd::index {
 
-/// What one payload has at one path: one reading, or one for each object of the array.
+/// The values of one payload at one path: one entry, or one for each object of a nested array.
 struct ExtractedPath {
-    std::vector<ExtractedField> all;  // more than count, kept for their memory
+    std::vector<ExtractedField> all;  // Entries beyond `count` are kept for reuse.
     std::size_t count = 0;
     [[nodiscard]] const ExtractedField& at(std::size_t number) const;
 };
 
-/// A path as it is read.
+/// Extracts the values of one path from payloads.
 struct FieldExtractor {
     model::JsonPath path;
     std::shared_ptr<const FieldIndex> index;
-    /// The array whose objects are indexed one by one, and the path from there.
+    /// The array whose objects are indexed individually, and the path within each object.
     std::optional<model::JsonPath> array, inner;
 
     void read(const model::PayloadReader& payload, ExtractedPath& out) const;
@@ -40,22 +41,23 @@ using FieldExtractors = std::vector<FieldExtractor>;
 struct PathIndex {
     model::FieldSchema schema;
     bool ready = false;
-    bool is_loading_payloads = false;  // slots that PayloadIndex::Impl::unread names are not in it yet
+    // The slots in PayloadIndex::Impl::unloaded are still missing.
+    bool is_loading_payloads = false;
     std::shared_ptr<FieldIndex> values;
     PresenceIndex presence;
-    std::shared_ptr<ElementRows> rows;  // null: of points
+    std::shared_ptr<ElementRows> rows;  // Null if whole points are indexed.
 
-    /// Rows for a slot that may have some. False where it has others: its payload was changed, and
-    /// whoever did that is about to index it.
-    bool reassign_rows(Slot slot, const ExtractedPath& readings) const;
-    /// REQUIRES: the rows of the slot were placed for these readings.
-    void put(Slot slot, const ExtractedPath& readings);
-    /// REQUIRES: the readings that were put.
-    void remove(Slot slot, const ExtractedPath& readings);
-    /// It lies in files rather than in RAM, apart from bitmaps.
+    /// Assigns rows to the slot unless it has some. Returns false if it has a different number,
+    /// which means that its payload has changed and the writer is about to index it.
+    bool reassign_rows(Slot slot, const ExtractedPath& extracted) const;
+    /// REQUIRES: the slot's rows have been assigned for `extracted`.
+    void put(Slot slot, const ExtractedPath& extracted);
+    /// REQUIRES: `extracted` equals what was put.
+    void remove(Slot slot, const ExtractedPath& extracted);
+    /// Whether the index, apart from its bitmaps, is backed by files rather than anonymous memory.
     [[nodiscard]] bool in_files() const;
     [[nodiscard]] bool is_queryable() const { return ready && (!rows || rows->complete()); }
-    /// As FieldIndex::points().
+    /// See FieldIndex::points().
     [[nodiscard]] std::uint64_t points(const Roaring& tombstoned) const;
     [[nodiscard]] std::size_t bytes() const;
 };

@@ -46,15 +46,15 @@ void resolve_ids(const std::vector<Condition>& conditions, const IdToSlot& id_to
     }
 }
 
-struct Readers {
-    ExtractedPayload old, now;
+struct ExtractionBuffers {
+    ExtractedPayload old_payload, new_payload;
 
-    static Readers& mine() {
-        thread_local Readers readers;
-        return readers;
+    static ExtractionBuffers& for_this_thread() {
+        thread_local ExtractionBuffers buffers;
+        return buffers;
     }
     void trim(std::size_t bytes) {
-        if (bytes > kRetainedPayloadBytesMax) *this = Readers{};
+        if (bytes > kRetainedPayloadBytesMax) *this = ExtractionBuffers{};
     }
 };
 
@@ -62,7 +62,7 @@ struct Readers {
 
 void PayloadIndex::Impl::refresh_paths() {
     auto fields = std::make_shared<FieldExtractors>();
-    auto meanings = std::make_shared<model::IndexedFields>();
+    auto semantics = std::make_shared<model::IndexedFields>();
     for (const auto& [path, index] : paths) {
         auto& field = fields->emplace_back(FieldExtractor{path, index.values, {}, {}});
         if (index.rows) {
@@ -70,58 +70,63 @@ void PayloadIndex::Impl::refresh_paths() {
             field.inner = path.inside(*index.schema.nested);
         }
         if (!index.is_queryable()) continue;
-        model::IndexedField known;
+        model::IndexedField indexed;
         if (const auto* text = index.values->text()) {
-            known.analyzer = text->analyzer();
-            known.phrases = text->features().phrases;
+            indexed.analyzer = text->analyzer();
+            indexed.phrases = text->features().phrases;
         }
-        known.uuids = index.schema.type == model::FieldType::kUuid;
-        known.nested = index.schema.nested;
-        if (known.analyzer || known.uuids || known.nested) meanings->emplace(path, known);
+        indexed.uuids = index.schema.type == model::FieldType::kUuid;
+        indexed.nested = index.schema.nested;
+        if (indexed.analyzer || indexed.uuids || indexed.nested) semantics->emplace(path, indexed);
     }
     extractors = fields->empty() ? nullptr : std::move(fields);
-    indexed_fields = meanings->empty() ? nullptr : std::move(meanings);
+    indexed_fields = semantics->empty() ? nullptr : std::move(semantics);
 }
 
-void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old,
-                                std::optional<std::string_view> now) {
-    auto& use = Readers::mine();
+void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old_payload,
+                                std::optional<std::string_view> new_payload) {
+    auto& buffers = ExtractionBuffers::for_this_thread();
     for (bool done = false; !done;) {
         const auto fields = [this] {
             const auto lock = read();
             return extractors;
         }();
-        // Payloads are read before the lock is taken.
-        if (fields && old) use.old.read(*old, *fields);
-        if (fields && now) use.now.read(*now, *fields);
+        // Parse the payloads before taking the lock.
+        if (fields && old_payload) buffers.old_payload.read(*old_payload, *fields);
+        if (fields && new_payload) buffers.new_payload.read(*new_payload, *fields);
         const auto lock = write();
-        if (extractors != fields) continue;  // a field came or went
+        if (extractors != fields) continue;  // A field was added or removed meanwhile.
         done = true;
-        if (now) {
+        if (new_payload) {
             universe.add(slot);
         } else {
             universe.remove(slot);
         }
         if (!fields) break;
-        const auto each = [this](auto work) {
+        const auto for_each_index = [this](auto work) {
             std::size_t number = 0;
             for (auto& [path, index] : paths)
                 work(index, number++);
         };
-        const bool first = is_unloaded(slot);
-        if (old) {
-            each([&](auto& index, auto i) {
-                if (!(first && index.is_loading_payloads)) index.remove(slot, use.old.paths[i]);
+        const bool was_unloaded = is_unloaded(slot);
+        if (old_payload) {
+            for_each_index([&](auto& index, auto i) {
+                if (!(was_unloaded && index.is_loading_payloads))
+                    index.remove(slot, buffers.old_payload.paths[i]);
             });
         }
-        each([&](auto& index, auto i) {
+        for_each_index([&](auto& index, auto i) {
             if (!index.rows) return;
-            index.rows->place(slot, now ? static_cast<std::uint32_t>(use.now.paths[i].count) : 0);
+            index.rows->place(
+                slot,
+                new_payload ? static_cast<std::uint32_t>(buffers.new_payload.paths[i].count) : 0);
         });
-        if (now) each([&](auto& index, auto i) { index.put(slot, use.now.paths[i]); });
-        if (first) unloaded[slot] = false;
+        if (new_payload)
+            for_each_index(
+                [&](auto& index, auto i) { index.put(slot, buffers.new_payload.paths[i]); });
+        if (was_unloaded) unloaded[slot] = false;
     }
-    use.trim(std::max(old.value_or("").size(), now.value_or("").size()));
+    buffers.trim(std::max(old_payload.value_or("").size(), new_payload.value_or("").size()));
 }
 
 PayloadIndex::PayloadIndex() : impl_(std::make_unique<Impl>()) {}
@@ -136,21 +141,21 @@ Status PayloadIndex::add_field(const model::JsonPath& path, const model::FieldSc
     }
     const auto lock = impl_->write();
     if (schema.nested) {
-        // Indexes of one array share its rows.
-        const auto shares = std::find_if(
+        // Indexes on the same array share its rows.
+        const auto sibling = std::find_if(
             impl_->paths.begin(), impl_->paths.end(),
-            [&](const auto& known) { return known.second.schema.nested == schema.nested; });
+            [&](const auto& entry) { return entry.second.schema.nested == schema.nested; });
         index.rows =
-            shares == impl_->paths.end() ? std::make_shared<ElementRows>() : shares->second.rows;
+            sibling == impl_->paths.end() ? std::make_shared<ElementRows>() : sibling->second.rows;
     }
-    // What was there is freed after the lock, with `index`: it may be large.
+    // The previous index may be large, so it is freed with `index`, after the lock is released.
     std::swap(impl_->paths[path], index);
     impl_->refresh_paths();
     return {};
 }
 
 void PayloadIndex::remove_field(const model::JsonPath& path) {
-    PathIndexes::node_type removed;  // freed after the lock: it may be large
+    PathIndexes::node_type removed;  // May be large, so it is freed after the lock is released.
     std::shared_ptr<const FieldExtractors> before;
     const auto lock = impl_->write();
     before = impl_->extractors;
@@ -189,22 +194,23 @@ void PayloadIndex::put_field(const model::JsonPath& path, Slot slot,
     {
         const auto lock = impl_->read();
         if (!impl_->extractors) return;
-        for (const auto& known : *impl_->extractors) {
-            if (known.path == path) field.push_back(known);
+        for (const auto& extractor : *impl_->extractors) {
+            if (extractor.path == path) field.push_back(extractor);
         }
     }
     if (field.empty()) return;
-    auto& use = Readers::mine();
-    use.now.read(payload_json, field);
-    const auto& readings = use.now.paths.front();
+    auto& buffers = ExtractionBuffers::for_this_thread();
+    buffers.new_payload.read(payload_json, field);
+    const auto& extracted = buffers.new_payload.paths.front();
     {
         const auto lock = impl_->write();
         impl_->universe.add(slot);
         const auto found = impl_->paths.find(path);
         const bool same = found != impl_->paths.end() && found->second.values == field[0].index;
-        if (same && found->second.reassign_rows(slot, readings)) found->second.put(slot, readings);
+        if (same && found->second.reassign_rows(slot, extracted))
+            found->second.put(slot, extracted);
     }
-    use.trim(payload_json.size());
+    buffers.trim(payload_json.size());
 }
 
 std::optional<Candidates> PayloadIndex::candidates(const Filter& filter, const IdToSlot& id_to_slot,
@@ -213,10 +219,10 @@ std::optional<Candidates> PayloadIndex::candidates(const Filter& filter, const I
     ResolvedIds ids;
     resolve_ids(filter, id_to_slot, ids);
     const auto lock = impl_->read();
-    auto span = FilterPlanner(impl_->paths, impl_->universe, ids, deadline).span(filter);
-    if (span.is_open() || deadline.passed()) return std::nullopt;
-    const bool exact = span.is_exact();
-    return Candidates{std::move(span).take_possible(), exact};
+    auto bounds = FilterPlanner(impl_->paths, impl_->universe, ids, deadline).evaluate(filter);
+    if (bounds.is_open() || deadline.passed()) return std::nullopt;
+    const bool exact = bounds.is_exact();
+    return Candidates{std::move(bounds).take_possible(), exact};
 }
 
 CardinalityEstimate PayloadIndex::estimate(const Filter& filter, std::uint64_t total,
@@ -226,7 +232,7 @@ CardinalityEstimate PayloadIndex::estimate(const Filter& filter, std::uint64_t t
 }
 
 std::optional<CardinalityEstimate> PayloadIndex::try_estimate(const Filter& filter,
-                                                                  std::uint64_t total) const {
+                                                              std::uint64_t total) const {
     const auto lock = impl_->try_read();
     if (!lock) return std::nullopt;
     return try_estimate_filter(impl_->paths, filter, total);
@@ -241,7 +247,8 @@ FilterFields PayloadIndex::fields_of(const Filter& filter, const Deadline& deadl
     return fields;
 }
 
-std::map<model::JsonPath, std::uint64_t> PayloadIndex::points_indexed(const Roaring& tombstoned) const {
+std::map<model::JsonPath, std::uint64_t> PayloadIndex::points_indexed(
+    const Roaring& tombstoned) const {
     const auto lock = impl_->read();
     std::map<model::JsonPath, std::uint64_t> points;
     for (const auto& [path, index] : impl_->paths)
@@ -252,7 +259,7 @@ std::map<model::JsonPath, std::uint64_t> PayloadIndex::points_indexed(const Roar
 std::map<model::JsonPath, PayloadIndex::FieldBytes> PayloadIndex::bytes_by_field() const {
     const auto lock = impl_->read();
     std::map<model::JsonPath, FieldBytes> by_field;
-    std::set<const ElementRows*> rows;  // several indexes may share them
+    std::set<const ElementRows*> rows;  // Several indexes may share their rows.
     for (const auto& [path, index] : impl_->paths) {
         auto& bytes = by_field[path];
         bytes = {index.bytes(), index.in_files() && FileBackedHeap::is_open()};

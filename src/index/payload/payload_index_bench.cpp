@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Costs of the payload indexes on the real payloads of ../shared/data (or QDRANTD_DATA): building
-// and memory for each field, and the candidates of filters.
+// Measures the payload indexes on the real payloads in QDRANTD_DATA (default: ../shared/data): the
+// build time and memory of each field, and the time to find the candidates of filters.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -50,7 +50,7 @@ const std::vector<std::string>& payloads() {
     return all;
 }
 
-const PayloadIndex& whole_index() {
+const PayloadIndex& full_index() {
     static PayloadIndex index;
     static const bool built = [] {
         for (const auto& [path, type] : kFields) {
@@ -131,7 +131,7 @@ std::pair<const char*, Filter> example(std::int64_t number) {
 void candidates(benchmark::State& state) {
     const auto [label, filter] = example(state.range(0));
     if (payloads().empty()) return state.SkipWithError("no data");
-    const auto& index = whole_index();
+    const auto& index = full_index();
     for (auto _ : state) {
         auto found = index.candidates(filter, [](const model::PointId&) { return kNoSlot; });
         benchmark::DoNotOptimize(found);
@@ -145,7 +145,7 @@ BENCHMARK(candidates)->DenseRange(0, 5)->Unit(benchmark::kMicrosecond);
 void estimate(benchmark::State& state) {
     const auto [label, filter] = example(state.range(0));
     if (payloads().empty()) return state.SkipWithError("no data");
-    const auto& index = whole_index();
+    const auto& index = full_index();
     for (auto _ : state) {
         const auto found = index.estimate(filter, payloads().size());
         state.counters["expected"] = static_cast<double>(found.expected);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The inside of the payload indexes of a segment, shared by the sources that implement them:
-// changes and filters (payload_index.cpp), values and texts (payload_index_values.cpp).
+// The internal state of PayloadIndex. It is shared by payload_index.cpp (updates and filters),
+// payload_index_values.cpp (facets, ordering and BM25) and payload_loader.cpp.
 #pragma once
 
 #include <memory>
@@ -16,8 +16,8 @@
 
 namespace qdrantd::index {
 
-/// A payload as one thread reads it. Bytes that are no JSON count as a payload without values; the
-/// store checks what it gives out, and FilterEvaluator reports the point.
+/// The extracted values of one payload. Invalid JSON counts as a payload without values, because
+/// the store validates what it returns and FilterEvaluator reports the point.
 struct ExtractedPayload {
     model::PayloadReader reader;
     std::vector<ExtractedPath> paths;
@@ -31,18 +31,19 @@ struct ExtractedPayload {
     }
 };
 
-/// Room that a thread keeps for the next payloads, but not for what a huge one takes, some twelve
-/// times its text.
+/// A thread reuses its extraction buffers, except after a payload above this size. The buffers take
+/// about twelve times the size of the JSON text.
 inline constexpr std::size_t kRetainedPayloadBytesMax = std::size_t{1} << 20;
 
 struct PayloadIndex::Impl {
-    // Searches that overlap would keep the writer waiting for ever: the system's lock prefers
-    // readers. Who waits to write holds the turnstile that readers pass. Order: turnstile, mutex.
+    // The system's shared mutex prefers readers, so overlapping searches would starve the writer. A
+    // waiting writer therefore holds a turnstile that readers must pass. Lock order: turnstile,
+    // mutex.
     [[nodiscard]] std::shared_lock<std::shared_mutex> read() {
         const std::lock_guard pass(turnstile);
         return std::shared_lock(mutex);
     }
-    /// Not held where it would have to wait.
+    /// Returns an unlocked lock instead of waiting.
     [[nodiscard]] std::shared_lock<std::shared_mutex> try_read() {
         const std::unique_lock pass(turnstile, std::try_to_lock);
         return pass ? std::shared_lock(mutex, std::try_to_lock)
@@ -53,15 +54,18 @@ struct PayloadIndex::Impl {
         return std::unique_lock(mutex);
     }
 
-    /// Forgets what the slot had and indexes what it has now. Nothing now: it is gone.
-    void change(Slot slot, std::optional<std::string_view> old,
-                std::optional<std::string_view> now);
-    /// After `paths` were changed. REQUIRES: the lock to write.
+    /// Removes the old payload of a slot and indexes the new one. Without a new payload, the slot
+    /// is removed.
+    void change(Slot slot, std::optional<std::string_view> old_payload,
+                std::optional<std::string_view> new_payload);
+    /// Call after changing `paths`. REQUIRES: the write lock is held.
     void refresh_paths();
-    /// What payloads of an opening are read for. REQUIRES: a lock, as for the next two.
+    /// Returns the extractors of the loading fields. REQUIRES: a lock is held, as for the next two.
     [[nodiscard]] FieldExtractors fields_to_load() const;
-    [[nodiscard]] bool is_unloaded(Slot slot) const { return slot < unloaded.size() && unloaded[slot]; }
-    /// Null where the path has no index that answers.
+    [[nodiscard]] bool is_unloaded(Slot slot) const {
+        return slot < unloaded.size() && unloaded[slot];
+    }
+    /// Returns null if the path has no queryable index.
     [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const {
         const auto found = paths.find(path);
         return found != paths.end() && found->second.is_queryable() ? &found->second : nullptr;
@@ -69,12 +73,13 @@ struct PayloadIndex::Impl {
 
     std::mutex turnstile;
     std::shared_mutex mutex;
-    // Guarded by mutex:
+    // `mutex` guards the members below.
     PathIndexes paths;
-    std::shared_ptr<const FieldExtractors> extractors;  // for `paths`, in their order; null: none
-    std::shared_ptr<const model::IndexedFields> indexed_fields;  // ready ones
-    Roaring universe;          // slots that were put and not removed
-    std::vector<bool> unloaded;  // slots whose payloads the fields that load still lack
+    // In the order of `paths`; null if there are none.
+    std::shared_ptr<const FieldExtractors> extractors;
+    std::shared_ptr<const model::IndexedFields> indexed_fields;  // Only ready fields.
+    Roaring universe;            // Slots that were put and not removed.
+    std::vector<bool> unloaded;  // Slots that the loading fields still lack.
 };
 
 }  // namespace qdrantd::index

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random payloads, random indexes, random changes, random filters: the index must say what reading
-// every payload says, or a superset where it does not claim to be exact.
+// With random payloads, indexes, changes and filters, the index must give the same result as
+// evaluating every payload, or a superset if it does not claim to be exact.
 #include <cstdlib>
 
 #include <gtest/gtest.h>
@@ -32,12 +32,12 @@ constexpr const char* kTexts[] = {"1",
                                   "550E8400E29B41D4A716446655440000"};
 constexpr const char* kQueries[] = {"w", "V w", "v", "w v", "u w", "", "55"};
 
-/// Makes payloads and filters out of so few words that they meet.
+/// Generates payloads and filters from a vocabulary so small that they often match.
 class Generator {
   public:
     explicit Generator(std::uint64_t seed) : random(seed) {}
 
-    /// Among integers that doubles do not tell apart.
+    /// Returns one of several integers that doubles cannot distinguish.
     std::uint64_t large() {
         return (std::uint64_t{1} << (random.chance(0.5) ? 54 : 63)) + random.below(3);
     }
@@ -105,9 +105,9 @@ class Generator {
 
   private:
     template <typename Make>
-    std::string list(std::uint64_t most, Make make) {
+    std::string list(std::uint64_t size_max, Make make) {
         std::string items;
-        for (auto n = random.below(most + 1); n > 0; --n)
+        for (auto n = random.below(size_max + 1); n > 0; --n)
             items += (items.empty() ? "" : ",") + make();
         return "[" + items + "]";
     }
@@ -190,7 +190,7 @@ class Generator {
                 return model::FieldCondition{at, match()};
         }
     }
-    model::GeoPoint place() {
+    model::GeoPoint geo_point() {
         return {static_cast<double>(random.between(-18, 18)) * 10,
                 static_cast<double>(random.between(-9, 9)) * 10};
     }
@@ -198,11 +198,11 @@ class Generator {
         switch (random.below(3)) {
             case 0:
                 return model::FieldCondition{
-                    at, model::GeoRadius{place(), static_cast<double>(random.below(20)) * 1e6}};
+                    at, model::GeoRadius{geo_point(), static_cast<double>(random.below(20)) * 1e6}};
             case 1:
-                return model::FieldCondition{at, model::GeoBoundingBox{place(), place()}};
+                return model::FieldCondition{at, model::GeoBoundingBox{geo_point(), geo_point()}};
             default: {
-                model::GeoPolygon triangle{{place(), place(), place()}, {}};
+                model::GeoPolygon triangle{{geo_point(), geo_point(), geo_point()}, {}};
                 triangle.exterior.push_back(triangle.exterior.front());
                 return model::FieldCondition{at, triangle};
             }
@@ -236,7 +236,7 @@ class Generator {
     }
 };
 
-/// A few slots with their payloads, and the index of them.
+/// A few slots with their payloads, and the index over them.
 struct World {
     explicit World(Generator& g) {
         for (const auto* path : kPaths) {
@@ -254,7 +254,7 @@ struct World {
         for (int step = 0; step < 20; ++step)
             change(g);
     }
-    /// As after an opening: by two threads, while others write and build and drop indexes.
+    /// Simulates opening a segment: two loaders interleave with writes, index builds and drops.
     void load(Generator& g) {
         std::vector<Slot> slots;
         for (Slot slot = 0; slot < 40; ++slot) {
@@ -294,9 +294,9 @@ struct World {
             index.remove(slot, found->second);
             payloads.erase(found);
         } else {
-            auto now = g.payload();
-            index.replace(slot, found->second, now);
-            found->second = std::move(now);
+            auto updated = g.payload();
+            index.replace(slot, found->second, updated);
+            found->second = std::move(updated);
         }
     }
     void put(Generator& g, Slot slot) {
@@ -308,7 +308,7 @@ struct World {
     std::map<Slot, std::string> payloads;
 };
 
-TEST(PayloadIndexProperty, AnswersAsThePayloadsDo) {
+TEST(PayloadIndexProperty, AgreesWithFilterEvaluation) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format(
@@ -330,13 +330,13 @@ TEST(PayloadIndexProperty, AnswersAsThePayloadsDo) {
                                              world.index.indexed_fields());
             std::uint64_t matches = 0;
             for (const auto& [slot, json] : world.payloads) {
-                const bool wanted = evaluator.matches({PointId(slot), json, &has_vector});
-                matches += wanted ? 1 : 0;
+                const bool is_match = evaluator.matches({PointId(slot), json, &has_vector});
+                matches += is_match ? 1 : 0;
                 if (!found) continue;
                 const bool is_candidate = found->slots.contains(slot);
-                ASSERT_TRUE(is_candidate || !wanted)
+                ASSERT_TRUE(is_candidate || !is_match)
                     << "missed " << json << " in round " << round << ", query " << query;
-                ASSERT_TRUE(!found->exact || is_candidate == wanted)
+                ASSERT_TRUE(!found->exact || is_candidate == is_match)
                     << "wrong " << json << " in round " << round << ", query " << query;
             }
             exact += found && found->exact ? 1 : 0;
@@ -348,7 +348,7 @@ TEST(PayloadIndexProperty, AnswersAsThePayloadsDo) {
             ASSERT_LE(estimate.expected, estimate.max);
         }
     }
-    // The test is worth something only while the index does answer.
+    // The test is meaningful only if the index narrows many of the filters.
     EXPECT_GT(exact, 500);
     EXPECT_GT(narrowed, exact);
 }

@@ -47,7 +47,7 @@ class PayloadIndexTest : public testing::Test {
     PayloadIndex payload_index;
 };
 
-TEST_F(PayloadIndexTest, AgreesWithTheTableOfEquivalences) {
+TEST_F(PayloadIndexTest, MatchesValuesOfMixedTypes) {
     index_field("a", FieldType::kInteger);
     index_field("a[].b", FieldType::kInteger);
     const char* payloads[] = {
@@ -76,15 +76,15 @@ TEST_F(PayloadIndexTest, AgreesWithTheTableOfEquivalences) {
     EXPECT_EQ(exact({.must = {model::IsNullCondition{path("a")}}}), (Slots{6}));
     EXPECT_EQ(exact({.must = {nested("a[]", {.must = {value("b", std::int64_t{2})}})}}),
               (Slots{8}));
-    // An array of several values, some of them in the list, is left to the payload.
+    // For an array with only some values in the list, the payload has to be checked.
     const auto except = find({.must = {on("a", model::Match{model::MatchExcept{one}})}});
     EXPECT_EQ(slots(except), (Slots{2, 3, 4, 8, 9}));
-    // Values of another type may match; the index does not know them.
+    // Values of another type may match, but the index does not store them.
     EXPECT_EQ(slots(find({.must = {value("a", "1")}})), (Slots{3, 8, 9}));
     EXPECT_FALSE(find({.must = {value("a", "1")}})->exact);
 }
 
-TEST_F(PayloadIndexTest, FindsDatesWhateverKindOfStringsIsIndexed) {
+TEST_F(PayloadIndexTest, FindsDatetimesWithAnyIndexType) {
     for (const auto type : {FieldType::kText, FieldType::kKeyword, FieldType::kUuid,
                             FieldType::kInteger, FieldType::kDatetime}) {
         const auto name = fmt::format("d{}", static_cast<int>(type));
@@ -96,7 +96,7 @@ TEST_F(PayloadIndexTest, FindsDatesWhateverKindOfStringsIsIndexed) {
     }
 }
 
-TEST_F(PayloadIndexTest, AnswersNothingBeforeAFieldIsReady) {
+TEST_F(PayloadIndexTest, IgnoresAFieldUntilItIsReady) {
     payload_index.put(0, R"({"k":"x"})");
     ASSERT_TRUE(payload_index.add_field(path("k"), {.type = FieldType::kKeyword}).ok());
     const Filter filter{.must = {value("k", "x")}};
@@ -112,7 +112,7 @@ TEST_F(PayloadIndexTest, AnswersNothingBeforeAFieldIsReady) {
     payload_index.remove_field(path("k"));
     EXPECT_FALSE(payload_index.has_field(path("k")));
     EXPECT_FALSE(find(filter).has_value());
-    payload_index.mark_ready(path("k"));  // of a field that is gone: nothing happens
+    payload_index.mark_ready(path("k"));  // This has no effect on a removed field.
 }
 
 TEST_F(PayloadIndexTest, FollowsChanges) {
@@ -126,7 +126,7 @@ TEST_F(PayloadIndexTest, FollowsChanges) {
     payload_index.remove(1, R"({"k":"y"})");
     EXPECT_EQ(slots(find({.must_not = {value("k", "q")}})), (Slots{0}));
     EXPECT_EQ(payload_index.points_indexed().at(path("k")), 1U);
-    // A schema of another type starts again.
+    // Changing the schema starts with an empty index.
     ASSERT_TRUE(payload_index.add_field(path("k"), {.type = FieldType::kInteger}).ok());
     EXPECT_EQ(payload_index.points_indexed().at(path("k")), 0U);
 }
@@ -146,8 +146,8 @@ TEST_F(PayloadIndexTest, CountsPointsByTheirType) {
     EXPECT_EQ(points.at(path("b")), 2U);
 }
 
-TEST_F(PayloadIndexTest, CountsByWhatItReadAndNotByTheIndexBefore) {
-    // The memory that values are read into serves one index after the other.
+TEST_F(PayloadIndexTest, DoesNotLeakExtractedValuesBetweenIndexes) {
+    // The thread's extraction buffers are reused across indexes.
     PayloadIndex words;
     ASSERT_TRUE(words.add_field(path("a"), {.type = FieldType::kText}).ok());
     words.put(0, R"({"a":"some words"})");
@@ -196,7 +196,7 @@ TEST_F(PayloadIndexTest, NestedConjunctionsAreSupersets) {
     EXPECT_TRUE(!around || (around->slots.contains(0) && around->slots.contains(2)));
 }
 
-TEST_F(PayloadIndexTest, EstimatesByTheFormulas) {
+TEST_F(PayloadIndexTest, EstimatesCardinality) {
     index_field("k", FieldType::kKeyword);
     index_field("n", FieldType::kInteger);
     for (Slot slot = 0; slot < 100; ++slot) {
@@ -205,11 +205,11 @@ TEST_F(PayloadIndexTest, EstimatesByTheFormulas) {
     }
     const auto rare = value("k", "rare");
     const auto low = on("n", model::Range{.lt = 50.0});
-    const auto check = [&](const Filter& filter, CardinalityEstimate wanted) {
+    const auto check = [&](const Filter& filter, CardinalityEstimate expected) {
         const auto e = payload_index.estimate(filter, 100);
-        EXPECT_EQ(e.min, wanted.min);
-        EXPECT_EQ(e.expected, wanted.expected);
-        EXPECT_EQ(e.max, wanted.max);
+        EXPECT_EQ(e.min, expected.min);
+        EXPECT_EQ(e.expected, expected.expected);
+        EXPECT_EQ(e.max, expected.max);
     };
     check({}, {100, 100, 100});
     check({.must = {rare}}, {10, 10, 10});
@@ -222,7 +222,7 @@ TEST_F(PayloadIndexTest, EstimatesByTheFormulas) {
     check({.min_should = model::MinShould{{rare, low}, 2}}, {0, 5, 30});
 }
 
-TEST_F(PayloadIndexTest, ServesReadersWhileOneWrites) {
+TEST_F(PayloadIndexTest, ServesReadersDuringWrites) {
     index_field("k", FieldType::kInteger);
     for (Slot slot = 0; slot < 200; ++slot)
         payload_index.put(slot, R"({"k":1})");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What only the index of a field knows: how often values occur, their order, the weight of words.
+// The queries that need a field index: facet counts, ordering by value, and BM25 ranking.
 #include <algorithm>
 #include <numeric>
 #include <tuple>
@@ -19,7 +19,7 @@ namespace {
 class ValueCounter final : public ValueSink {
   public:
     using Visit = std::function<bool(const FieldValue&, std::uint64_t)>;
-    /// `rows`: null where slots are counted.
+    /// `rows` is null if the index stores slots.
     ValueCounter(const SlotSelection& counted, const ElementRows* rows, const Visit& visit)
         : counted_(counted), rows_(rows), visit_(visit) {}
 
@@ -53,15 +53,15 @@ class SlotLister final : public ValueSink {
     bool take(const FieldValue& value, const SlotList& slots) override {
         slots_.clear();
         slots.append_to(slots_);
-        return show(value);
+        return emit(value);
     }
     bool take(const FieldValue& value, const Roaring& slots) override {
         slots_.assign(slots.begin(), slots.end());
-        return show(value);
+        return emit(value);
     }
 
   private:
-    bool show(const FieldValue& value) {
+    bool emit(const FieldValue& value) {
         if (rows_) {
             for (auto& row : slots_)
                 row = rows_->slot_of(row);
@@ -76,22 +76,22 @@ class SlotLister final : public ValueSink {
     std::vector<Slot> slots_;
 };
 
-/// Gives each slot the number of its first value, in the order in which they are shown.
-class ValueNumbers final : public ValueSink {
+/// Assigns each slot the ordinal of its first value, in the order in which values are visited.
+class ValueOrdinals final : public ValueSink {
   public:
-    explicit ValueNumbers(Slot end) : of_slot_(end, kNone) {}
+    explicit ValueOrdinals(Slot end) : of_slot_(end, kNone) {}
 
     bool take(const FieldValue& /*value*/, const SlotList& slots) override {
         slots_.clear();
         slots.append_to(slots_);
         for (const auto slot : slots_)
-            note(slot);
+            assign(slot);
         ++next_;
         return true;
     }
     bool take(const FieldValue& /*value*/, const Roaring& slots) override {
         for (const auto slot : slots)
-            note(slot);
+            assign(slot);
         ++next_;
         return true;
     }
@@ -99,7 +99,7 @@ class ValueNumbers final : public ValueSink {
 
   private:
     static constexpr std::uint32_t kNone = UINT32_MAX;
-    void note(Slot slot) {
+    void assign(Slot slot) {
         if (slot < of_slot_.size() && of_slot_[slot] == kNone) of_slot_[slot] = next_;
     }
     std::vector<std::uint32_t> of_slot_;
@@ -107,7 +107,7 @@ class ValueNumbers final : public ValueSink {
     std::vector<Slot> slots_;
 };
 
-/// Are the values of such a field told apart?
+/// Whether an index with this schema supports facets.
 bool has_facets(const model::FieldSchema& schema) {
     return schema.type != model::FieldType::kInteger || schema.lookup.value_or(true);
 }
@@ -116,11 +116,11 @@ bool has_order(const model::FieldSchema& schema) {
     return schema.type != model::FieldType::kInteger || schema.range.value_or(true);
 }
 
-Error no_scores(const model::JsonPath& path, const PathIndex* index, bool known) {
+Error no_scoring_index_error(const model::JsonPath& path, const PathIndex* index, bool exists) {
     auto text = fmt::format("Validation failed: BM25 requires a text index on field {}, which ",
                             path.to_string());
     if (!index) {
-        text += known ? "is still being built" : "has none";
+        text += exists ? "is still being built" : "has none";
         return {ErrorCode::kBadInput, std::move(text)};
     }
     if (index->values->text()) {
@@ -134,48 +134,48 @@ Error no_scores(const model::JsonPath& path, const PathIndex* index, bool known)
     return {ErrorCode::kBadInput, fmt::format("{}is indexed as {}", text, type)};
 }
 
-/// Documents are slots, or rows of elements.
+/// Runs a BM25 search. Its documents are slots, or the rows of array elements.
 class TextSearch {
   public:
-    TextSearch(const PathIndex& index, const Roaring& universe, const TextSearchRequest& question)
-        : rows_(index.rows.get()), universe_(universe), question_(question) {
-        asked_.text = question.text;
-        asked_.k = question.k;
-        asked_.b = question.b;
-        asked_.statistics = question.statistics;
-        if (question.corpus.among) {
-            corpus_ = documents_of(*question.corpus.among);
-            asked_.corpus = &corpus_;
+    TextSearch(const PathIndex& index, const Roaring& universe, const TextSearchRequest& request)
+        : rows_(index.rows.get()), universe_(universe), request_(request) {
+        query_.text = request.text;
+        query_.k = request.k;
+        query_.b = request.b;
+        query_.statistics = request.statistics;
+        if (request.corpus.among) {
+            corpus_ = documents_of(*request.corpus.among);
+            query_.corpus = &corpus_;
         }
-        gone_ = documents_of(out_of_sight(question.corpus));
-        asked_.deleted = &gone_;
-        if (question.wanted.among) {
-            wanted_ = documents_of(*question.wanted.among);
-            asked_.among = &wanted_;
+        deleted_ = documents_of(excluded_slots(request.corpus));
+        query_.deleted = &deleted_;
+        if (request.wanted.among) {
+            wanted_ = documents_of(*request.wanted.among);
+            query_.among = &wanted_;
         } else {
-            wanted_ = documents_of(out_of_sight(question.wanted));
+            wanted_ = documents_of(excluded_slots(request.wanted));
         }
-        asked_.search.has_threshold = question.above.has_value();
-        asked_.search.above = question.above.value_or(0);
-        asked_.search.should_continue = question.should_continue;
-        asked_.search.wanted = [this](Document document) {
-            return wanted_.contains(document) == question_.wanted.among.has_value();
+        query_.search.has_threshold = request.above.has_value();
+        query_.search.above = request.above.value_or(0);
+        query_.search.should_continue = request.should_continue;
+        query_.search.wanted = [this](Document document) {
+            return wanted_.contains(document) == request_.wanted.among.has_value();
         };
     }
 
     [[nodiscard]] model::TermStatistics statistics(const TextIndex& index) const {
-        return index.statistics(asked_);
+        return index.statistics(query_);
     }
 
     std::vector<TextHit> run(const TextIndex& index) {
-        // Of several elements of a point the best one counts, so more may have to be asked for.
-        for (auto limit = question_.limit;; limit *= 2) {
-            asked_.search.limit = limit;
-            const auto documents = index.rank(asked_);
+        // Only the best element of each point counts, so the limit may have to grow.
+        for (auto limit = request_.limit;; limit *= 2) {
+            query_.search.limit = limit;
+            const auto documents = index.rank(query_);
             auto slots = best_of_slots(documents);
-            const bool all = documents.size() < limit || slots.size() >= question_.limit;
-            if (!all && question_.should_continue()) continue;
-            if (slots.size() > question_.limit) slots.resize(question_.limit);
+            const bool is_complete = documents.size() < limit || slots.size() >= request_.limit;
+            if (!is_complete && request_.should_continue()) continue;
+            if (slots.size() > request_.limit) slots.resize(request_.limit);
             return slots;
         }
     }
@@ -184,8 +184,8 @@ class TextSearch {
     [[nodiscard]] Roaring documents_of(Roaring slots) const {
         return rows_ ? rows_->rows_of(slots) : std::move(slots);
     }
-    /// REQUIRES: not `among`, or it does not matter.
-    [[nodiscard]] Roaring out_of_sight(const SlotSelection& counted) const {
+    /// Returns the slots outside the selection. The result is unused, and empty, if `among` is set.
+    [[nodiscard]] Roaring excluded_slots(const SlotSelection& counted) const {
         if (counted.among) return {};
         auto slots = counted.deferred;
         auto newer = universe_.begin();
@@ -208,10 +208,10 @@ class TextSearch {
 
     const ElementRows* const rows_;
     const Roaring& universe_;
-    const TextSearchRequest& question_;
-    TextIndex::RankQuery asked_;
-    Roaring corpus_, gone_;
-    Roaring wanted_;  // or, where none are named, those that are not
+    const TextSearchRequest& request_;
+    TextIndex::RankQuery query_;
+    Roaring corpus_, deleted_;
+    Roaring wanted_;  // The eligible documents if `among` is set, and otherwise the excluded ones.
 };
 
 }  // namespace
@@ -238,17 +238,17 @@ bool PayloadIndex::values_in_order(
 
 std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
     const auto lock = impl_->read();
-    ValueNumbers tenants(end);
-    ValueNumbers principals(end);
-    bool wanted = false;
+    ValueOrdinals tenants(end);
+    ValueOrdinals principals(end);
+    bool has_layout = false;
     for (const auto& [path, index] : impl_->paths) {
         if (!index.is_queryable() || index.rows) continue;
         if (index.schema.is_tenant.value_or(false))
-            wanted = index.values->each_value(tenants) || wanted;
+            has_layout = index.values->each_value(tenants) || has_layout;
         if (index.schema.is_principal.value_or(false))
-            wanted = index.values->each_in_order({}, principals) || wanted;
+            has_layout = index.values->each_in_order({}, principals) || has_layout;
     }
-    if (!wanted) return {};
+    if (!has_layout) return {};
     std::vector<Slot> slots(end);
     std::iota(slots.begin(), slots.end(), Slot{0});
     std::sort(slots.begin(), slots.end(), [&](Slot a, Slot b) {
@@ -258,24 +258,25 @@ std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
 }
 
 Result<std::vector<TextHit>> PayloadIndex::rank_texts(const model::JsonPath& path,
-                                                      const TextSearchRequest& question) const {
+                                                      const TextSearchRequest& request) const {
     const auto lock = impl_->read();
     const auto* index = impl_->ready(path);
     const auto* text = index ? index->values->text() : nullptr;
     if (!text || !text->features().scores) {
-        return no_scores(path, index, impl_->paths.contains(path));
+        return no_scoring_index_error(path, index, impl_->paths.contains(path));
     }
-    if (question.limit == 0) return std::vector<TextHit>();
-    return TextSearch(*index, impl_->universe, question).run(*text);
+    if (request.limit == 0) return std::vector<TextHit>();
+    return TextSearch(*index, impl_->universe, request).run(*text);
 }
 
-Result<model::TermStatistics> PayloadIndex::text_statistics(const model::JsonPath& path,
-                                                            const TextSearchRequest& question) const {
+Result<model::TermStatistics> PayloadIndex::text_statistics(
+    const model::JsonPath& path, const TextSearchRequest& request) const {
     const auto lock = impl_->read();
     const auto* index = impl_->ready(path);
     const auto* text = index ? index->values->text() : nullptr;
-    if (!text || !text->features().scores) return no_scores(path, index, impl_->paths.contains(path));
-    return TextSearch(*index, impl_->universe, question).statistics(*text);
+    if (!text || !text->features().scores)
+        return no_scoring_index_error(path, index, impl_->paths.contains(path));
+    return TextSearch(*index, impl_->universe, request).statistics(*text);
 }
 
 std::shared_ptr<const model::IndexedFields> PayloadIndex::indexed_fields() const {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What only the index of a field knows: facets, order, the weight of words. Examples are those of
-// new-in-1.20.md §3.4 and §4.
+// Tests facet counts, ordering by value and BM25 ranking.
 #include <gtest/gtest.h>
 
 #include <qdrantd/index/payload_index.hpp>
@@ -31,40 +30,40 @@ class IndexedValues : public ::testing::Test {
     using Ordered = std::vector<std::pair<FieldValue, std::vector<Slot>>>;
     std::optional<Ordered> ordered(std::string_view key, const ValueOrder& order = {}) {
         Ordered found;
-        const bool known = index.values_in_order(
+        const bool supported = index.values_in_order(
             path_at(key), order, [&](const FieldValue& value, std::span<const Slot> slots) {
                 found.emplace_back(value, std::vector<Slot>(slots.begin(), slots.end()));
                 return true;
             });
-        return known ? std::optional(found) : std::nullopt;
+        return supported ? std::optional(found) : std::nullopt;
     }
 
-    TextSearchRequest question(std::string_view text) {
-        TextSearchRequest asked;
-        asked.text = text;
-        asked.corpus = asked.wanted = all();
-        asked.should_continue = [] { return true; };
-        return asked;
+    TextSearchRequest request_for(std::string_view text) {
+        TextSearchRequest request;
+        request.text = text;
+        request.corpus = request.wanted = all();
+        request.should_continue = [] { return true; };
+        return request;
     }
-    void expect_scores(const TextSearchRequest& asked, std::map<Slot, float> wanted,
+    void expect_scores(const TextSearchRequest& request, std::map<Slot, float> expected,
                        std::string_view key = "t") {
-        const auto found = index.rank_texts(path_at(key), asked);
+        const auto found = index.rank_texts(path_at(key), request);
         ASSERT_TRUE(found.ok()) << describe(found.error());
-        EXPECT_EQ(found->size(), wanted.size());
+        EXPECT_EQ(found->size(), expected.size());
         for (const auto& hit : *found)
-            EXPECT_NEAR(hit.score, wanted[hit.slot], 1e-4F * wanted[hit.slot]) << hit.slot;
+            EXPECT_NEAR(hit.score, expected[hit.slot], 1e-4F * expected[hit.slot]) << hit.slot;
         EXPECT_TRUE(std::is_sorted(found->begin(), found->end(),
                                    [](const auto& a, const auto& b) { return a.score > b.score; }));
     }
     std::string rejection(std::string_view key) {
-        const auto found = index.rank_texts(path_at(key), question("a"));
+        const auto found = index.rank_texts(path_at(key), request_for("a"));
         return found.ok() ? "" : found.error().message;
     }
 
     PayloadIndex index;
 };
 
-TEST_F(IndexedValues, ScoreWordsAsTheWorkedExample) {
+TEST_F(IndexedValues, ScoreTextsByBm25) {
     add("t", scoring());
     const char* texts[] = {R"("the cat sat")",
                            R"("the dog sat on the mat")",
@@ -77,43 +76,43 @@ TEST_F(IndexedValues, ScoreWordsAsTheWorkedExample) {
     Slot number = 0;
     for (const auto* text : texts)
         index.put(++number, fmt::format(R"({{"t":{}}})", text));
-    expect_scores(question("cat"), {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
-    expect_scores(question("Cat CAT zebra"),
+    expect_scores(request_for("cat"), {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
+    expect_scores(request_for("Cat CAT zebra"),
                   {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
-    expect_scores(question("cat sat"),
+    expect_scores(request_for("cat sat"),
                   {{1, 1.4859831F}, {3, 0.86889964F}, {2, 0.666854F}, {8, 0.56624913F}});
-    expect_scores(question("... "), {});
-    auto asked = question("cat");
-    asked.k = 0;
-    expect_scores(asked, {{1, 0.5389965F}, {3, 0.5389965F}, {8, 0.5389965F}});
-    asked.k = 2;
-    asked.b = 0;
-    expect_scores(asked, {{3, 0.97019374F}, {1, 0.5389965F}, {8, 0.5389965F}});
-    asked = question("cat");
-    asked.b = 1;
-    expect_scores(asked, {{3, 0.87645525F}, {1, 0.5759563F}, {8, 0.5759563F}});
-    asked = question("cat");
-    asked.wanted.deferred = Roaring::bitmapOf(1, 3);
-    expect_scores(asked, {{1, 0.56624913F}, {8, 0.56624913F}});
-    asked = question("cat");
-    asked.corpus.among = Roaring::bitmapOf(3, 1, 2, 3);
-    expect_scores(asked, {{3, 0.7803834F}, {1, 0.52354836F}, {8, 0.52354836F}});
-    asked.corpus.among = Roaring();
-    expect_scores(asked, {{3, 1.0892314F}, {1, 0.6931472F}, {8, 0.6931472F}});
-    asked = question("cat");
-    asked.above = 0.6F;
-    expect_scores(asked, {{3, 0.86889964F}});
+    expect_scores(request_for("... "), {});
+    auto request = request_for("cat");
+    request.k = 0;
+    expect_scores(request, {{1, 0.5389965F}, {3, 0.5389965F}, {8, 0.5389965F}});
+    request.k = 2;
+    request.b = 0;
+    expect_scores(request, {{3, 0.97019374F}, {1, 0.5389965F}, {8, 0.5389965F}});
+    request = request_for("cat");
+    request.b = 1;
+    expect_scores(request, {{3, 0.87645525F}, {1, 0.5759563F}, {8, 0.5759563F}});
+    request = request_for("cat");
+    request.wanted.deferred = Roaring::bitmapOf(1, 3);
+    expect_scores(request, {{1, 0.56624913F}, {8, 0.56624913F}});
+    request = request_for("cat");
+    request.corpus.among = Roaring::bitmapOf(3, 1, 2, 3);
+    expect_scores(request, {{3, 0.7803834F}, {1, 0.52354836F}, {8, 0.52354836F}});
+    request.corpus.among = Roaring();
+    expect_scores(request, {{3, 1.0892314F}, {1, 0.6931472F}, {8, 0.6931472F}});
+    request = request_for("cat");
+    request.above = 0.6F;
+    expect_scores(request, {{3, 0.86889964F}});
 
-    // What is hidden does not count any more, as if it were gone.
+    // A deferred slot does not affect the scores, as if it had been removed.
     index.put(9, R"({"t":"cat cat and more of it"})");
-    asked = question("cat");
-    asked.corpus.deferred = asked.wanted.deferred = Roaring::bitmapOf(1, 9);
-    expect_scores(asked, {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
+    request = request_for("cat");
+    request.corpus.deferred = request.wanted.deferred = Roaring::bitmapOf(1, 9);
+    expect_scores(request, {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
     index.remove(9, R"({"t":"cat cat and more of it"})");
-    expect_scores(question("cat"), {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
+    expect_scores(request_for("cat"), {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
 }
 
-TEST_F(IndexedValues, ScoreTheBestElementWhereEachIsADocument) {
+TEST_F(IndexedValues, ScoreTheBestElementOfANestedIndex) {
     add("o[].t", scoring());
     const char* payloads[] = {R"({"o":[{"t":"red bag"},{"t":"blue shoes"}]})",
                               R"({"o":[{"t":"red running shoes"}]})",
@@ -121,7 +120,7 @@ TEST_F(IndexedValues, ScoreTheBestElementWhereEachIsADocument) {
     Slot number = 0;
     for (const auto* payload : payloads)
         index.put(++number, payload);
-    expect_scores(question("red shoes"), {{1, 0.24686484F}, {2, 0.27845418F}, {3, 0.27845418F}},
+    expect_scores(request_for("red shoes"), {{1, 0.24686484F}, {2, 0.27845418F}, {3, 0.27845418F}},
                   "o[].t");
     auto nested = scoring();
     nested.nested = path_at("o[]");
@@ -129,15 +128,15 @@ TEST_F(IndexedValues, ScoreTheBestElementWhereEachIsADocument) {
     number = 0;
     for (const auto* payload : payloads)
         index.put_field(path_at("o[].t"), ++number, payload);
-    expect_scores(question("red shoes"), {{1, 0.5389965F}, {2, 0.8949376F}, {3, 1.077993F}},
+    expect_scores(request_for("red shoes"), {{1, 0.5389965F}, {2, 0.8949376F}, {3, 1.077993F}},
                   "o[].t");
-    auto asked = question("red shoes");
-    asked.limit = 2;
-    expect_scores(asked, {{2, 0.8949376F}, {3, 1.077993F}}, "o[].t");
+    auto request = request_for("red shoes");
+    request.limit = 2;
+    expect_scores(request, {{2, 0.8949376F}, {3, 1.077993F}}, "o[].t");
     EXPECT_EQ(index.points_indexed().at(path_at("o[].t")), 3U);
 }
 
-TEST_F(IndexedValues, AreNotScoredWithoutAnIndexForIt) {
+TEST_F(IndexedValues, AreNotScoredWithoutAScoringIndex) {
     add("k", {.type = FieldType::kKeyword});
     add("plain", {.type = FieldType::kText});
     ASSERT_TRUE(index.add_field(path_at("soon"), scoring()).ok());
@@ -152,7 +151,7 @@ TEST_F(IndexedValues, AreNotScoredWithoutAnIndexForIt) {
     EXPECT_NE(rejection("soon"), "");
 }
 
-TEST_F(IndexedValues, ComeInOrderWithWhatCountsAsTheSame) {
+TEST_F(IndexedValues, AreOrderedWithEqualNumbersMerged) {
     add("n", {.type = FieldType::kInteger});
     add("f", {.type = FieldType::kFloat});
     add("d", {.type = FieldType::kDatetime});
@@ -173,7 +172,7 @@ TEST_F(IndexedValues, ComeInOrderWithWhatCountsAsTheSame) {
     EXPECT_FALSE(ordered("absent"));
 }
 
-TEST_F(IndexedValues, AreCountedOnceForAPoint) {
+TEST_F(IndexedValues, AreCountedOncePerPoint) {
     add("u", {.type = FieldType::kUuid});
     FieldSchema nested{FieldType::kInteger, true};
     nested.nested = path_at("o[]");

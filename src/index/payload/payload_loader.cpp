@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Payload indexes of a segment that was opened. A slot is unread until its payload comes, from who
-// loads or from who changes it: whoever is first indexes it, and the other one finds it done.
+// Loads the payload indexes of a newly opened segment. A slot stays unloaded until its payload
+// arrives from a loader or from a writer. Whichever comes first indexes it, and a later loader
+// skips it.
 #include <algorithm>
 
 #include <qdrantd/base/assert.hpp>
@@ -12,8 +13,8 @@ namespace qdrantd::index {
 
 namespace {
 
-/// Payloads that are entered under one lock: some ten microseconds.
-constexpr std::size_t kAtOnce = 32;
+/// The number of payloads that are indexed under one lock, which takes tens of microseconds.
+constexpr std::size_t kLoadBatchSize = 32;
 
 }  // namespace
 
@@ -48,35 +49,35 @@ void PayloadIndex::begin_loading(std::span<const Slot> slots) {
 }
 
 void PayloadIndex::end_loading() {
-    struct Filled {
+    struct LoadedField {
         std::shared_ptr<FieldIndex> index;
         bool in_files;
-        BulkLoads fillings;
+        BulkLoads loads;
     };
-    std::vector<Filled> filled;
+    std::vector<LoadedField> loaded;
     {
         const auto lock = impl_->write();
         for (auto& [path, index] : impl_->paths) {
             if (index.is_loading_payloads)
-                filled.push_back({index.values, index.in_files(), index.values->take_bulk_loads()});
+                loaded.push_back({index.values, index.in_files(), index.values->take_bulk_loads()});
         }
     }
-    for (const auto& one : filled) {
-        const FileBackedHeap::Scope scope(one.in_files);
-        for (const auto& filling : one.fillings)
-            filling->sort();
+    for (const auto& field : loaded) {
+        const FileBackedHeap::Scope scope(field.in_files);
+        for (const auto& load : field.loads)
+            load->sort();
     }
-    std::vector<bool> read;  // freed after the lock
+    std::vector<bool> unloaded;  // Freed after the lock is released.
     const auto lock = impl_->write();
-    for (const auto& one : filled) {
-        const FileBackedHeap::Scope scope(one.in_files);
-        for (const auto& filling : one.fillings)
-            filling->apply_sorted();
+    for (const auto& field : loaded) {
+        const FileBackedHeap::Scope scope(field.in_files);
+        for (const auto& load : field.loads)
+            load->apply_sorted();
     }
     for (auto& [path, index] : impl_->paths) {
         if (std::exchange(index.is_loading_payloads, false)) index.ready = true;
     }
-    read.swap(impl_->unloaded);
+    unloaded.swap(impl_->unloaded);
     impl_->refresh_paths();
 }
 
@@ -87,18 +88,19 @@ bool PayloadIndex::is_loading(const model::JsonPath& path) const {
 }
 
 bool PayloadIndex::is_loading(const model::Filter& filter) const {
-    const auto asked = fields_of(filter).unindexed;
-    return std::any_of(asked.begin(), asked.end(),
+    const auto unindexed = fields_of(filter).unindexed;
+    return std::any_of(unindexed.begin(), unindexed.end(),
                        [this](const auto& path) { return is_loading(path); });
 }
 
 struct PayloadLoader::Batch {
-    struct One {
+    struct Entry {
         Slot slot = kNoSlot;
         ExtractedPayload payload;
     };
     FieldExtractors fields;
-    std::vector<One> all = std::vector<One>(kAtOnce);  // more than count, kept for their memory
+    // Entries beyond `count` are kept for reuse.
+    std::vector<Entry> entries = std::vector<Entry>(kLoadBatchSize);
     std::size_t count = 0;
     std::size_t bytes = 0;
 };
@@ -113,41 +115,43 @@ void PayloadLoader::put(Slot slot, std::string_view payload_json) {
         const auto lock = index_.read();
         batch.fields = index_.fields_to_load();
     }
-    auto& one = batch.all[batch.count++];
-    one.slot = slot;
-    one.payload.read(payload_json, batch.fields);
+    auto& entry = batch.entries[batch.count++];
+    entry.slot = slot;
+    entry.payload.read(payload_json, batch.fields);
     batch.bytes += payload_json.size();
-    if (batch.count == kAtOnce || batch.bytes > kRetainedPayloadBytesMax) flush();
+    if (batch.count == kLoadBatchSize || batch.bytes > kRetainedPayloadBytesMax) flush();
 }
 
 void PayloadLoader::flush() {
     auto& batch = *batch_;
     {
         const auto lock = index_.write();
-        std::vector<PathIndex*> into(batch.fields.size());
-        for (std::size_t i = 0; i < into.size(); ++i) {
+        std::vector<PathIndex*> targets(batch.fields.size());
+        for (std::size_t i = 0; i < targets.size(); ++i) {
             const auto found = index_.paths.find(batch.fields[i].path);
-            // It may have been removed, or made anew.
+            // The field may have been removed or recreated.
             if (found != index_.paths.end() && found->second.values == batch.fields[i].index)
-                into[i] = &found->second;
+                targets[i] = &found->second;
         }
         for (std::size_t n = 0; n < batch.count; ++n) {
-            const auto& [slot, payload] = batch.all[n];
+            const auto& [slot, payload] = batch.entries[n];
             if (!index_.is_unloaded(slot)) continue;
             bool placed = true;
-            for (std::size_t i = 0; i < into.size(); ++i)
-                placed = placed && (!into[i] || into[i]->reassign_rows(slot, payload.paths[i]));
-            // Another index of the array knows what the payload is about to be changed to; then it
-            // comes with that.
+            for (std::size_t i = 0; i < targets.size(); ++i)
+                placed =
+                    placed && (!targets[i] || targets[i]->reassign_rows(slot, payload.paths[i]));
+            // Another index on the array has already seen a newer payload, which the writer will
+            // index here too.
             if (!placed) continue;
-            for (std::size_t i = 0; i < into.size(); ++i) {
-                if (into[i] != nullptr) into[i]->put(slot, payload.paths[i]);
+            for (std::size_t i = 0; i < targets.size(); ++i) {
+                if (targets[i] != nullptr) targets[i]->put(slot, payload.paths[i]);
             }
             index_.unloaded[slot] = false;
         }
     }
     batch.count = 0;
-    if (batch.bytes > kRetainedPayloadBytesMax) batch.all = std::vector<Batch::One>(kAtOnce);
+    if (batch.bytes > kRetainedPayloadBytesMax)
+        batch.entries = std::vector<Batch::Entry>(kLoadBatchSize);
     batch.bytes = 0;
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Puts in order what an index was filled with, while others may change it. How to use: take it
-// under the lock of the index (FieldIndex::take_bulk_loads()), sort() without, apply_sorted() under the
-// lock again. Thread safety: one thread. Ownership: borrows the index.
+// Sorts the changes that an index has buffered, without blocking its writers.
+// How to use: call FieldIndex::take_bulk_loads() under the index lock, sort() without the lock, and
+// apply_sorted() under the lock again.
+// Thread safety: none. Ownership: borrows the index.
 #pragma once
 
 #include <memory>

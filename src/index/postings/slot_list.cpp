@@ -9,11 +9,11 @@ namespace qdrantd::index {
 
 namespace {
 
-constexpr std::size_t kFew = 64;
+constexpr std::size_t kArraySizeMax = 64;
 constexpr std::uint32_t kMeasureAfter = 256;
-constexpr std::size_t kRadixFrom = 4096;  // below it std::sort is as fast
+constexpr std::size_t kRadixFrom = 4096;  // Below this size, std::sort is as fast.
 
-/// Least significant digit first, three digits of 11 bits.
+/// An LSD radix sort with three digits of 11 bits.
 void radix_sort(std::vector<Slot>& slots) {
     constexpr unsigned kBits = 11;
     constexpr std::uint32_t kMask = (1U << kBits) - 1;
@@ -23,8 +23,8 @@ void radix_sort(std::vector<Slot>& slots) {
         for (const auto slot : slots)
             ++start[(slot >> shift) & kMask];
         std::size_t sum = 0;
-        for (auto& place : start)
-            sum += std::exchange(place, sum);
+        for (auto& offset : start)
+            sum += std::exchange(offset, sum);
         for (const auto slot : slots)
             other[start[(slot >> shift) & kMask]++] = slot;
         slots.swap(other);
@@ -57,7 +57,7 @@ void SlotList::add(Slot slot) {
     if (at != few.end() && *at == slot) return;
     few.insert(at, slot);
     ++size_;
-    if (few.size() > kFew) {
+    if (few.size() > kArraySizeMax) {
         many_->set.emplace(few.size(), few.data());
         few = std::vector<Slot>();
         many_->set_bytes = many_->set->getSizeInBytes(false);
@@ -86,9 +86,9 @@ void SlotList::remove(Slot slot) {
 
 Roaring SlotList::to_bitmap() const {
     if (many_ && many_->set) return *many_->set;
-    SlotUnionBuilder gatherer;
-    gatherer.add(*this);
-    return gatherer.build();
+    SlotUnionBuilder builder;
+    builder.add(*this);
+    return builder.build();
 }
 
 void SlotList::append_to(std::vector<Slot>& slots) const {

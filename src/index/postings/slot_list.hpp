@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A set of slots that costs 16 bytes while it has one, a small array while it has few, and a
-// Roaring bitmap beyond: most values of a payload field belong to a handful of points. Thread
-// safety: none.
+// A set of slots that takes 16 bytes for one slot, a sorted array for a few, and a Roaring bitmap
+// beyond that. Most values of a payload field belong to a handful of points. Thread safety: none.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +24,7 @@ class SlotList {
     void append_to(std::vector<Slot>& slots) const;
     [[nodiscard]] std::uint64_t count_in(const Roaring& set) const;
     [[nodiscard]] std::uint64_t count_below(Slot end) const;
-    /// What it takes beside itself, about; costs no walk.
+    /// The approximate heap memory, in constant time.
     [[nodiscard]] std::size_t heap_bytes() const {
         return many_ ? sizeof(Many) + many_->few.capacity() * sizeof(Slot) + many_->set_bytes : 0;
     }
@@ -34,19 +33,19 @@ class SlotList {
     friend class SlotUnionBuilder;
 
     struct Many {
-        std::vector<Slot> few;  // sorted; used while `set` is not
+        std::vector<Slot> few;  // Sorted. Used until `set` exists.
         std::optional<Roaring> set;
-        std::size_t set_bytes = 0;  // as measured some changes ago
-        std::uint32_t changes = 0;  // since then
+        std::size_t set_bytes = 0;  // The size of `set` when it was last measured.
+        std::uint32_t changes = 0;  // Changes since that measurement.
         void changed();
     };
 
     std::uint32_t size_ = 0;
-    Slot only_ = kNoSlot;  // when size_ is 1 and many_ is null
+    Slot only_ = kNoSlot;  // The slot, if size_ is 1 and many_ is null.
     std::unique_ptr<Many> many_;
 };
 
-/// Joins many slot lists into one bitmap. Borrows the lists until build().
+/// Builds the union of many slot lists as a bitmap. Borrows the lists until build().
 class SlotUnionBuilder {
   public:
     void add(const SlotList& list);

@@ -16,7 +16,7 @@ std::set<Slot> slots_of(const SlotList& list) {
     return {bitmap.begin(), bitmap.end()};
 }
 
-TEST(SlotList, HoldsWhatASetHolds) {
+TEST(SlotList, BehavesLikeASet) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={} index_test --gtest_filter=SlotList.*", seed));
@@ -42,7 +42,7 @@ TEST(SlotList, HoldsWhatASetHolds) {
     }
 }
 
-TEST(SlotList, OneSlotNeedsNoMemoryOfItsOwn) {
+TEST(SlotList, StoresOneSlotInline) {
     SlotList list;
     list.add(7);
     list.add(7);
@@ -52,7 +52,7 @@ TEST(SlotList, OneSlotNeedsNoMemoryOfItsOwn) {
     EXPECT_GT(list.heap_bytes(), 0U);
 }
 
-TEST(SlotUnionBuilder, JoinsListsOfEverySize) {
+TEST(SlotUnionBuilder, UnitesListsOfEverySize) {
     std::vector<SlotList> lists(5000);
     std::set<Slot> model;
     for (std::uint32_t i = 0; i < lists.size(); ++i) {
@@ -64,10 +64,10 @@ TEST(SlotUnionBuilder, JoinsListsOfEverySize) {
         lists[0].add(slot);
         model.insert(slot);
     }
-    SlotUnionBuilder gatherer;
+    SlotUnionBuilder builder;
     for (const auto& list : lists)
-        gatherer.add(list);
-    const auto all = gatherer.build();
+        builder.add(list);
+    const auto all = builder.build();
     EXPECT_EQ(std::set<Slot>(all.begin(), all.end()), model);
     EXPECT_TRUE(SlotUnionBuilder().build().isEmpty());
 }

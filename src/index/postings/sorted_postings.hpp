@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Values in order with the slots that have them, in blocks: cheap to walk, cheap to insert into,
-// and as small as an array. How to use: add/remove as payloads change, then ask for one value or
-// for a range. Where much comes at once, buffer_changes() lets it be sorted together. Thread safety:
-// none; concurrent reads are fine. Invariants: no block and no entry is empty; blocks hold at most
-// kBlockEntries entries.
+// Posting lists sorted by value and stored in blocks, which makes scans and inserts cheap while
+// staying as compact as an array.
+// How to use: call add() and remove() as payloads change, then query a value or a range. For a bulk
+// load, buffer_changes() defers the changes so that they can be sorted together.
+// Thread safety: only const methods may be called concurrently.
+// Invariants: no block and no entry is empty, and a block has at most kBlockEntries entries.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +20,7 @@
 
 namespace qdrantd::index {
 
-/// Value is an integer or double, never NaN. Ranges are model::Range or model::ExactRange.
+/// Value is an integer or a double other than NaN. Ranges are model::Range or model::ExactRange.
 template <typename Value>
 class SortedPostings {
   public:
@@ -60,15 +61,15 @@ class SortedPostings {
         bool is_added;
     };
     using Changes = std::vector<Change>;
-    /// From now on changes are noted and not done, until apply_sorted(); nothing may be asked meanwhile.
+    /// Buffers all changes until apply_sorted(). The postings must not be queried meanwhile.
     void buffer_changes() { buffered_.emplace(); }
-    /// Those noted so far, for from_changes(). REQUIRES: changes are noted, as for apply_sorted().
+    /// Takes the changes buffered so far, for from_changes(). REQUIRES: changes are being buffered.
     [[nodiscard]] Changes take_buffered() { return std::exchange(*buffered_, {}); }
-    /// What an empty list is after `changes`. Touches no other list.
+    /// Builds the postings that result from applying `changes` to empty ones.
     [[nodiscard]] static SortedPostings from_changes(Changes changes) {
         std::stable_sort(changes.begin(), changes.end(),
                          [](const Change& a, const Change& b) { return a.value < b.value; });
-        SortedPostings made;
+        SortedPostings sorted;
         for (auto change = changes.begin(); change != changes.end();) {
             Entry entry{change->value, {}};
             for (; change != changes.end() && change->value == entry.value; ++change) {
@@ -78,14 +79,15 @@ class SortedPostings {
                     entry.slots.remove(change->slot);
                 }
             }
-            if (entry.slots.size() > 0) made.append(std::move(entry));
+            if (entry.slots.size() > 0) sorted.append(std::move(entry));
         }
-        return made;
+        return sorted;
     }
-    /// Becomes `made` with what was noted since it was begun.
-    void apply_sorted(SortedPostings made) {
+    /// Adopts `sorted` and applies the changes buffered since take_buffered(). REQUIRES: changes
+    /// are being buffered.
+    void apply_sorted(SortedPostings sorted) {
         const auto later = take_buffered();
-        *this = std::move(made);
+        *this = std::move(sorted);
         for (const auto& change : later) {
             if (change.is_added) {
                 add(change.value, change.slot);
@@ -95,7 +97,7 @@ class SortedPostings {
         }
     }
 
-    /// Null when no slot has the value.
+    /// Returns null if no slot has the value.
     [[nodiscard]] const SlotList* find(Value value) const {
         if (blocks_.empty()) return nullptr;
         const auto& block = blocks_[block_of(value)];
@@ -105,16 +107,16 @@ class SortedPostings {
 
     template <typename Bounds = model::Range>
     void gather(const Bounds& range, SlotUnionBuilder& out) const {
-        walk(
+        scan(
             range, [&](const Entry& entry) { out.add(entry.slots); },
             [](const Block&) { return false; });
     }
 
-    /// Number of (value, slot) pairs in the range; quick, whole blocks are not looked into.
+    /// Counts the (value, slot) pairs in the range, without reading blocks that it fully covers.
     template <typename Bounds = model::Range>
     [[nodiscard]] std::uint64_t count(const Bounds& range) const {
         std::uint64_t sum = 0;
-        walk(
+        scan(
             range, [&](const Entry& entry) { sum += entry.slots.size(); },
             [&](const Block& block) {
                 sum += block.members;
@@ -123,9 +125,9 @@ class SortedPostings {
         return sum;
     }
 
-    /// Goes through the values one by one. Valid until the next change.
+    /// Iterates over the values. Any change invalidates it.
     class Cursor;
-    /// Upwards from the lower bounds of `range` on, or downwards from its upper ones.
+    /// Iterates upwards from the lower bounds of `range`, or downwards from its upper bounds.
     template <typename Bounds>
     [[nodiscard]] Cursor from(const Bounds& range, bool descending) const;
 
@@ -151,14 +153,14 @@ class SortedPostings {
         std::uint64_t members = 0;
     };
 
-    /// The block that has the value or should have it. REQUIRES: there are blocks.
+    /// Returns the block in which the value belongs. REQUIRES: there is at least one block.
     [[nodiscard]] std::size_t block_of(Value value) const {
         const auto after =
             std::partition_point(blocks_.begin(), blocks_.end(), [&](const Block& block) {
                 return !block.entries.empty() && block.entries.front().value <= value;
             });
-        const auto place = static_cast<std::size_t>(after - blocks_.begin());
-        return place == 0 ? 0 : place - 1;
+        const auto position = static_cast<std::size_t>(after - blocks_.begin());
+        return position == 0 ? 0 : position - 1;
     }
     template <typename AnyBlock>
     static auto entry_of(AnyBlock& block, Value value) {
@@ -166,7 +168,7 @@ class SortedPostings {
                                     [&](const Entry& entry) { return entry.value < value; });
     }
 
-    /// REQUIRES: its value is larger than all others.
+    /// REQUIRES: the entry's value is larger than all others.
     void append(Entry entry) {
         if (blocks_.empty() || blocks_.back().entries.size() == kBlockEntries) {
             blocks_.emplace_back().entries.reserve(kBlockEntries);
@@ -188,7 +190,7 @@ class SortedPostings {
         blocks_.insert(block + 1, std::move(upper));
     }
 
-    /// Bounds that are NaN leave nothing in the range.
+    /// A NaN bound makes the range empty.
     template <typename Bounds>
     static bool is_below(const Bounds& range, Value value) {
         return (range.gt && !(model::compare_numbers(value, *range.gt) > 0)) ||
@@ -201,10 +203,10 @@ class SortedPostings {
                (range.lte && !(model::compare_numbers(value, *range.lte) <= 0));
     }
 
-    /// Shows each block that is wholly inside the range to `whole`, and the entries of the others,
-    /// and of those that `whole` declines, to `each`.
-    template <typename Bounds, typename Each, typename Whole>
-    void walk(const Bounds& range, Each each, Whole whole) const {
+    /// Passes each block that lies entirely inside the range to `on_block`. Passes the entries of
+    /// the other blocks, and of those for which `on_block` returns false, to `on_entry`.
+    template <typename Bounds, typename OnEntry, typename OnBlock>
+    void scan(const Bounds& range, OnEntry on_entry, OnBlock on_block) const {
         const auto inside = [&](const Entry& e) { return model::within(range, e.value); };
         auto block = std::partition_point(blocks_.begin(), blocks_.end(), [&](const Block& b) {
             return is_below(range, b.entries.back().value);
@@ -212,18 +214,18 @@ class SortedPostings {
         for (; block != blocks_.end(); ++block) {
             const auto& entries = block->entries;
             const bool to_the_end = inside(entries.back());
-            if (to_the_end && inside(entries.front()) && whole(*block)) continue;
+            if (to_the_end && inside(entries.front()) && on_block(*block)) continue;
             auto entry = std::partition_point(entries.begin(), entries.end(), [&](const Entry& e) {
                 return is_below(range, e.value);
             });
             for (; entry != entries.end() && inside(*entry); ++entry)
-                each(*entry);
+                on_entry(*entry);
             if (!to_the_end) break;
         }
     }
 
     std::vector<Block> blocks_;
-    std::size_t list_bytes_ = 0;  // of all slot lists
+    std::size_t list_bytes_ = 0;  // The heap memory of all slot lists.
     std::optional<Changes> buffered_;
 };
 
@@ -231,7 +233,7 @@ template <typename Value>
 class SortedPostings<Value>::Cursor {
   public:
     [[nodiscard]] bool at_end() const { return block_ == postings_->blocks_.size(); }
-    /// REQUIRES: !at_end(), as for those below.
+    /// REQUIRES: !at_end(), as for the methods below.
     [[nodiscard]] Value value() const { return here().value; }
     [[nodiscard]] const SlotList& slots() const { return here().slots; }
     void next() {
@@ -268,26 +270,26 @@ typename SortedPostings<Value>::Cursor SortedPostings<Value>::from(const Bounds&
                                                                    bool descending) const {
     const auto below = [&](const Entry& entry) { return is_below(range, entry.value); };
     const auto fits = [&](const Entry& entry) { return !is_above(range, entry.value); };
-    const auto place = [](const auto& list, const auto& at) {
+    const auto position = [](const auto& list, const auto& at) {
         return static_cast<std::size_t>(at - list.begin());
     };
     if (!descending) {
-        const auto block =
-            std::partition_point(blocks_.begin(), blocks_.end(),
-                                 [&](const Block& one) { return below(one.entries.back()); });
+        const auto block = std::partition_point(
+            blocks_.begin(), blocks_.end(),
+            [&](const Block& candidate) { return below(candidate.entries.back()); });
         if (block == blocks_.end()) return {*this, blocks_.size(), 0, descending};
         const auto& entries = block->entries;
         const auto entry = std::partition_point(entries.begin(), entries.end(), below);
-        return {*this, place(blocks_, block), place(entries, entry), descending};
+        return {*this, position(blocks_, block), position(entries, entry), descending};
     }
-    const auto behind = std::partition_point(blocks_.begin(), blocks_.end(), [&](const Block& one) {
-        return fits(one.entries.front());
-    });
-    if (behind == blocks_.begin()) return {*this, blocks_.size(), 0, descending};
-    const auto block = behind - 1;
+    const auto after = std::partition_point(
+        blocks_.begin(), blocks_.end(),
+        [&](const Block& candidate) { return fits(candidate.entries.front()); });
+    if (after == blocks_.begin()) return {*this, blocks_.size(), 0, descending};
+    const auto block = after - 1;
     const auto& entries = block->entries;
     const auto entry = std::partition_point(entries.begin(), entries.end(), fits) - 1;
-    return {*this, place(blocks_, block), place(entries, entry), descending};
+    return {*this, position(blocks_, block), position(entries, entry), descending};
 }
 
 }  // namespace qdrantd::index

@@ -22,7 +22,7 @@ model::Range random_range(Random& random) {
     return {.gt = bound(), .gte = bound(), .lt = bound(), .lte = bound()};
 }
 
-TEST(SortedPostings, AnswersAsASetOfPairs) {
+TEST(SortedPostings, BehavesLikeASetOfPairs) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(
@@ -41,16 +41,16 @@ TEST(SortedPostings, AnswersAsASetOfPairs) {
             pairs.erase({value, slot});
         }
     };
-    // Much at once, and more while that is sorted.
+    // Do a bulk load, with further changes arriving while it is sorted.
     postings.buffer_changes();
     for (auto left = random.below(5000); left > 0; --left)
         change();
-    auto made = SortedPostings<std::int64_t>::from_changes(postings.take_buffered());
+    auto sorted = SortedPostings<std::int64_t>::from_changes(postings.take_buffered());
     for (auto left = random.below(100); left > 0; --left)
         change();
-    postings.apply_sorted(std::move(made));
+    postings.apply_sorted(std::move(sorted));
     for (int step = 0; step < 20'000; ++step) {
-        // The first half grows to several blocks, the second empties some again.
+        // The first half grows the postings to several blocks, and the second empties some again.
         const auto value = step % 3 == 0 ? random.between(-200, 200) : random.between(-900, 900);
         const auto slot = static_cast<Slot>(random.below(30));
         if (random.chance(step < 10'000 ? 0.9 : 0.1)) {
@@ -62,17 +62,17 @@ TEST(SortedPostings, AnswersAsASetOfPairs) {
         }
         if (step % 200 != 0) continue;
         const auto range = random_range(random);
-        SlotUnionBuilder gatherer;
-        postings.gather(range, gatherer);
-        const auto found = gatherer.build();
-        std::set<Slot> wanted;
+        SlotUnionBuilder builder;
+        postings.gather(range, builder);
+        const auto found = builder.build();
+        std::set<Slot> expected;
         std::uint64_t count = 0;
         for (const auto& [v, s] : pairs) {
             if (!model::within(range, static_cast<double>(v))) continue;
-            wanted.insert(s);
+            expected.insert(s);
             ++count;
         }
-        ASSERT_EQ(std::set<Slot>(found.begin(), found.end()), wanted) << step;
+        ASSERT_EQ(std::set<Slot>(found.begin(), found.end()), expected) << step;
         ASSERT_EQ(postings.count(range), count) << step;
         const auto* slots = postings.find(value);
         const auto of_value = std::count_if(pairs.begin(), pairs.end(),
@@ -84,7 +84,7 @@ TEST(SortedPostings, AnswersAsASetOfPairs) {
     EXPECT_TRUE(postings.empty());
 }
 
-TEST(SortedPostings, BoundsThatAreNoNumbersHoldNothing) {
+TEST(SortedPostings, NanBoundsMatchNothing) {
     SortedPostings<double> postings;
     postings.add(-0.0, 1);
     postings.add(0.0, 2);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Leaves out the rows of a scan that their codes show to be too far away, and does nothing else: no
-// scores, no branches for each row, so that it goes as fast as codes come from memory. Thread
-// safety: free functions.
+// Prunes the slots of a scan whose quantized vectors prove them too far away. It returns no scores
+// and has no per-slot branches, so it runs at memory bandwidth. Thread safety: pure function.
 #pragma once
 
 #include <cstddef>
@@ -11,14 +10,14 @@
 namespace qdrantd::index::hnsw {
 
 inline constexpr std::size_t kPruneBatchMax = 64;
-/// So many slots further on are fetched from memory.
+/// The number of slots to prefetch ahead.
 inline constexpr std::size_t kPrunePrefetchDistance = 8;
 
-/// Moves the slots whose raw similarity may reach `floor` to the front, in order, and returns how
-/// many these are. Slots without a code are among them. Behind the `count` slots stand some that
-/// are `upcoming` next, and stay. REQUIRES: count <= kPruneBatchMax; the coder of `codes` has bounds,
-/// and made `query`.
-std::size_t prune(const QuantizedVectors& codes, const QuantizedQuery& query, float floor, Slot* slots,
-                 std::size_t count, std::size_t upcoming) noexcept;
+/// Moves the slots whose raw similarity may reach `floor` to the front, keeping their order, and
+/// returns their number. Slots that are not quantized are kept. The array continues with `upcoming`
+/// more slots, which are only prefetched.
+/// REQUIRES: count <= kPruneBatchMax; the quantizer of `codes` has_bounds() and produced `query`.
+std::size_t prune(const QuantizedVectors& codes, const QuantizedQuery& query, float floor,
+                  Slot* slots, std::size_t count, std::size_t upcoming) noexcept;
 
 }  // namespace qdrantd::index::hnsw

@@ -8,14 +8,14 @@ using model::BinaryQuantization;
 using model::ProductQuantization;
 using model::TurboQuantization;
 
-struct OptionsOf {
+struct OptionsVisitor {
     QuantizationOptions options;
 
     void operator()(const model::ScalarQuantization& scalar) {
-        options.reach = scalar.quantile.value_or(1);
+        options.quantile = scalar.quantile.value_or(1);
         options.rescored = false;
     }
-    /// Compression is against floats of 32 bits.
+    /// The compression ratio is relative to 32-bit floats.
     void operator()(const ProductQuantization& product) {
         options.rescored = false;
         switch (product.compression) {
@@ -33,7 +33,7 @@ struct OptionsOf {
                 break;
             case ProductQuantization::Compression::kX64:
                 options.bits = 1;
-                options.numbers = 0.5;
+                options.dimension_ratio = 0.5;
                 break;
         }
     }
@@ -47,7 +47,7 @@ struct OptionsOf {
                 break;
             case BinaryQuantization::Encoding::kOneAndHalfBits:
                 options.bits = 1;
-                options.numbers = 1.5;
+                options.dimension_ratio = 1.5;
                 break;
         }
         switch (binary.query_encoding.value_or(BinaryQuantization::QueryEncoding::kDefault)) {
@@ -71,7 +71,7 @@ struct OptionsOf {
                 break;
             case TurboQuantization::Bits::k1_5:
                 options.bits = 1;
-                options.numbers = 1.5;
+                options.dimension_ratio = 1.5;
                 options.rescored = true;
                 break;
             case TurboQuantization::Bits::k2:
@@ -91,12 +91,12 @@ struct OptionsOf {
 }  // namespace
 
 QuantizationOptions QuantizationOptions::of(const model::QuantizationConfig& config) {
-    OptionsOf made;
-    made.options.use = Use::kAlways;
-    made.options.rotated = true;
-    made.options.fast_queries = false;
-    std::visit(made, config.method);
-    return made.options;
+    OptionsVisitor visitor;
+    visitor.options.use = Use::kAlways;
+    visitor.options.rotated = true;
+    visitor.options.fast_queries = false;
+    std::visit(visitor, config.method);
+    return visitor.options;
 }
 
 }  // namespace qdrantd::index

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Codes of every method of quantization, and crowds of equal vectors.
+// Tests every quantization method, and large groups of equal vectors.
 #include <qdrantd/index/hnsw_index.hpp>
 
 #include <algorithm>
@@ -19,29 +19,29 @@ using test::TestVectors;
 
 constexpr Slot kCodedRows = 3000;
 
-/// Share of the ten nearest that is found.
-double share_found(TestVectors& data, const HnswIndex& index, const ScoringOptions& scoring) {
+/// Returns recall@10.
+double recall_at_ten(TestVectors& data, const HnswIndex& index, const ScoringOptions& scoring) {
     constexpr int kQueries = 40;
-    std::size_t right = 0;
+    std::size_t correct = 0;
     for (int i = 0; i < kQueries; ++i) {
         const float* query = data.query();
         auto hits = index.search(query, 10, 100, {}, scoring);
         for (auto& hit : hits)
             hit.raw = data.similarity(query, hit.slot);
-        right += test::count_correct(hits, data.exact(query, 10));
+        correct += test::count_correct(hits, data.exact(query, 10));
     }
-    return static_cast<double>(right) / (10.0 * kQueries);
+    return static_cast<double>(correct) / (10.0 * kQueries);
 }
 
 struct Method {
     std::string name;
     model::QuantizationConfig config;
-    double by_codes;  // least share found without rows
+    double by_codes;  // The minimum recall without rescoring.
 };
 
 class Quantized : public testing::TestWithParam<Method> {};
 
-TEST_P(Quantized, FindsTheNearestWithAndWithoutRows) {
+TEST_P(Quantized, FindsTheNearestWithAndWithoutRescoring) {
     for (const Distance distance : {Distance::kCosine, Distance::kDot, Distance::kEuclid}) {
         TestVectors data(96, distance, 5);
         data.append_random(kCodedRows);
@@ -55,14 +55,14 @@ TEST_P(Quantized, FindsTheNearestWithAndWithoutRows) {
         rescored.rescored = true;
         ScoringOptions by_codes;
         by_codes.rescored = false;
-        EXPECT_GE(share_found(data, index, by_codes), GetParam().by_codes);
-        const auto found = share_found(data, index, rescored);
+        EXPECT_GE(recall_at_ten(data, index, by_codes), GetParam().by_codes);
+        const auto found = recall_at_ten(data, index, rescored);
         EXPECT_GE(found, 0.85);
         rescored.oversampling = 1.5;
-        EXPECT_GE(share_found(data, index, rescored), found) << "asked for more";
-        ScoringOptions by_rows;
-        by_rows.ignore_quantization = true;
-        EXPECT_GE(share_found(data, index, by_rows), 0.85);
+        EXPECT_GE(recall_at_ten(data, index, rescored), found) << "oversampling lowered the recall";
+        ScoringOptions by_originals;
+        by_originals.ignore_quantization = true;
+        EXPECT_GE(recall_at_ten(data, index, by_originals), 0.85);
     }
 }
 
@@ -85,9 +85,9 @@ INSTANTIATE_TEST_SUITE_P(
                     method("BinaryOneAndHalf", Binary{Binary::Encoding::kOneAndHalfBits, {}}, 0.3),
                     method("BinaryCoarseQuery", Binary{{}, Binary::QueryEncoding::kBinary}, 0.15),
                     method("ProductX64", Product{Product::Compression::kX64}, 0.15)),
-    [](const auto& one) { return one.param.name; });
+    [](const auto& test_case) { return test_case.param.name; });
 
-TEST(HnswCodes, OfManhattanEstimateTheDistance) {
+TEST(HnswQuantization, EstimatesManhattanDistance) {
     TestVectors data(96, Distance::kManhattan, 5);
     data.append_random(kCodedRows);
     HnswOptions options;
@@ -98,18 +98,18 @@ TEST(HnswCodes, OfManhattanEstimateTheDistance) {
         index.insert(slot);
     ScoringOptions by_codes;
     by_codes.rescored = false;
-    EXPECT_GE(share_found(data, index, by_codes), 0.8);
-    EXPECT_GE(share_found(data, index, {}), 0.85);
+    EXPECT_GE(recall_at_ten(data, index, by_codes), 0.8);
+    EXPECT_GE(recall_at_ten(data, index, {}), 0.85);
     const float* query = data.query();
     const auto scorer = index.scorer(query);
     ASSERT_TRUE(scorer.has_value());
     for (Slot slot = 0; slot < kCodedRows; ++slot) {
-        const float wanted = data.similarity(query, slot);
-        EXPECT_NEAR(scorer->raw(slot), wanted, -wanted * 0.02F);
+        const float expected = data.similarity(query, slot);
+        EXPECT_NEAR(scorer->raw(slot), expected, -expected * 0.02F);
     }
 }
 
-TEST(HnswCodes, TheLengthOfAQueryDoesNotCountForCosine) {
+TEST(HnswQuantization, IgnoresTheQueryLengthForCosine) {
     TestVectors data(96, Distance::kCosine, 5);
     data.append_random(kCodedRows);
     HnswOptions options;
@@ -132,7 +132,7 @@ TEST(HnswCodes, TheLengthOfAQueryDoesNotCountForCosine) {
     }
 }
 
-/// Rows like the others, and some that codes have trouble with.
+/// Appends ordinary vectors, and some that are hard to quantize.
 void append_varied(TestVectors& data, Slot count) {
     const std::uint32_t size = data.rows().dimension();
     data.append_random(count);
@@ -146,10 +146,10 @@ void append_varied(TestVectors& data, Slot count) {
     data.append_random(count);
 }
 
-/// All slots that codes do not show to be below `floor`.
-std::vector<Slot> left_of(const QuantizedScorer& scorer, QuantizedScorer::Codes codes, float floor,
-                          Slot size) {
-    std::vector<Slot> left;
+/// Returns the slots that survive pruning against `floor`.
+std::vector<Slot> surviving_slots(const QuantizedScorer& scorer, QuantizedScorer::Codes codes,
+                                  float floor, Slot size) {
+    std::vector<Slot> survivors;
     std::vector<Slot> slots(size);
     std::iota(slots.begin(), slots.end(), Slot{0});
     for (std::size_t at = 0; at < slots.size();) {
@@ -157,12 +157,12 @@ std::vector<Slot> left_of(const QuantizedScorer& scorer, QuantizedScorer::Codes 
         Slot* first = slots.data() + at;
         at += count;
         const auto kept = scorer.prune(codes, floor, first, count, slots.size() - at);
-        left.insert(left.end(), first, first + kept);
+        survivors.insert(survivors.end(), first, first + kept);
     }
-    return left;
+    return survivors;
 }
 
-TEST(HnswCodes, LeaveOutNothingThatReachesTheFloor) {
+TEST(HnswQuantization, PrunesNothingThatReachesTheFloor) {
     for (const Distance distance : {Distance::kCosine, Distance::kDot, Distance::kEuclid}) {
         for (const std::uint32_t size : {64U, 300U, 1536U}) {
             TestVectors data(size, distance, test::test_seed());
@@ -173,20 +173,21 @@ TEST(HnswCodes, LeaveOutNothingThatReachesTheFloor) {
             HnswIndex index(options, data.rows());
             for (Slot slot = 0; slot < data.size(); ++slot)
                 index.insert(slot);
-            for (const auto codes : {QuantizedScorer::Codes::kCoarse, QuantizedScorer::Codes::kFine}) {
+            for (const auto codes :
+                 {QuantizedScorer::Codes::kCoarse, QuantizedScorer::Codes::kFine}) {
                 const float* query = data.query();
                 const auto scorer = index.scorer(query);
                 ASSERT_TRUE(scorer && scorer->has_error_bounds());
                 const auto order = data.exact(query, data.size());
                 for (const std::size_t rank : {1U, 10U, 100U, 1000U}) {
                     const float floor = order[rank - 1];
-                    const auto left = left_of(*scorer, codes, floor, data.size());
-                    EXPECT_TRUE(std::is_sorted(left.begin(), left.end()));
-                    EXPECT_LT(left.size(), rank <= 10 ? data.size() / 4 : data.size() + 1);
+                    const auto survivors = surviving_slots(*scorer, codes, floor, data.size());
+                    EXPECT_TRUE(std::is_sorted(survivors.begin(), survivors.end()));
+                    EXPECT_LT(survivors.size(), rank <= 10 ? data.size() / 4 : data.size() + 1);
                     for (Slot slot = 0; slot < data.size(); ++slot) {
                         ASSERT_TRUE(data.similarity(query, slot) < floor ||
-                                    std::binary_search(left.begin(), left.end(), slot))
-                            << slot << " of " << size << " numbers";
+                                    std::binary_search(survivors.begin(), survivors.end(), slot))
+                            << slot << " of " << size << " dimensions";
                     }
                 }
             }
@@ -194,7 +195,7 @@ TEST(HnswCodes, LeaveOutNothingThatReachesTheFloor) {
     }
 }
 
-TEST(HnswCodes, ChangeWhileTheIndexServes) {
+TEST(HnswQuantization, ChangesWhileTheIndexServesSearches) {
     TestVectors data(96, Distance::kCosine, 6);
     data.append_random(10000);
     HnswIndex index({}, data.rows());
@@ -203,23 +204,24 @@ TEST(HnswCodes, ChangeWhileTheIndexServes) {
     const std::size_t before = index.bytes();
     index.set_quantization(QuantizationOptions::of({Turbo{Turbo::Bits::k1}, {}, {}}));
     EXPECT_GT(index.quantize_some(0), 0U);
-    EXPECT_GT(index.quantize_some(1000), 0U) << "more rows than one turn codes";
-    EXPECT_GE(share_found(data, index, {}), 0.5) << "the old codes serve meanwhile";
+    EXPECT_GT(index.quantize_some(1000), 0U) << "one call cannot quantize all vectors";
+    EXPECT_GE(recall_at_ten(data, index, {}), 0.5) << "the old quantization stays in use meanwhile";
     for (Slot slot = 9000; slot < 10000; ++slot)
         index.insert(slot);
     while (index.quantize_some(1000) > 0) {
     }
     EXPECT_EQ(index.quantize_some(0), 0U);
     EXPECT_LT(index.bytes(), before) << "codes of one bit take an eighth";
-    EXPECT_GE(share_found(data, index, {}), 0.85);
+    EXPECT_GE(recall_at_ten(data, index, {}), 0.85);
 }
 
-TEST(HnswCodes, CrowdsOfEqualVectorsHideNobody) {
+TEST(HnswQuantization, DuplicatesDoNotHideOtherVectors) {
     for (const bool is_zero : {false, true}) {
         TestVectors data(128, Distance::kCosine, 7);
         for (Slot slot = 0; slot < 5000; ++slot) {
             data.append([&](float* row) {
-                // Multiples of one vector: normalised they differ by rounding.
+                // These are multiples of one vector, which differ only by rounding after
+                // normalization.
                 for (int i = 0; i < 128; ++i)
                     row[i] =
                         is_zero ? 0.0F

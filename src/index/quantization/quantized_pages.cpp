@@ -16,15 +16,18 @@ namespace {
 
 constexpr std::uint32_t kVersion = 1;
 
-/// Where a page has what belongs to its slots: whether each has a code, how to read it, the code.
+/// A page has three arrays with one entry per slot: presence flags, code metadata, and codes.
 struct Layout {
     explicit Layout(const QuantizedVectors& codes)
         : code_bytes(codes.quantizer().bytes()),
-          slots(QuantizedPages::kBytes / (1 + sizeof(QuantizedVectors::CodeMetadata) + code_bytes)) {}
+          slots(QuantizedPages::kBytes /
+                (1 + sizeof(QuantizedVectors::CodeMetadata) + code_bytes)) {}
     [[nodiscard]] std::size_t code_metadata(std::size_t i) const {
         return slots + i * sizeof(QuantizedVectors::CodeMetadata);
     }
-    [[nodiscard]] std::size_t code(std::size_t i) const { return code_metadata(slots) + i * code_bytes; }
+    [[nodiscard]] std::size_t code(std::size_t i) const {
+        return code_metadata(slots) + i * code_bytes;
+    }
 
     const std::size_t code_bytes;
     const std::size_t slots;
@@ -34,7 +37,8 @@ struct Layout {
 
 std::size_t slots_per_page(const QuantizedVectors& codes) { return Layout(codes).slots; }
 
-std::optional<std::size_t> read_first_page(const SavedQuantizedPages& saved, QuantizedVectors& codes) {
+std::optional<std::size_t> read_first_page(const SavedQuantizedPages& saved,
+                                           QuantizedVectors& codes) {
     std::vector<std::byte> page(QuantizedPages::kBytes);
     if (saved.count() == 0 || !saved.read(0, page)) return std::nullopt;
     ByteReader in({reinterpret_cast<const char*>(page.data()), page.size()});
@@ -62,7 +66,7 @@ void read_page(const SavedQuantizedPages& saved, std::size_t number, QuantizedVe
 
 }  // namespace hnsw
 
-std::size_t QuantizedPages::whole(Slot floor) const { return 1 + floor / slots_per_page(*codes_); }
+std::size_t QuantizedPages::whole(Slot end) const { return 1 + end / slots_per_page(*codes_); }
 
 void QuantizedPages::write(std::size_t number, std::span<std::byte> page) const {
     QD_ASSERT(page.size() == kBytes);

@@ -14,10 +14,10 @@
 namespace qdrantd::index::hnsw {
 namespace {
 
-// Shorter rows have codes of a few cache lines: half of them is little to win.
+// The codes of shorter vectors span only a few cache lines, so halving them gains little.
 constexpr std::uint32_t kCoarseDimension = 256;
 
-std::byte* piece_of(vec::PageArena& arena, std::size_t size) {
+std::byte* allocate_or_throw(vec::PageArena& arena, std::size_t size) {
     auto memory = arena.allocate(size);
     if (!memory.ok()) throw std::bad_alloc();
     return memory->data();
@@ -25,8 +25,8 @@ std::byte* piece_of(vec::PageArena& arena, std::size_t size) {
 
 }  // namespace
 
-QuantizedVectors::QuantizedVectors(const QuantizationOptions& options, const vec::VectorCodec& codec,
-                     const vec::VectorStorage& rows)
+QuantizedVectors::QuantizedVectors(const QuantizationOptions& options,
+                                   const vec::VectorCodec& codec, const vec::VectorStorage& rows)
     : options_(options),
       rows_(rows),
       codec_(codec),
@@ -34,8 +34,8 @@ QuantizedVectors::QuantizedVectors(const QuantizationOptions& options, const vec
       metadata_offset_(kBlockSlots * quantizer_.bytes()),
       claimed_offset_(metadata_offset_ + kBlockSlots * sizeof(CodeMetadata)),
       arena_(options.directory) {
-    // Zero bytes are null pointers.
-    blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(piece_of(
+    // Zeroed memory reads as null pointers.
+    blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(allocate_or_throw(
         table_memory_, (std::size_t{Graph::kMaxSlots} >> kBlockShift) * sizeof(std::byte*)));
 }
 
@@ -54,13 +54,14 @@ bool QuantizedVectors::calibrate(std::span<const Slot> sample) {
 }
 
 bool QuantizedVectors::claim(Slot slot) {
-    std::atomic<std::byte*>& place = blocks_[slot >> kBlockShift];
-    if (place.load(std::memory_order_acquire) == nullptr) {
+    std::atomic<std::byte*>& table_entry = blocks_[slot >> kBlockShift];
+    if (table_entry.load(std::memory_order_acquire) == nullptr) {
         const std::lock_guard lock(grow_mutex_);
-        if (place.load(std::memory_order_relaxed) == nullptr)
-            place.store(piece_of(arena_, claimed_offset_ + kBlockSlots), std::memory_order_release);
+        if (table_entry.load(std::memory_order_relaxed) == nullptr)
+            table_entry.store(allocate_or_throw(arena_, claimed_offset_ + kBlockSlots),
+                              std::memory_order_release);
     }
-    if (taken(slot).exchange(1, std::memory_order_relaxed) != 0) return false;
+    if (claimed(slot).exchange(1, std::memory_order_relaxed) != 0) return false;
     count_.fetch_add(1, std::memory_order_relaxed);
     return true;
 }
@@ -68,9 +69,9 @@ bool QuantizedVectors::claim(Slot slot) {
 void QuantizedVectors::encode(Slot slot) {
     if (coarse_ != nullptr) coarse_->encode(slot);
     if (!claim(slot)) return;
-    auto& its_legend = const_cast<CodeMetadata&>(code_metadata(slot));
-    quantizer_.quantize_vector(rows_.encoded(slot), const_cast<std::uint8_t*>(code(slot)), its_legend.scale,
-                      its_legend.bound);
+    auto& metadata = const_cast<CodeMetadata&>(code_metadata(slot));
+    quantizer_.quantize_vector(rows_.encoded(slot), const_cast<std::uint8_t*>(code(slot)),
+                               metadata.scale, metadata.bound);
 }
 
 void QuantizedVectors::put(Slot slot, const std::byte* code, const CodeMetadata& code_metadata) {
@@ -80,14 +81,14 @@ void QuantizedVectors::put(Slot slot, const std::byte* code, const CodeMetadata&
 }
 
 void QuantizedVectors::estimate(vec::KernelTable::CodeDotMany kernel, const QuantizedQuery& query,
-                         const Slot* slots, std::size_t count, float* out) const noexcept {
+                                const Slot* slots, std::size_t count, float* out) const noexcept {
     constexpr std::size_t kBatch = 64;
     constexpr std::size_t kStripVectors = 4;
     const auto* const blocks = blocks_;
     const std::size_t bytes = quantizer_.bytes();
-    const std::size_t legends_at = metadata_offset_;
+    const std::size_t metadata_offset = metadata_offset_;
     std::array<const std::uint8_t*, kBatch> codes;
-    std::array<const CodeMetadata*, kBatch> legends;
+    std::array<const CodeMetadata*, kBatch> metadata;
     std::array<std::int32_t, kBatch> products;
     for (; count > 0; slots += kBatch, out += kBatch) {
         const std::size_t batch = std::min(kBatch, count);
@@ -95,34 +96,35 @@ void QuantizedVectors::estimate(vec::KernelTable::CodeDotMany kernel, const Quan
             const Slot slot = slots[i];
             const std::byte* block = blocks[slot >> kBlockShift].load(std::memory_order_acquire);
             codes[i] = reinterpret_cast<const std::uint8_t*>(block) + offset(slot) * bytes;
-            legends[i] = reinterpret_cast<const CodeMetadata*>(block + legends_at) + offset(slot);
+            metadata[i] =
+                reinterpret_cast<const CodeMetadata*>(block + metadata_offset) + offset(slot);
         }
         kernel(query.codes.data(), codes.data(), batch, bytes, products.data());
         if (batch < kStripVectors) {
             for (std::size_t i = 0; i < batch; ++i)
-                out[i] = quantizer_.estimate(query, products[i], legends[i]->scale);
+                out[i] = quantizer_.estimate(query, products[i], metadata[i]->scale);
             return;
         }
-        // The same as above, to the bit.
+        // This is the SIMD form of the loop above, and gives bit-identical results.
         const int shift = quantizer_.bits() == 8 ? 0 : 1;
         const __m128i correction = _mm_set1_epi32(query.correction);
-        const __m128 own_scale = _mm_set1_ps(query.scale.scale);
-        const __m128 own_bias = _mm_set1_ps(query.scale.bias);
+        const __m128 query_scale = _mm_set1_ps(query.scale.scale);
+        const __m128 query_bias = _mm_set1_ps(query.scale.bias);
         for (std::size_t next = 0; next < batch; next += kStripVectors) {
             const std::size_t i = std::min(next, batch - kStripVectors);
-            const auto two = [&](std::size_t at) {
-                return _mm_castsi128_ps(_mm_unpacklo_epi32(_mm_loadu_si64(legends[at]),
-                                                           _mm_loadu_si64(legends[at + 1])));
+            const auto load_pair = [&](std::size_t at) {
+                return _mm_castsi128_ps(_mm_unpacklo_epi32(_mm_loadu_si64(metadata[at]),
+                                                           _mm_loadu_si64(metadata[at + 1])));
             };
-            const __m128 first = two(i);
-            const __m128 second = two(i + 2);
+            const __m128 first = load_pair(i);
+            const __m128 second = load_pair(i + 2);
             const __m128i product =
                 _mm_loadu_si128(reinterpret_cast<const __m128i*>(products.data() + i));
             const __m128 value =
                 _mm_cvtepi32_ps(_mm_sub_epi32(_mm_slli_epi32(product, shift), correction));
             const __m128 raw =
-                _mm_add_ps(_mm_mul_ps(_mm_mul_ps(own_scale, _mm_movelh_ps(first, second)), value),
-                           _mm_add_ps(_mm_movehl_ps(second, first), own_bias));
+                _mm_add_ps(_mm_mul_ps(_mm_mul_ps(query_scale, _mm_movelh_ps(first, second)), value),
+                           _mm_add_ps(_mm_movehl_ps(second, first), query_bias));
             _mm_storeu_ps(out + i,
                           _mm_min_ps(_mm_max_ps(raw, _mm_set1_ps(-FLT_MAX)), _mm_set1_ps(FLT_MAX)));
         }
@@ -133,7 +135,8 @@ void QuantizedVectors::estimate(vec::KernelTable::CodeDotMany kernel, const Quan
 
 std::size_t QuantizedVectors::bytes() const {
     if (arena_.bytes() == 0) return 0;
-    return count_.load(std::memory_order_relaxed) * (quantizer_.bytes() + sizeof(CodeMetadata) + 1) +
+    return count_.load(std::memory_order_relaxed) *
+               (quantizer_.bytes() + sizeof(CodeMetadata) + 1) +
            (coarse_ == nullptr ? 0 : coarse_->bytes());
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What coding a row needs of its numbers, several at a time, with the instructions that every
-// x86-64 has. `n` is a multiple of 8.
+// SIMD helpers for quantization. They use SSE2, which every x86-64 CPU has. Unless stated
+// otherwise, `n` is a multiple of 8.
 #pragma once
 
 #include <emmintrin.h>
@@ -10,27 +10,28 @@
 
 namespace qdrantd::index::hnsw {
 
-/// The largest size of a number; NaN counts as nothing.
-inline float max_abs(const float* numbers, std::size_t n) {
+/// Returns the largest absolute value, ignoring NaN.
+inline float max_abs(const float* components, std::size_t n) {
     const __m128 sign = _mm_set1_ps(-0.0F);
     __m128 first = _mm_setzero_ps();
     __m128 second = first;
     for (std::size_t i = 0; i < n; i += 8) {
-        first = _mm_max_ps(_mm_andnot_ps(sign, _mm_loadu_ps(numbers + i)), first);
-        second = _mm_max_ps(_mm_andnot_ps(sign, _mm_loadu_ps(numbers + i + 4)), second);
+        first = _mm_max_ps(_mm_andnot_ps(sign, _mm_loadu_ps(components + i)), first);
+        second = _mm_max_ps(_mm_andnot_ps(sign, _mm_loadu_ps(components + i + 4)), second);
     }
     const __m128 four = _mm_max_ps(first, second);
     const __m128 two = _mm_max_ps(four, _mm_movehl_ps(four, four));
     return _mm_cvtss_f32(_mm_max_ss(two, _mm_shuffle_ps(two, two, 1)));
 }
 
-/// Of any `n`.
-inline void subtract(float* numbers, const float* others, std::size_t n) {
+/// Accepts any `n`.
+inline void subtract(float* components, const float* others, std::size_t n) {
     std::size_t i = 0;
     for (; i + 4 <= n; i += 4)
-        _mm_storeu_ps(numbers + i, _mm_sub_ps(_mm_loadu_ps(numbers + i), _mm_loadu_ps(others + i)));
+        _mm_storeu_ps(components + i,
+                      _mm_sub_ps(_mm_loadu_ps(components + i), _mm_loadu_ps(others + i)));
     for (; i < n; ++i)
-        numbers[i] -= others[i];
+        components[i] -= others[i];
 }
 
 inline std::int32_t sum_of(__m128i four) {
@@ -38,47 +39,48 @@ inline std::int32_t sum_of(__m128i four) {
     return _mm_cvtsi128_si32(_mm_add_epi32(two, _mm_shuffle_epi32(two, 0xb1)));
 }
 
-/// Numbers times `factor`, rounded to the nearest and cut to -most..most; NaN becomes -most.
-inline void round_and_clamp(const float* numbers, std::size_t n, float factor, std::int16_t most,
-                          std::int16_t* out) {
+/// Multiplies by `factor`, rounds to nearest and clamps to -limit..limit. NaN becomes -limit.
+inline void round_and_clamp(const float* components, std::size_t n, float factor,
+                            std::int16_t limit, std::int16_t* out) {
     const __m128 by = _mm_set1_ps(factor);
-    const __m128i top = _mm_set1_epi16(most);
-    const __m128i bottom = _mm_set1_epi16(static_cast<std::int16_t>(-most));
+    const __m128i top = _mm_set1_epi16(limit);
+    const __m128i bottom = _mm_set1_epi16(static_cast<std::int16_t>(-limit));
     for (std::size_t i = 0; i < n; i += 8) {
-        const __m128i low = _mm_cvtps_epi32(_mm_mul_ps(_mm_loadu_ps(numbers + i), by));
-        const __m128i high = _mm_cvtps_epi32(_mm_mul_ps(_mm_loadu_ps(numbers + i + 4), by));
+        const __m128i low = _mm_cvtps_epi32(_mm_mul_ps(_mm_loadu_ps(components + i), by));
+        const __m128i high = _mm_cvtps_epi32(_mm_mul_ps(_mm_loadu_ps(components + i + 4), by));
         const __m128i eight = _mm_packs_epi32(low, high);
         _mm_storeu_si128(reinterpret_cast<__m128i*>(out + i),
                          _mm_max_epi16(_mm_min_epi16(eight, top), bottom));
     }
 }
 
-/// The odd value 2 * floor(number * factor) + 1 that is nearest, of -2 * most - 1..2 * most + 1.
-inline void round_to_odd(const float* numbers, std::size_t n, float factor, std::int16_t most,
+/// Computes the odd value 2 * floor(x * factor) + 1, clamped to -2 * limit - 1..2 * limit + 1.
+inline void round_to_odd(const float* components, std::size_t n, float factor, std::int16_t limit,
                          std::int16_t* out) {
     const __m128 by = _mm_set1_ps(factor);
-    const __m128 top = _mm_set1_ps(static_cast<float>(most));
-    const __m128 bottom = _mm_set1_ps(static_cast<float>(-most - 1));
+    const __m128 top = _mm_set1_ps(static_cast<float>(limit));
+    const __m128 bottom = _mm_set1_ps(static_cast<float>(-limit - 1));
     const auto floor_of_four = [&](const float* four) {
         const __m128 steps = _mm_mul_ps(_mm_loadu_ps(four), by);
-        const __m128 near = _mm_min_ps(_mm_max_ps(steps, bottom), top);
-        const __m128i whole = _mm_cvttps_epi32(near);
-        // What was cut towards zero from below is one too large.
-        return _mm_add_epi32(whole, _mm_castps_si128(_mm_cmpgt_ps(_mm_cvtepi32_ps(whole), near)));
+        const __m128 clamped = _mm_min_ps(_mm_max_ps(steps, bottom), top);
+        const __m128i truncated = _mm_cvttps_epi32(clamped);
+        // Truncation rounds negative values up, so subtract one from those.
+        return _mm_add_epi32(truncated,
+                             _mm_castps_si128(_mm_cmpgt_ps(_mm_cvtepi32_ps(truncated), clamped)));
     };
     for (std::size_t i = 0; i < n; i += 8) {
         const __m128i eight =
-            _mm_packs_epi32(floor_of_four(numbers + i), floor_of_four(numbers + i + 4));
+            _mm_packs_epi32(floor_of_four(components + i), floor_of_four(components + i + 4));
         _mm_storeu_si128(reinterpret_cast<__m128i*>(out + i),
                          _mm_add_epi16(_mm_add_epi16(eight, eight), _mm_set1_epi16(1)));
     }
 }
 
-/// Codes of 8 bits for -127..127, or of fewer for odd values around zero; those of the first
-/// `bytes` values in the lowest bits. `bytes` is a multiple of 16.
+/// Packs values into codes: -127..127 for 8 bits, or odd values around zero for fewer bits. The
+/// first `bytes` values go into the lowest bits. `bytes` is a multiple of 16.
 inline void pack_values(const std::int16_t* values, std::size_t bytes, std::uint32_t bits,
                         std::uint8_t* code) {
-    const __m128i border = _mm_set1_epi16(static_cast<std::int16_t>((1 << bits) - 1));
+    const __m128i offset = _mm_set1_epi16(static_cast<std::int16_t>((1 << bits) - 1));
     const auto load = [](const std::int16_t* eight) {
         return _mm_loadu_si128(reinterpret_cast<const __m128i*>(eight));
     };
@@ -90,8 +92,8 @@ inline void pack_values(const std::int16_t* values, std::size_t bytes, std::uint
         }
         const std::int16_t* plane = values + i;
         for (std::uint32_t shift = 0; bits < 8 && shift < 8; shift += bits, plane += bytes) {
-            const __m128i low = _mm_srli_epi16(_mm_add_epi16(load(plane), border), 1);
-            const __m128i high = _mm_srli_epi16(_mm_add_epi16(load(plane + 8), border), 1);
+            const __m128i low = _mm_srli_epi16(_mm_add_epi16(load(plane), offset), 1);
+            const __m128i high = _mm_srli_epi16(_mm_add_epi16(load(plane + 8), offset), 1);
             codes = _mm_or_si128(
                 codes, _mm_slli_epi16(_mm_packus_epi16(low, high), static_cast<int>(shift)));
         }
@@ -99,7 +101,7 @@ inline void pack_values(const std::int16_t* values, std::size_t bytes, std::uint
     }
 }
 
-/// Of at most 131,072 values of -127..127.
+/// Accepts at most 131,072 values in -127..127.
 inline std::int32_t squared_length_of(const std::int16_t* values, std::size_t n) {
     __m128i sums = _mm_setzero_si128();
     for (std::size_t i = 0; i < n; i += 8) {
@@ -109,7 +111,7 @@ inline std::int32_t squared_length_of(const std::int16_t* values, std::size_t n)
     return sum_of(sums);
 }
 
-/// Values of -127..127 as bytes; returns their sum.
+/// Stores values in -127..127 as bytes and returns their sum.
 inline std::int32_t narrow_values(const std::int16_t* values, std::size_t n, std::int8_t* out) {
     __m128i sums = _mm_setzero_si128();
     for (std::size_t i = 0; i < n; i += 8) {

@@ -11,19 +11,19 @@ namespace qdrantd::index::hnsw {
 namespace {
 
 constexpr std::size_t kBlock = 8;
-// Three times the root mean square error leaves out one in some hundred at the border.
+// Three times the root mean square error misses one in several hundred borderline candidates.
 constexpr float kMarginErrors = 3.0F;
-/// Rows asked for from the disk beyond those that are scored for certain.
-constexpr std::size_t kAskedAhead = 2 * kBlock;
+/// The number of vectors to read ahead from disk, beyond those that are certain to be rescored.
+constexpr std::size_t kReadAhead = 2 * kBlock;
 
 }  // namespace
 
 std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
-                    std::span<const Candidate> candidates, std::size_t k, std::size_t least,
+                    std::span<const Candidate> candidates, std::size_t k, std::size_t count_min,
                     BoundedHeap& best) {
-    const std::size_t certain = std::max({k, kBlock, least});
-    const vec::DiskPrefetcher reads;
-    std::size_t asked = reads.from_disk() ? 0 : candidates.size();
+    const std::size_t certain = std::max({k, kBlock, count_min});
+    const vec::DiskPrefetcher prefetcher;
+    std::size_t prefetched = prefetcher.from_disk() ? 0 : candidates.size();
     best.reset(k);
     double squared_errors = 0;
     std::size_t done = 0;
@@ -39,12 +39,12 @@ std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& ro
             }
         }
         const std::size_t batch = std::min(kBlock, candidates.size() - done);
-        if (done + batch > asked) {
+        if (done + batch > prefetched) {
             const std::size_t end =
-                std::min(std::max(certain, done + kAskedAhead), candidates.size());
-            for (; asked < end; ++asked)
-                reads.read_ahead(
-                    {rows.encoded(candidate_slot(candidates[asked])), rows.codec().encoded_bytes()});
+                std::min(std::max(certain, done + kReadAhead), candidates.size());
+            for (; prefetched < end; ++prefetched)
+                prefetcher.read_ahead({rows.encoded(candidate_slot(candidates[prefetched])),
+                                       rows.codec().encoded_bytes()});
         }
         for (std::size_t i = 0; i < batch; ++i)
             pointers[i] = rows.encoded(candidate_slot(candidates[done + i]));

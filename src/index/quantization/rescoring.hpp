@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Exact scores for the best candidates of a walk over codes. Candidates are taken in the order of
-// their estimates until none left could reach the best `k`: the margin is a multiple of the errors
-// seen so far, so the oversampling follows the data. Thread safety: pure but for `best`.
+// Rescores the best candidates of a quantized search with the original vectors. Candidates are
+// processed in the order of their estimates until no remaining one could reach the top `k`. The
+// margin is a multiple of the errors seen so far, so the oversampling adapts to the data.
+// Thread safety: only `best` is modified.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +15,10 @@
 
 namespace qdrantd::index::hnsw {
 
-/// Leaves the `k` closest of `candidates` (closest estimate first) in `best`, scored by the rows.
-/// `least`: so many are scored at any rate. Returns how many were.
+/// Leaves the `k` closest of `candidates`, which are sorted by estimate, in `best` with exact
+/// scores. Rescores at least `count_min` candidates, and returns how many it rescored.
 std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
-                    std::span<const Candidate> candidates, std::size_t k, std::size_t least,
+                    std::span<const Candidate> candidates, std::size_t k, std::size_t count_min,
                     BoundedHeap& best);
 
 }  // namespace qdrantd::index::hnsw

@@ -23,7 +23,7 @@ void DimensionCounts::grow() {
     old.swap(cells_);
     used_ = 0;
     for (const auto& cell : old) {
-        // Dimensions that no row has any more are forgotten.
+        // Drop the dimensions that no vector has any more.
         if (cell.count == 0) continue;
         cells_[place_of(cell.dimension)] = cell;
         ++used_;

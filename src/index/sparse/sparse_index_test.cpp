@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Products by lists, by pairs and worked out one by one agree, to the bit.
+// Tests that the posting lists, SparseQuery and a naive merge give bit-identical products.
 #include <cmath>
 #include <cstdlib>
 #include <map>
@@ -18,8 +18,8 @@ namespace {
 
 using Vector = std::map<std::uint32_t, float>;
 
-struct Numbers {
-    explicit Numbers(const Vector& vector) {
+struct OwnedSparseVector {
+    explicit OwnedSparseVector(const Vector& vector) {
         for (const auto& [dimension, weight] : vector) {
             dimensions.push_back(dimension);
             weights.push_back(weight);
@@ -30,9 +30,9 @@ struct Numbers {
     std::vector<float> weights;
 };
 
-Vector some_vector(Random& random, std::size_t most) {
+Vector random_sparse_vector(Random& random, std::size_t size_max) {
     Vector vector;
-    for (auto left = random.below(most + 1); left > 0; --left) {
+    for (auto left = random.below(size_max + 1); left > 0; --left) {
         const auto dimension = static_cast<std::uint32_t>(
             random.chance(0.9) ? random.below(60) : UINT32_MAX - random.below(3));
         vector[dimension] = static_cast<float>(random.below(2001)) / 500.0F - 2.0F;
@@ -53,35 +53,35 @@ TEST(SparseIndex, ListsAndPairsAgreeWithTheDefinition) {
     Random random(7);
     constexpr Slot kBegin = 1000;
     std::vector<Vector> vectors;
-    std::vector<Numbers> rows;
+    std::vector<OwnedSparseVector> rows;
     for (int i = 0; i < 300; ++i) {
-        vectors.push_back(some_vector(random, i % 10 == 0 ? 50 : 8));
+        vectors.push_back(random_sparse_vector(random, i % 10 == 0 ? 50 : 8));
         rows.emplace_back(vectors.back());
     }
     const auto end = kBegin + static_cast<Slot>(rows.size());
     const SparsePostings lists(kBegin, end, [&](Slot slot) { return rows[slot - kBegin].row(); });
     SparsePostings::Scores scores;
     for (int round = 0; round < 50; ++round) {
-        const auto query = some_vector(random, round % 5 == 0 ? 2 : 30);
-        const Numbers numbers(query);
-        const SparseQuery pairs(numbers.row());
+        const auto query = random_sparse_vector(random, round % 5 == 0 ? 2 : 30);
+        const OwnedSparseVector owned(query);
+        const SparseQuery pairs(owned.row());
         std::map<Slot, float> hits;
-        lists.each_hit(lists.query_lists(numbers.row()), scores,
+        lists.each_hit(lists.query_lists(owned.row()), scores,
                        [&](Slot slot, float product) { hits.emplace(slot, product); });
-        std::map<Slot, float> wanted;
+        std::map<Slot, float> expected;
         for (std::size_t i = 0; i < rows.size(); ++i) {
             const auto product = product_of(query, vectors[i]);
             float found = -1;
             ASSERT_EQ(pairs.dot(rows[i].row(), found), product.has_value());
             if (!product) continue;
             ASSERT_EQ(found, *product);
-            wanted.emplace(kBegin + static_cast<Slot>(i), *product);
+            expected.emplace(kBegin + static_cast<Slot>(i), *product);
         }
-        ASSERT_EQ(hits, wanted);
+        ASSERT_EQ(hits, expected);
     }
 }
 
-TEST(SparseIndex, ProductsFromABarOnAreThoseOfAPlainMerge) {
+TEST(SparseIndex, ThresholdedProductsMatchAPlainMerge) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
@@ -89,47 +89,47 @@ TEST(SparseIndex, ProductsFromABarOnAreThoseOfAPlainMerge) {
     SparsePostings::Scores scores;
     for (const auto datatype :
          {model::Datatype::kFloat32, model::Datatype::kFloat16, model::Datatype::kUint8}) {
-        std::vector<Numbers> rows;
+        std::vector<OwnedSparseVector> rows;
         for (auto left = 1 + random.below(3000); left > 0; --left)
-            rows.emplace_back(some_vector(random, random.chance(0.1) ? 50 : 8));
+            rows.emplace_back(random_sparse_vector(random, random.chance(0.1) ? 50 : 8));
         const auto end = static_cast<Slot>(rows.size());
         const SparsePostings lists(
             0, end, [&](Slot slot) { return rows[slot].row(); }, datatype);
         for (int round = 0; round < 30; ++round) {
-            const Numbers query(some_vector(random, 30));
-            std::map<Slot, float> wanted;
-            std::size_t others = 0;
-            const float bar = random.chance(0.5) ? 1e-40F : 3.0F;
+            const OwnedSparseVector query(random_sparse_vector(random, 30));
+            std::map<Slot, float> expected;
+            std::size_t nonzero = 0;
+            const float threshold = random.chance(0.5) ? 1e-40F : 3.0F;
             lists.each_hit(lists.query_lists(query.row()), scores, [&](Slot slot, float product) {
-                others += product != 0 ? 1U : 0U;
-                if (product >= bar) wanted.emplace(slot, product);
+                nonzero += product != 0 ? 1U : 0U;
+                if (product >= threshold) expected.emplace(slot, product);
                 if (datatype != model::Datatype::kFloat32) return;
-                float alone = 0;
-                ASSERT_TRUE(SparseQuery(query.row()).dot(rows[slot].row(), alone));
-                ASSERT_EQ(product, alone);
+                float pairwise = 0;
+                ASSERT_TRUE(SparseQuery(query.row()).dot(rows[slot].row(), pairwise));
+                ASSERT_EQ(product, pairwise);
             });
             std::map<Slot, float> found;
-            ASSERT_EQ(lists.each_hit_above(bar, lists.query_lists(query.row()), scores,
-                                      [&](Slot slot, float product) {
-                                          found.emplace(slot, product);
-                                          return bar;
-                                      }),
-                      others);
-            ASSERT_EQ(found, wanted);
-            // Each bar holds for all that follow.
-            float most = bar;
-            lists.each_hit_above(bar, lists.query_lists(query.row()), scores,
-                            [&](Slot /*slot*/, float product) {
-                                EXPECT_GE(product, most);
-                                return most = product;
-                            });
-            for (const auto& [slot, product] : wanted)
-                ASSERT_LE(product, most);
+            ASSERT_EQ(lists.each_hit_above(threshold, lists.query_lists(query.row()), scores,
+                                           [&](Slot slot, float product) {
+                                               found.emplace(slot, product);
+                                               return threshold;
+                                           }),
+                      nonzero);
+            ASSERT_EQ(found, expected);
+            // Each returned threshold applies to all later hits.
+            float highest = threshold;
+            lists.each_hit_above(threshold, lists.query_lists(query.row()), scores,
+                                 [&](Slot /*slot*/, float product) {
+                                     EXPECT_GE(product, highest);
+                                     return highest = product;
+                                 });
+            for (const auto& [slot, product] : expected)
+                ASSERT_LE(product, highest);
         }
     }
 }
 
-/// Frequent and rare dimensions, with weights of both signs around `size`.
+/// Returns frequent and rare dimensions, with weights of both signs and a magnitude near `size`.
 Vector spread_vector(Random& random, float size) {
     Vector vector;
     for (int i = 0; i < 12; ++i) {
@@ -140,8 +140,8 @@ Vector spread_vector(Random& random, float size) {
     return vector;
 }
 
-TEST(SparseIndex, BoundsLeaveOutNoProductThatReachesTheBar) {
-    if (!SparseBounds::is_accelerated()) GTEST_SKIP() << "lists have no columns on this processor";
+TEST(SparseIndex, BoundsPruneNoProductThatReachesTheThreshold) {
+    if (!SparseBounds::is_accelerated()) GTEST_SKIP() << "lists have no columns on this CPU";
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
@@ -150,24 +150,25 @@ TEST(SparseIndex, BoundsLeaveOutNoProductThatReachesTheBar) {
     SparsePostings::Scores scores;
     SparseBounds bounds;
     for (const float size : {1.0F, 1e36F, 1e-36F}) {
-        std::vector<Numbers> rows;
+        std::vector<OwnedSparseVector> rows;
         for (auto left = 8192 + random.below(300); left > 0; --left)
             rows.emplace_back(spread_vector(random, size));
         const SparsePostings lists(kBegin, kBegin + static_cast<Slot>(rows.size()),
-                                [&](Slot slot) { return rows[slot - kBegin].row(); });
+                                   [&](Slot slot) { return rows[slot - kBegin].row(); });
         for (int round = 0; round < 30; ++round) {
-            const Numbers query(spread_vector(random, 1 / size));
+            const OwnedSparseVector query(spread_vector(random, 1 / size));
             const auto query_lists = lists.query_lists(query.row());
             if (query_lists.in_columns == 0) continue;
-            const auto bar = static_cast<float>(std::exp(9 * random.unit() - 3));
-            ASSERT_TRUE(lists.bound(query_lists, round % 2 == 0 ? bar : 0, bounds));
+            const auto threshold = static_cast<float>(std::exp(9 * random.unit() - 3));
+            ASSERT_TRUE(lists.bound(query_lists, round % 2 == 0 ? threshold : 0, bounds));
             std::set<Slot> taken;
-            for (std::vector<Slot> some; bounds.take(bar, some);) {
-                for (const Slot slot : some)
+            for (std::vector<Slot> batch; bounds.take(threshold, batch);) {
+                for (const Slot slot : batch)
                     ASSERT_TRUE(taken.insert(slot).second) << "taken twice";
             }
             lists.each_hit(query_lists, scores, [&](Slot slot, float product) {
-                EXPECT_TRUE(product < bar || taken.contains(slot)) << product << " for " << bar;
+                EXPECT_TRUE(product < threshold || taken.contains(slot))
+                    << product << " for " << threshold;
                 EXPECT_EQ(bounds.was_taken(slot), taken.erase(slot) == 1);
             });
             EXPECT_EQ(taken.size(), 0U) << "these share no dimension";
@@ -194,14 +195,14 @@ TEST(SparseIndex, WeightsOfFewerBitsAreRoundedAndTakeLessMemory) {
         return found;
     };
     using Floats = std::vector<float>;
-    // The numbers are those that the original engine gives for the same three weights.
+    // The expected values are those that Qdrant gives for the same three weights.
     EXPECT_EQ(scores_of(3, model::Datatype::kFloat16, 3),
               (Floats{0.0999755859375F, 0.330078125F, 1}));
     const auto bytes = scores_of(3, model::Datatype::kUint8, 3);
     EXPECT_FLOAT_EQ(bytes[0], 0.1F);
     EXPECT_FLOAT_EQ(bytes[1], 0.32941177F);
     EXPECT_FLOAT_EQ(bytes[2], 1);
-    // Equal weights are exact; too large ones stay finite.
+    // Equal weights are stored exactly, and weights that are too large stay finite.
     EXPECT_EQ(scores_of(3, model::Datatype::kUint8, 9), Floats(3, -2));
     EXPECT_EQ(scores_of(4, model::Datatype::kFloat16, 3)[3], 65504);
 
@@ -213,12 +214,12 @@ TEST(SparseIndex, WeightsOfFewerBitsAreRoundedAndTakeLessMemory) {
     EXPECT_LT(memory(model::Datatype::kUint8) * 10, memory(model::Datatype::kFloat32) * 6);
 }
 
-TEST(SparseIndex, CountsRowsOfADimension) {
+TEST(SparseIndex, CountsVectorsPerDimension) {
     Random random(8);
     std::vector<Vector> vectors;
-    std::vector<Numbers> rows;
+    std::vector<OwnedSparseVector> rows;
     for (int i = 0; i < 200; ++i) {
-        vectors.push_back(some_vector(random, 12));
+        vectors.push_back(random_sparse_vector(random, 12));
         rows.emplace_back(vectors.back());
     }
     DimensionCounts counts;
@@ -227,12 +228,12 @@ TEST(SparseIndex, CountsRowsOfADimension) {
     const SparsePostings lists(0, 200, [&](Slot slot) { return rows[slot].row(); });
     const auto expect = [&](std::size_t from) {
         for (std::uint32_t dimension = 0; dimension < 70; ++dimension) {
-            std::size_t wanted = 0;
+            std::size_t expected = 0;
             for (auto i = from; i < vectors.size(); ++i)
-                wanted += vectors[i].contains(dimension) ? 1U : 0U;
-            ASSERT_EQ(counts.of(dimension), wanted);
+                expected += vectors[i].contains(dimension) ? 1U : 0U;
+            ASSERT_EQ(counts.of(dimension), expected);
             if (from == 0) {
-                ASSERT_EQ(lists.count(dimension), wanted);
+                ASSERT_EQ(lists.count(dimension), expected);
             }
         }
     };

@@ -13,17 +13,19 @@ using model::Datatype;
 
 namespace {
 
-/// Fewer slots are searched soon enough without columns.
-constexpr std::size_t kFewestInColumns = 8192;
-/// A dimension has a column where one slot in so many has it.
+/// Smaller windows are fast enough to search without columns.
+constexpr std::size_t kColumnSlotsMin = 8192;
+/// A dimension gets a column if at least one in this many slots has it.
 constexpr std::size_t kSlotsPerColumnEntry = 16;
 
 }  // namespace
 
-SparsePostings::SparsePostings(Slot begin, Slot end, const RowOf& row_of, Datatype weights, Bounds bounds)
+SparsePostings::SparsePostings(Slot begin, Slot end, const RowOf& row_of, Datatype weights,
+                               Bounds bounds)
     : begin_(begin), end_(end), datatype_(weights) {
     QD_ASSERT(begin <= end && end - begin <= kSlotsMax);
-    // Counted first, then filled: each list has the room it needs, and slots ascend in it.
+    // Count first and then fill, so that each list has exactly the space it needs and is sorted by
+    // slot.
     DimensionCounts counts;
     std::size_t postings = 0;
     for (auto slot = begin; slot < end; ++slot) {
@@ -43,8 +45,7 @@ SparsePostings::SparsePostings(Slot begin, Slot end, const RowOf& row_of, Dataty
     QD_ASSERT(starts_.back() == postings);
     slot_offsets_.resize(postings);
     weights_.resize(postings);
-    // Where the next entry of each dimension goes: found by its hash, which is faster than in
-    // order.
+    // Track the next position of each list by hash, which is faster than a binary search.
     std::vector<std::size_t> next(counts.places());
     for (std::size_t list = 0; list < dimensions_.size(); ++list)
         next[counts.place_of(dimensions_[list])] = starts_[list];
@@ -64,11 +65,12 @@ SparsePostings::SparsePostings(Slot begin, Slot end, const RowOf& row_of, Dataty
 }
 
 void SparsePostings::make_columns() {
-    if (padded_size() < kFewestInColumns || !SparseBounds::is_accelerated()) return;
+    if (padded_size() < kColumnSlotsMin || !SparseBounds::is_accelerated()) return;
     for (std::size_t list = 0; list < dimensions_.size(); ++list) {
         const auto size = starts_[list + 1] - starts_[list];
         if (size * kSlotsPerColumnEntry < padded_size()) continue;
-        columns_.try_emplace(list, padded_size(), std::span(slot_offsets_).subspan(starts_[list], size),
+        columns_.try_emplace(list, padded_size(),
+                             std::span(slot_offsets_).subspan(starts_[list], size),
                              std::span(weights_).subspan(starts_[list], size));
     }
 }
@@ -83,11 +85,11 @@ void SparsePostings::compress_weights() {
         for (std::size_t list = 0; list < dimensions_.size(); ++list) {
             const auto first = weights_.begin() + static_cast<std::ptrdiff_t>(starts_[list]);
             const auto last = weights_.begin() + static_cast<std::ptrdiff_t>(starts_[list + 1]);
-            const auto [least, most] = std::minmax_element(first, last);
-            // In double, for the difference may be too large for a float.
-            const double low = *least;
-            const double step = (*most - low) / 255;
-            ranges_.push_back({*least, static_cast<float>(step)});
+            const auto [smallest, largest] = std::minmax_element(first, last);
+            // Use doubles, because the difference may overflow a float.
+            const double low = *smallest;
+            const double step = (*largest - low) / 255;
+            ranges_.push_back({*smallest, static_cast<float>(step)});
             std::transform(first, last, bytes_.begin() + static_cast<std::ptrdiff_t>(starts_[list]),
                            [=](float weight) {
                                const double steps = step > 0 ? (weight - low) / step : 0.0;
@@ -124,7 +126,7 @@ SparsePostings::List SparsePostings::list_of(std::uint32_t dimension) const noex
 SparsePostings::QueryLists SparsePostings::query_lists(const SparseVectorView& query) const {
     QueryLists query_lists;
     query_lists.lists.reserve(query.dimensions.size());
-    // All are on their way from memory before the first is needed.
+    // Prefetch all lookups before the first one is needed.
     for (const auto dimension : query.dimensions) {
         const auto at = interpolate_position(dimension);
         prefetch(dimensions_.data() + at);

@@ -10,9 +10,9 @@ SparseQuery::SparseQuery(SparseVectorView row) : row_(row) {
     const auto size = std::bit_ceil(std::max<std::size_t>(row.dimensions.size() * 2, 2));
     cells_.resize(size);
     shift_ = 32U - static_cast<std::uint32_t>(std::countr_zero(size));
-    // So many that a mark is rarely met by chance.
-    constexpr std::uint32_t kMarksPerCell = 5;  // 32 of them
-    mark_shift_ = shift_ - std::min(shift_, kMarksPerCell);
+    // The Bloom filter is large enough that false positives are rare.
+    constexpr std::uint32_t kMarksPerCellLog2 = 5;  // Each cell has 2^5 marks.
+    mark_shift_ = shift_ - std::min(shift_, kMarksPerCellLog2);
     marks_.resize((std::size_t{1} << (32U - mark_shift_)) / 64);
     for (std::size_t i = 0; i < row.dimensions.size(); ++i) {
         auto at = home_bucket(row.dimensions[i]);
@@ -27,12 +27,12 @@ SparseQuery::SparseQuery(SparseVectorView row) : row_(row) {
 bool SparseQuery::dot(const SparseVectorView& other, float& product) const noexcept {
     float sum = 0;
     bool shared = false;
-    const auto own = row_.dimensions.size();
-    const auto many = other.dimensions.size();
-    if (own * static_cast<std::size_t>(std::bit_width(many)) < many) {
-        // A short query looks itself up in a long row.
+    const auto query_size = row_.dimensions.size();
+    const auto other_size = other.dimensions.size();
+    if (query_size * static_cast<std::size_t>(std::bit_width(other_size)) < other_size) {
+        // For a short query and a long vector, binary search is cheaper than hashing.
         auto from = other.dimensions.begin();
-        for (std::size_t i = 0; i < own; ++i) {
+        for (std::size_t i = 0; i < query_size; ++i) {
             from = std::lower_bound(from, other.dimensions.end(), row_.dimensions[i]);
             if (from == other.dimensions.end()) break;
             if (*from != row_.dimensions[i]) continue;
@@ -42,7 +42,7 @@ bool SparseQuery::dot(const SparseVectorView& other, float& product) const noexc
         }
     } else {
         const auto mask = cells_.size() - 1;
-        for (std::size_t i = 0; i < many; ++i) {
+        for (std::size_t i = 0; i < other_size; ++i) {
             const auto dimension = other.dimensions[i];
             if (!may_have(dimension)) continue;
             for (auto at = home_bucket(dimension); cells_[at].used; at = (at + 1) & mask) {

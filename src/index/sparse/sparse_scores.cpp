@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Adds up the products of a query, or their bounds, over the lists of one window, and looks for the
-// large ones.
+// Accumulates the products of a query, or their upper bounds, over the posting lists of one window,
+// and finds the large ones.
 #include <emmintrin.h>
 
 #include <algorithm>
@@ -17,25 +17,25 @@ using model::Datatype;
 
 namespace {
 
-/// More than all but a few products are: what is usual, and what a few dimensions give at most.
+/// Returns a value above nearly all products, from the mean product and the largest single term.
 float guess_best(const SparsePostings::QueryLists& query_lists) {
-    float usual = 0;
-    float most = 0;
+    float mean = 0;
+    float largest = 0;
     for (const auto& list : query_lists.lists) {
         if (list.column == nullptr) continue;
-        usual += list.weight * list.column->mean();
-        most = std::max(most, list.weight * list.column->levels().back());
+        mean += list.weight * list.column->mean();
+        largest = std::max(largest, list.weight * list.column->levels().back());
     }
-    return 2 * usual + 3 * most;
+    return 2 * mean + 3 * largest;
 }
 
 }  // namespace
 
-std::size_t SparsePostings::Scores::clear_below(float bar, std::size_t at, std::size_t end,
-                                             std::size_t& others) {
-    const __m128 least = _mm_set1_ps(bar);
+std::size_t SparsePostings::Scores::clear_below(float threshold, std::size_t at, std::size_t end,
+                                                std::size_t& nonzero) {
+    const __m128 limit = _mm_set1_ps(threshold);
     const __m128 zero = _mm_setzero_ps();
-    __m128i zeros = _mm_setzero_si128();  // less one for each sum of 0
+    __m128i zeros = _mm_setzero_si128();  // Counts the zero sums, negated.
     const auto begin = at;
     bool found = false;
     for (; at < end; at += kStride) {
@@ -49,8 +49,8 @@ std::size_t SparsePostings::Scores::clear_below(float bar, std::size_t at, std::
         };
         zeros = _mm_add_epi32(zeros, add(_mm_cmpeq_ps(a, zero), _mm_cmpeq_ps(b, zero)));
         zeros = _mm_add_epi32(zeros, add(_mm_cmpeq_ps(c, zero), _mm_cmpeq_ps(d, zero)));
-        const __m128 reaches = _mm_or_ps(_mm_or_ps(_mm_cmpge_ps(a, least), _mm_cmpge_ps(b, least)),
-                                         _mm_or_ps(_mm_cmpge_ps(c, least), _mm_cmpge_ps(d, least)));
+        const __m128 reaches = _mm_or_ps(_mm_or_ps(_mm_cmpge_ps(a, limit), _mm_cmpge_ps(b, limit)),
+                                         _mm_or_ps(_mm_cmpge_ps(c, limit), _mm_cmpge_ps(d, limit)));
         found = _mm_movemask_ps(reaches) != 0;
         if (found) break;
         _mm_storeu_ps(stride, zero);
@@ -60,32 +60,32 @@ std::size_t SparsePostings::Scores::clear_below(float bar, std::size_t at, std::
     }
     std::array<std::int32_t, 4> counts{};
     _mm_storeu_si128(reinterpret_cast<__m128i*>(counts.data()), zeros);
-    others += at - begin + (found ? kStride : 0);
+    nonzero += at - begin + (found ? kStride : 0);
     for (const auto count : counts)
-        others -= static_cast<std::size_t>(-count);
+        nonzero -= static_cast<std::size_t>(-count);
     return at;
 }
 
 template <typename WeightAt>
 void SparsePostings::add_list(const List& list, const WeightAt& weight_at, Scores& scores,
-                           Touched touched) const {
+                              Touched touched) const {
     const float weight = list.weight;
     auto* const sums = scores.sums.data();
-    const auto* const places = slot_offsets_.data();
+    const auto* const offsets = slot_offsets_.data();
     auto at = list.begin;
     if (touched == Touched::kMark) {
         auto* const marks = scores.touched.data();
         for (; at < list.end; ++at) {
-            const std::size_t place = places[at];
-            sums[place] += weight_at(at) * weight;
-            marks[place / 64] |= std::uint64_t{1} << (place % 64);
+            const std::size_t offset = offsets[at];
+            sums[offset] += weight_at(at) * weight;
+            marks[offset / 64] |= std::uint64_t{1} << (offset % 64);
         }
         return;
     }
     for (; at + 4 <= list.end; at += 4) {
-        // The places of a list differ, so that four sums may be on their way together.
+        // The offsets within a list are distinct, so these four updates are independent.
         std::uint64_t four = 0;
-        std::memcpy(&four, places + at, sizeof(four));
+        std::memcpy(&four, offsets + at, sizeof(four));
         const float a = weight_at(at) * weight;
         const float b = weight_at(at + 1) * weight;
         const float c = weight_at(at + 2) * weight;
@@ -96,27 +96,29 @@ void SparsePostings::add_list(const List& list, const WeightAt& weight_at, Score
         sums[four >> 48U] += d;
     }
     for (; at < list.end; ++at)
-        sums[places[at]] += weight_at(at) * weight;
+        sums[offsets[at]] += weight_at(at) * weight;
 }
 
 void SparsePostings::prefetch_data(const List& list) const noexcept {
-    // Processors go on by themselves after some lines.
+    // The hardware prefetcher takes over after a few cache lines.
     constexpr std::size_t kEntries = 128;
-    const auto ask = [&](const auto& entries) {
+    const auto prefetch_list = [&](const auto& entries) {
         if (entries.empty()) return;
         prefetch(&entries[list.begin],
                  std::min(list.end - list.begin, kEntries) * sizeof(entries[0]));
     };
-    ask(slot_offsets_);
-    ask(weights_);
-    ask(halves_);
-    ask(bytes_);
+    prefetch_list(slot_offsets_);
+    prefetch_list(weights_);
+    prefetch_list(halves_);
+    prefetch_list(bytes_);
 }
 
-bool SparsePostings::bound(const QueryLists& query_lists, float bar, SparseBounds& out) const {
-    // Better products than the bar need not be told apart much farther.
-    constexpr float kAboveBar = 1.6F;
-    if (!out.reset(begin_, padded_size(), bar > 0 ? kAboveBar * bar : guess_best(query_lists)))
+bool SparsePostings::bound(const QueryLists& query_lists, float threshold,
+                           SparseBounds& out) const {
+    // Products far above the threshold need not be distinguished.
+    constexpr float kThresholdHeadroom = 1.6F;
+    if (!out.reset(begin_, padded_size(),
+                   threshold > 0 ? kThresholdHeadroom * threshold : guess_best(query_lists)))
         return false;
     const List* last = nullptr;
     const auto add_last = [&] {
@@ -156,7 +158,7 @@ void SparsePostings::add(const QueryLists& query_lists, Scores& scores, Touched 
         } else {
             const auto range = ranges_[list.number];
             add_weights([this, range](std::size_t at) {
-                return range.least + static_cast<float>(bytes_[at]) * range.step;
+                return range.min + static_cast<float>(bytes_[at]) * range.step;
             });
         }
     }

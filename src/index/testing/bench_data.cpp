@@ -28,7 +28,7 @@ struct Array {
     std::string bytes;
 };
 
-/// NumPy format 1.0, C order, two dimensions.
+/// Reads a two-dimensional array in NumPy format 1.0 and C order.
 Array read_npy(const fs::path& path) {
     std::ifstream in(path, std::ios::binary);
     const std::string all((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
@@ -63,8 +63,9 @@ void normalize(float* row, std::size_t n) {
         row[i] *= inverse;
 }
 
-std::unique_ptr<vec::VectorStorage> make_rows(std::uint32_t dimension, std::uint32_t count,
-                                           const std::function<void(std::uint32_t, float*)>& fill) {
+std::unique_ptr<vec::VectorStorage> make_rows(
+    std::uint32_t dimension, std::uint32_t count,
+    const std::function<void(std::uint32_t, float*)>& fill) {
     auto rows = std::make_unique<vec::VectorStorage>(dimension, vec::make_anonymous_chunks());
     for (Slot slot = 0; slot < count; ++slot) {
         QD_ASSERT(rows->reserve(slot).ok());
@@ -85,8 +86,8 @@ std::unique_ptr<vec::VectorStorage> rows_of_halves(const Array& array, std::uint
     });
 }
 
-/// By scoring every row.
-void find_good_enough(BenchData& data) {
+/// Computes the thresholds by exact search.
+void compute_recall_thresholds(BenchData& data) {
     std::vector<float> scores(data.count);
     for (Slot q = 0; q < data.query_count; ++q) {
         for (Slot slot = 0; slot < data.count; ++slot)
@@ -110,7 +111,7 @@ BenchData load_shared(const fs::path& directory, std::uint32_t limit) {
     data.rows = rows_of_halves(vectors, data.count);
     data.queries = rows_of_halves(queries, data.query_count);
     if (data.count < vectors.rows) {
-        find_good_enough(data);
+        compute_recall_thresholds(data);
         return data;
     }
     for (std::size_t q = 0; q < data.query_count; ++q) {
@@ -121,7 +122,7 @@ BenchData load_shared(const fs::path& directory, std::uint32_t limit) {
     return data;
 }
 
-/// 200 Gaussian clusters in 24 latent dimensions, lifted at random, with noise.
+/// Generates 200 Gaussian clusters in 24 latent dimensions, lifted by a random matrix, plus noise.
 BenchData generate(std::uint32_t limit) {
     constexpr std::uint32_t kLatent = 24;
     constexpr std::uint32_t kClusters = 200;
@@ -151,20 +152,20 @@ BenchData generate(std::uint32_t limit) {
     };
     data.rows = make_rows(data.dimension, data.count, fill);
     data.queries = make_rows(data.dimension, data.query_count, fill);
-    find_good_enough(data);
+    compute_recall_thresholds(data);
     return data;
 }
 
-std::unique_ptr<vec::VectorStorage> turned(const vec::VectorStorage& rows, std::uint32_t count,
-                                        std::uint32_t dimension) {
-    const std::uint32_t own = rows.dimension();
-    const vec::Rotation rotation(std::max(own, dimension));
-    std::vector<float> numbers(rotation.size());
+std::unique_ptr<vec::VectorStorage> rotate_to(const vec::VectorStorage& rows, std::uint32_t count,
+                                              std::uint32_t dimension) {
+    const std::uint32_t original = rows.dimension();
+    const vec::Rotation rotation(std::max(original, dimension));
+    std::vector<float> components(rotation.size());
     return make_rows(dimension, count, [&](std::uint32_t row, float* out) {
-        std::copy_n(rows.row(row), own, numbers.begin());
-        std::fill(numbers.begin() + own, numbers.end(), 0.0F);
-        rotation.apply(numbers.data());
-        std::copy_n(numbers.begin(), dimension, out);
+        std::copy_n(rows.row(row), original, components.begin());
+        std::fill(components.begin() + original, components.end(), 0.0F);
+        rotation.apply(components.data());
+        std::copy_n(components.begin(), dimension, out);
     });
 }
 
@@ -177,11 +178,11 @@ BenchData load_bench_data(std::uint32_t limit, std::uint32_t dimension) {
     BenchData data =
         fs::exists(directory / "vectors.f16.npy") ? load_shared(directory, limit) : generate(limit);
     if (dimension == 0 || dimension == data.dimension) return data;
-    data.rows = turned(*data.rows, data.count, dimension);
-    data.queries = turned(*data.queries, data.query_count, dimension);
+    data.rows = rotate_to(*data.rows, data.count, dimension);
+    data.queries = rotate_to(*data.queries, data.query_count, dimension);
     data.dimension = dimension;
     data.recall_thresholds.clear();
-    find_good_enough(data);
+    compute_recall_thresholds(data);
     return data;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What hnsw_bench measures on: the shared real embeddings with their exact scores where they are
-// there (QDRANTD_DATA, else ../shared/data beside the repository), else generated clusters. Rows
-// and queries are unit length; the metric is Cosine.
+// The data for hnsw_bench: real embeddings with their exact scores from QDRANTD_DATA (default:
+// ../shared/data next to the repository), or generated clusters if those do not exist. Vectors and
+// queries have unit length, and the metric is Cosine.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,14 @@ struct BenchData {
     std::unique_ptr<vec::VectorStorage> rows;
     std::unique_ptr<vec::VectorStorage> queries;
     std::uint32_t query_count = 0;
-    /// The exact score of the 10th neighbour of each query, less the tolerance of ties.
+    /// The exact score of each query's 10th neighbour, minus a tolerance for ties.
     std::vector<float> recall_thresholds;
 };
 
 inline constexpr std::size_t kTop = 10;
 
-/// At most the first `limit` rows, turned into `dimension` numbers, a multiple of 16; 0: as many as
-/// they have. Fewer than these keep distances only roughly, and more of them to the letter.
+/// Loads at most `limit` vectors and rotates them into `dimension` dimensions, a multiple of 16 (0
+/// keeps the original). Fewer dimensions preserve distances only roughly, and more exactly.
 BenchData load_bench_data(std::uint32_t limit, std::uint32_t dimension);
 
 }  // namespace qdrantd::bench

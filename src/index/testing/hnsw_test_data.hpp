@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Seeded rows for the tests of the graph, and exact search over them as the judge.
+// Seeded vectors for the graph tests, and exact search over them as the reference.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace qdrantd::index::test {
 
 inline std::uint64_t test_seed() {
     const char* given = std::getenv("QDRANTD_SEED");
-    // The floors of recall hold for most data, not for all.
+    // The default seed is fixed, because the recall floors hold for most data but not for all.
     return given != nullptr ? std::strtoull(given, nullptr, 10) : 20261;
 }
 
@@ -28,7 +28,7 @@ inline std::string replay(std::uint64_t seed) {
     return "replay: QDRANTD_SEED=" + std::to_string(seed) + " ./index_test";
 }
 
-/// Rows that can be appended; clustered, so that neighbours mean something.
+/// A growable set of vectors. They are clustered, so that nearest neighbours are meaningful.
 class TestVectors {
   public:
     TestVectors(std::uint32_t dimension, model::Distance distance, std::uint64_t seed)
@@ -57,11 +57,11 @@ class TestVectors {
             append_random();
     }
 
-    /// An aligned query like the rows; valid until the next.
+    /// Returns an aligned query from the same distribution, valid until the next call.
     const float* query() {
         if (!queries_) {
-            queries_ =
-                std::make_unique<vec::VectorStorage>(rows_.dimension(), vec::make_anonymous_chunks());
+            queries_ = std::make_unique<vec::VectorStorage>(rows_.dimension(),
+                                                            vec::make_anonymous_chunks());
             QD_ASSERT(queries_->reserve(0).ok());
         }
         draw(queries_->mutable_row(0));
@@ -73,7 +73,7 @@ class TestVectors {
         return vec::kernels().similarity(distance_)(query, rows_.row(slot), rows_.stride());
     }
 
-    /// The raw similarity of the k-th closest slot that `accepts`, or of the last when fewer.
+    /// Returns the raw similarities of the `k` closest accepted slots, closest first.
     [[nodiscard]] std::vector<float> exact(
         const float* query, std::size_t k,
         const std::function<bool(Slot)>& accepts = [](Slot) { return true; }) const {
@@ -97,7 +97,7 @@ class TestVectors {
     void draw(float* row) {
         const std::uint32_t n = rows_.dimension();
         const float* centre = centres_.data() + random_.below(kCentres) * n;
-        // Dot rows differ in length; Euclid rows lie far from the origin.
+        // Dot vectors differ in length, and Euclid vectors lie far from the origin.
         const float size = distance_ == model::Distance::kDot
                                ? static_cast<float>(0.5 + 2 * random_.unit())
                                : 1.0F;
@@ -119,16 +119,16 @@ class TestVectors {
     Slot size_ = 0;
 };
 
-/// How many of the hits are as close as the exact ones, ties counted as right.
+/// Counts the hits that are as close as the exact results. Ties count as correct.
 inline std::size_t count_correct(const std::vector<ScoredSlot>& hits,
-                               const std::vector<float>& exact) {
+                                 const std::vector<float>& exact) {
     if (exact.empty()) return 0;
     const float last = exact.back();
     const float tie = 1e-5F * (1 + std::fabs(last));
-    std::size_t right = 0;
+    std::size_t correct = 0;
     for (const ScoredSlot& hit : hits)
-        right += hit.raw >= last - tie ? 1U : 0U;
-    return std::min(right, exact.size());
+        correct += hit.raw >= last - tie ? 1U : 0U;
+    return std::min(correct, exact.size());
 }
 
 }  // namespace qdrantd::index::test

@@ -10,7 +10,7 @@ namespace qdrantd::bench {
 struct HnswlibBaseline::Impl {
     Impl(std::size_t dimension, std::size_t capacity, std::size_t m, std::size_t ef_construct)
         : space(dimension), index(&space, capacity, m, ef_construct, 1) {
-        // The peer gets huge pages too: the advice must come before the first touch.
+        // Give hnswlib huge pages too. The advice must precede the first access.
         constexpr std::uintptr_t huge = std::uintptr_t{2} << 20;
         const auto start = reinterpret_cast<std::uintptr_t>(index.data_level0_memory_);
         const std::uintptr_t from = (start + huge - 1) / huge * huge;
@@ -22,7 +22,7 @@ struct HnswlibBaseline::Impl {
 };
 
 HnswlibBaseline::HnswlibBaseline(std::size_t dimension, std::size_t capacity, std::size_t m,
-                         std::size_t ef_construct)
+                                 std::size_t ef_construct)
     : impl_(std::make_unique<Impl>(dimension, capacity, m, ef_construct)) {}
 
 HnswlibBaseline::~HnswlibBaseline() = default;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// hnswlib (Malkov, Debian's package) behind a face of its own, so that only its source is compiled
-// with -O3 -march=native, and nothing of ours. Used by hnsw_bench only. Thread safety: insert().
+// Wraps hnswlib (Malkov, Debian's package) for hnsw_bench, so that only hnswlib is compiled with
+// -O3 -march=native. Thread safety: insert() may be called concurrently.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,11 @@ namespace qdrantd::bench {
 class HnswlibBaseline {
   public:
     HnswlibBaseline(std::size_t dimension, std::size_t capacity, std::size_t m,
-                std::size_t ef_construct);
+                    std::size_t ef_construct);
     ~HnswlibBaseline();
     void insert(const float* row, std::uint32_t label);
     void set_ef(std::size_t ef);
-    /// The closest labels, in no order.
+    /// Returns the closest labels in no particular order.
     void search(const float* query, std::size_t k, std::vector<std::uint32_t>& out);
 
   private:

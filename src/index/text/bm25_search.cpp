@@ -17,37 +17,37 @@ bool ranks_before(const ScoredDocument& a, const ScoredDocument& b) {
 }  // namespace
 
 Bm25Weights Bm25Weights::of(float k, float b, double mean_length) {
-    // Without a mean, lengths do not count.
+    // Without a mean length, length normalization is disabled.
     if (!(mean_length > 0)) return {k, k, 0};
     return {k, k * (1 - b), static_cast<float>(k * b / mean_length)};
 }
 
-float inverse_document_frequency(std::uint64_t documents, std::uint64_t having) {
-    const auto with = static_cast<double>(having);
+float inverse_document_frequency(std::uint64_t documents, std::uint64_t containing) {
+    const auto with = static_cast<double>(containing);
     const auto without = static_cast<double>(documents) - with;
     return static_cast<float>(std::log1p((without + 0.5) / (with + 0.5)));
 }
 
 Bm25Search::Bm25Search(std::span<const QueryTerm> words, const Bm25Weights& weights,
-                         const DocumentLengths& lengths, const Options& options)
+                       const DocumentLengths& lengths, const Options& options)
     : weights_(weights), lengths_(lengths), options_(options), sums_(kWindow, 0.0F) {
     words_.reserve(words.size());
     for (const auto& word : words) {
         if (word.postings->size() == 0) continue;
-        auto& known = words_.emplace_back();
-        known.postings = word.postings;
-        known.weight = word.weight;
+        auto& added = words_.emplace_back();
+        added.postings = word.postings;
+        added.weight = word.weight;
     }
     for (auto& word : words_)
         by_upper_bound_.push_back(&word);
 }
 
-bool Bm25Search::may_enter(float most) const {
-    // Sums in another order differ in their last digits.
+bool Bm25Search::may_enter(float upper_bound) const {
+    // Summing in a different order changes the last digits.
     constexpr float kSlack = 1.00001F;
-    most *= kSlack;
-    if (options_.has_threshold && !(most > options_.above)) return false;
-    return best_.size() < options_.limit || most > best_.front().score;
+    upper_bound *= kSlack;
+    if (options_.has_threshold && !(upper_bound > options_.above)) return false;
+    return best_.size() < options_.limit || upper_bound > best_.front().score;
 }
 
 std::vector<ScoredDocument> Bm25Search::run() {
@@ -62,9 +62,9 @@ std::vector<ScoredDocument> Bm25Search::run() {
 
 std::vector<ScoredDocument> Bm25Search::run_over(const Roaring& documents) {
     if (options_.limit == 0) return {};
-    std::uint32_t asked = 0;
+    std::uint32_t scored_count = 0;
     for (const auto document : documents) {
-        if (++asked % kWindow == 0 && !options_.should_continue()) break;
+        if (++scored_count % kWindow == 0 && !options_.should_continue()) break;
         consider(document);
     }
     return take_best();
@@ -86,33 +86,34 @@ void Bm25Search::compute_window_bounds(std::uint64_t begin) {
     for (auto& word : words_) {
         const auto& postings = *word.postings;
         word.block = postings.block_at(static_cast<Document>(begin), word.block);
-        word.most = 0;
+        word.upper_bound = 0;
         for (auto at = word.block; at < postings.blocks(); ++at) {
             const auto& bounds = postings.bounds(at);
             if (bounds.first >= begin + kWindow) break;
-            word.most =
-                std::max(word.most, word.weight * weights_.score(bounds.most, bounds.shortest));
+            word.upper_bound = std::max(
+                word.upper_bound, word.weight * weights_.score(bounds.count_max, bounds.shortest));
         }
     }
     std::sort(by_upper_bound_.begin(), by_upper_bound_.end(),
-              [](const Word* a, const Word* b) { return a->most < b->most; });
+              [](const Word* a, const Word* b) { return a->upper_bound < b->upper_bound; });
 }
 
 void Bm25Search::search_window(std::uint64_t begin) {
-    // Documents that have only the first words, up to here, are not among the best.
+    // A document that has only the first `needed` words cannot enter the results.
     float rest = 0;
     std::size_t needed = 0;
-    while (needed < by_upper_bound_.size() && !may_enter(rest + by_upper_bound_[needed]->most))
-        rest += by_upper_bound_[needed++]->most;
+    while (needed < by_upper_bound_.size() &&
+           !may_enter(rest + by_upper_bound_[needed]->upper_bound))
+        rest += by_upper_bound_[needed++]->upper_bound;
     if (needed == by_upper_bound_.size()) return;
     for (auto i = needed; i < by_upper_bound_.size(); ++i) {
-        if (by_upper_bound_[i]->most > 0) accumulate_term(*by_upper_bound_[i], begin);
+        if (by_upper_bound_[i]->upper_bound > 0) accumulate_term(*by_upper_bound_[i], begin);
     }
     for (std::size_t i = 0; i < touched_.size(); ++i) {
         for (auto& bits = touched_[i]; bits != 0; bits &= bits - 1) {
-            const auto place = i * 64 + static_cast<std::size_t>(std::countr_zero(bits));
-            const auto sum = std::exchange(sums_[place], 0.0F);
-            if (may_enter(sum + rest)) consider(static_cast<Document>(begin + place));
+            const auto offset = i * 64 + static_cast<std::size_t>(std::countr_zero(bits));
+            const auto sum = std::exchange(sums_[offset], 0.0F);
+            if (may_enter(sum + rest)) consider(static_cast<Document>(begin + offset));
         }
     }
 }
@@ -129,9 +130,9 @@ void Bm25Search::accumulate_term(Word& word, std::uint64_t begin) {
             const auto document = block.documents[i];
             if (document < begin) continue;
             if (document >= end) return;
-            const auto place = static_cast<std::size_t>(document - begin);
-            sums_[place] += word.weight * weights_.score(block.counts[i], lengths_.of(document));
-            touched_[place / 64] |= std::uint64_t{1} << (place % 64);
+            const auto offset = static_cast<std::size_t>(document - begin);
+            sums_[offset] += word.weight * weights_.score(block.counts[i], lengths_.of(document));
+            touched_[offset / 64] |= std::uint64_t{1} << (offset % 64);
         }
     }
 }
@@ -148,8 +149,8 @@ float Bm25Search::score_of(Document document) {
         const auto end = block.documents.begin() + static_cast<std::ptrdiff_t>(block.size);
         const auto found = std::lower_bound(block.documents.begin(), end, document);
         if (found == end || *found != document) continue;
-        const auto place = static_cast<std::size_t>(found - block.documents.begin());
-        sum += word.weight * weights_.score(block.counts[place], length);
+        const auto offset = static_cast<std::size_t>(found - block.documents.begin());
+        sum += word.weight * weights_.score(block.counts[offset], length);
     }
     return sum;
 }

@@ -12,13 +12,13 @@
 namespace qdrantd::index {
 namespace {
 
-/// Words of very different frequency in documents of different length.
-class TextRankingTest : public ::testing::Test {
+/// Provides words of very different frequencies in documents of different lengths.
+class Bm25SearchTest : public ::testing::Test {
   protected:
     static constexpr Document kDocuments = 30'000;
     static constexpr std::size_t kWords = 6;
 
-    TextRankingTest() {
+    Bm25SearchTest() {
         const char* given = std::getenv("QDRANTD_SEED");
         seed_ = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
         Random random(seed_);
@@ -49,8 +49,8 @@ class TextRankingTest : public ::testing::Test {
         options.should_continue = [] { return true; };
         return options;
     }
-    std::vector<ScoredDocument> by_hand(const Bm25Search::Options& options,
-                                        const Bm25Weights& weights) const {
+    std::vector<ScoredDocument> brute_force(const Bm25Search::Options& options,
+                                            const Bm25Weights& weights) const {
         std::vector<ScoredDocument> all;
         for (Document document = 0; document < kDocuments; document += every_) {
             float sum = 0;
@@ -67,11 +67,11 @@ class TextRankingTest : public ::testing::Test {
         return all;
     }
     void expect_same(const std::vector<ScoredDocument>& found,
-                     const std::vector<ScoredDocument>& wanted) const {
-        ASSERT_EQ(found.size(), wanted.size()) << "replay: QDRANTD_SEED=" << seed_;
+                     const std::vector<ScoredDocument>& expected) const {
+        ASSERT_EQ(found.size(), expected.size()) << "replay: QDRANTD_SEED=" << seed_;
         for (std::size_t i = 0; i < found.size(); ++i) {
-            ASSERT_EQ(found[i].document, wanted[i].document) << "replay: QDRANTD_SEED=" << seed_;
-            ASSERT_EQ(found[i].score, wanted[i].score);
+            ASSERT_EQ(found[i].document, expected[i].document) << "replay: QDRANTD_SEED=" << seed_;
+            ASSERT_EQ(found[i].score, expected[i].score);
         }
     }
 
@@ -81,44 +81,46 @@ class TextRankingTest : public ::testing::Test {
     Document every_ = 1;
 };
 
-TEST_F(TextRankingTest, FindsTheSameAsScoringEverything) {
+TEST_F(Bm25SearchTest, AgreesWithExhaustiveScoring) {
     const auto words = ranked();
     for (const auto& weights : {Bm25Weights::of(1.2F, 0.75F, 100), Bm25Weights::of(0, 0.75F, 100),
                                 Bm25Weights::of(2, 1, 100), Bm25Weights::of(1.2F, 0.75F, 0)}) {
         for (const std::size_t limit : {1UL, 10UL, 1000UL, 100'000UL}) {
             for (const Document every : {1U, 97U}) {
                 every_ = every;
-                const auto asked = options(limit);
-                const auto wanted = by_hand(asked, weights);
-                ASSERT_NO_FATAL_FAILURE(
-                    expect_same(Bm25Search(words, weights, lengths_, asked).run(), wanted));
-                Roaring few;
-                for (Document document = 0; document < kDocuments; document += every)
-                    few.add(document);
+                const auto search_options = options(limit);
+                const auto expected = brute_force(search_options, weights);
                 ASSERT_NO_FATAL_FAILURE(expect_same(
-                    Bm25Search(words, weights, lengths_, asked).run_over(few), wanted));
+                    Bm25Search(words, weights, lengths_, search_options).run(), expected));
+                Roaring documents;
+                for (Document document = 0; document < kDocuments; document += every)
+                    documents.add(document);
+                ASSERT_NO_FATAL_FAILURE(expect_same(
+                    Bm25Search(words, weights, lengths_, search_options).run_over(documents),
+                    expected));
             }
         }
     }
 }
 
-TEST_F(TextRankingTest, LeavesOutWhatDoesNotPassTheThreshold) {
+TEST_F(Bm25SearchTest, AppliesTheScoreThreshold) {
     const auto words = ranked();
     const auto weights = Bm25Weights::of(1.2F, 0.75F, 100);
-    auto asked = options(100);
-    const auto best = by_hand(asked, weights);
-    asked.has_threshold = true;
-    asked.above = best[40].score;
-    const auto found = Bm25Search(words, weights, lengths_, asked).run();
-    ASSERT_NO_FATAL_FAILURE(expect_same(found, by_hand(asked, weights)));
+    auto search_options = options(100);
+    const auto best = brute_force(search_options, weights);
+    search_options.has_threshold = true;
+    search_options.above = best[40].score;
+    const auto found = Bm25Search(words, weights, lengths_, search_options).run();
+    ASSERT_NO_FATAL_FAILURE(expect_same(found, brute_force(search_options, weights)));
     EXPECT_LE(found.size(), 40U);
 }
 
-TEST_F(TextRankingTest, EndsWhenToldTo) {
+TEST_F(Bm25SearchTest, StopsWhenCancelled) {
     const auto words = ranked();
-    auto asked = options(10);
-    asked.should_continue = [] { return false; };
-    EXPECT_TRUE(Bm25Search(words, Bm25Weights::of(1, 1, 1), lengths_, asked).run().empty());
+    auto search_options = options(10);
+    search_options.should_continue = [] { return false; };
+    EXPECT_TRUE(
+        Bm25Search(words, Bm25Weights::of(1, 1, 1), lengths_, search_options).run().empty());
 }
 
 }  // namespace

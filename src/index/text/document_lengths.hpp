@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many words each document has, in two bytes: exact below 8192, above it the 13 leading binary
-// digits (new-in-1.20.md §3.4). Thread safety: none; concurrent const calls are fine.
+// Stores the word count of each document in two bytes. Counts below 8192 are exact, and larger ones
+// keep their 13 leading bits. Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <bit>
@@ -14,7 +14,7 @@ namespace qdrantd::index {
 
 class DocumentLengths {
   public:
-    /// 0 for a document without words.
+    /// Returns 0 for a document without words.
     [[nodiscard]] std::uint32_t of(Document document) const {
         if (document >= codes_.size()) return 0;
         const std::uint32_t code = codes_[document];

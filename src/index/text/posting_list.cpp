@@ -11,9 +11,9 @@ namespace {
 template <typename Packed, typename Value>
 void put_packed(std::uint8_t*& out, const Value* values, std::size_t size, Value base) {
     for (std::size_t i = 0; i < size; ++i) {
-        const auto one = static_cast<Packed>(values[i] - base);
-        std::memcpy(out, &one, sizeof(one));
-        out += sizeof(one);
+        const auto packed = static_cast<Packed>(values[i] - base);
+        std::memcpy(out, &packed, sizeof(packed));
+        out += sizeof(packed);
     }
 }
 
@@ -21,9 +21,9 @@ template <typename Packed, typename Value>
 const std::uint8_t* take_packed(const std::uint8_t* in, Value* values, std::size_t size,
                                 Value base) {
     for (std::size_t i = 0; i < size; ++i) {
-        Packed one;
-        std::memcpy(&one, in + i * sizeof(one), sizeof(one));
-        values[i] = static_cast<Value>(base + one);
+        Packed packed;
+        std::memcpy(&packed, in + i * sizeof(packed), sizeof(packed));
+        values[i] = static_cast<Value>(base + packed);
     }
     return in + size * sizeof(Packed);
 }
@@ -33,7 +33,7 @@ std::uint8_t bytes_for(std::uint32_t largest) {
     return largest <= UINT16_MAX ? 2 : 4;
 }
 
-std::size_t place_of(const PostingList::Unpacked& block, Document document) {
+std::size_t position_in(const PostingList::Unpacked& block, Document document) {
     const auto end = block.documents.begin() + static_cast<std::ptrdiff_t>(block.size);
     return static_cast<std::size_t>(std::lower_bound(block.documents.begin(), end, document) -
                                     block.documents.begin());
@@ -42,7 +42,7 @@ std::size_t place_of(const PostingList::Unpacked& block, Document document) {
 }  // namespace
 
 std::size_t PostingList::block_at(Document document, std::size_t from) const {
-    // Walks step by step at first: callers mostly go on to the next one.
+    // Scan linearly first, because callers usually advance to the next block.
     constexpr std::size_t kSteps = 4;
     for (std::size_t i = 0; i < kSteps && from < blocks_.size(); ++i, ++from) {
         if (blocks_[from].bounds.last >= document) return from;
@@ -78,13 +78,13 @@ void PostingList::unpack(std::size_t at, Unpacked& out) const {
 void PostingList::pack(std::size_t at, const Unpacked& from) {
     auto& block = blocks_[at];
     const auto size = from.size;
-    const auto most = *std::max_element(from.counts.begin(),
-                                        from.counts.begin() + static_cast<std::ptrdiff_t>(size));
+    const auto count_max = *std::max_element(
+        from.counts.begin(), from.counts.begin() + static_cast<std::ptrdiff_t>(size));
     block.bounds.first = from.documents[0];
     block.bounds.last = from.documents[size - 1];
     block.size = static_cast<std::uint16_t>(size);
     block.step_bytes = bytes_for(block.bounds.last - block.bounds.first);
-    block.count_bytes = most == 1 ? std::uint8_t{0} : bytes_for(most);
+    block.count_bytes = count_max == 1 ? std::uint8_t{0} : bytes_for(count_max);
     packed_bytes_ -= block.bytes.capacity();
     block.bytes.resize(size * (std::size_t{block.step_bytes} + block.count_bytes));
     if (size == kBlockDocuments) block.bytes.shrink_to_fit();
@@ -106,89 +106,91 @@ void PostingList::pack(std::size_t at, const Unpacked& from) {
 void PostingList::add(Document document, std::uint32_t count, std::uint32_t length) {
     const auto stored = static_cast<std::uint16_t>(std::min(count, kCountMax));
     auto at = block_at(document);
-    Unpacked all;
+    Unpacked decoded;
     if (at == blocks_.size() && at > 0 && blocks_.back().size < kBlockDocuments) --at;
     if (at == blocks_.size()) {
         blocks_.emplace_back().bounds = {document, document, count, length};
-        all.size = 1;
-        all.documents[0] = document;
-        all.counts[0] = stored;
-        pack(at, all);
+        decoded.size = 1;
+        decoded.documents[0] = document;
+        decoded.counts[0] = stored;
+        pack(at, decoded);
         ++size_;
         return;
     }
-    unpack(at, all);
-    auto place = place_of(all, document);
-    if (place < all.size && all.documents[place] == document) {
-        all.counts[place] = stored;
+    unpack(at, decoded);
+    auto position = position_in(decoded, document);
+    if (position < decoded.size && decoded.documents[position] == document) {
+        decoded.counts[position] = stored;
     } else {
-        if (all.size == kBlockDocuments) {
-            // The upper half moves on to a block of its own.
+        if (decoded.size == kBlockDocuments) {
+            // Split the block, moving its upper half into a new one.
             constexpr std::size_t kHalf = kBlockDocuments / 2;
             Unpacked upper;
             upper.size = kBlockDocuments - kHalf;
-            std::copy_n(all.documents.begin() + kHalf, upper.size, upper.documents.begin());
-            std::copy_n(all.counts.begin() + kHalf, upper.size, upper.counts.begin());
+            std::copy_n(decoded.documents.begin() + kHalf, upper.size, upper.documents.begin());
+            std::copy_n(decoded.counts.begin() + kHalf, upper.size, upper.counts.begin());
             const auto next = blocks_.begin() + static_cast<std::ptrdiff_t>(at) + 1;
             const auto bounds = blocks_[at].bounds;
             blocks_.insert(next, Block{})->bounds = bounds;
             pack(at + 1, upper);
-            all.size = kHalf;
-            pack(at, all);
+            decoded.size = kHalf;
+            pack(at, decoded);
             return add(document, count, length);
         }
         const auto move = [&](auto& array) {
-            const auto from = array.begin() + static_cast<std::ptrdiff_t>(place);
-            const auto end = array.begin() + static_cast<std::ptrdiff_t>(all.size);
+            const auto from = array.begin() + static_cast<std::ptrdiff_t>(position);
+            const auto end = array.begin() + static_cast<std::ptrdiff_t>(decoded.size);
             std::move_backward(from, end, end + 1);
         };
-        move(all.documents);
-        move(all.counts);
-        all.documents[place] = document;
-        all.counts[place] = stored;
-        ++all.size;
+        move(decoded.documents);
+        move(decoded.counts);
+        decoded.documents[position] = document;
+        decoded.counts[position] = stored;
+        ++decoded.size;
         ++size_;
     }
     auto& bounds = blocks_[at].bounds;
-    bounds.most = std::max(bounds.most, count);
+    bounds.count_max = std::max(bounds.count_max, count);
     bounds.shortest = std::min(bounds.shortest, length);
-    pack(at, all);
+    pack(at, decoded);
 }
 
 void PostingList::remove(Document document) {
     const auto at = block_at(document);
     if (at == blocks_.size()) return;
-    Unpacked all;
-    unpack(at, all);
-    const auto place = place_of(all, document);
-    if (place == all.size || all.documents[place] != document) return;
+    Unpacked decoded;
+    unpack(at, decoded);
+    const auto position = position_in(decoded, document);
+    if (position == decoded.size || decoded.documents[position] != document) return;
     --size_;
-    if (all.size == 1) {
+    if (decoded.size == 1) {
         packed_bytes_ -= blocks_[at].bytes.capacity();
         blocks_.erase(blocks_.begin() + static_cast<std::ptrdiff_t>(at));
         return;
     }
     const auto close = [&](auto& array) {
-        const auto next = array.begin() + static_cast<std::ptrdiff_t>(place) + 1;
-        std::move(next, array.begin() + static_cast<std::ptrdiff_t>(all.size), next - 1);
+        const auto next = array.begin() + static_cast<std::ptrdiff_t>(position) + 1;
+        std::move(next, array.begin() + static_cast<std::ptrdiff_t>(decoded.size), next - 1);
     };
-    close(all.documents);
-    close(all.counts);
-    --all.size;
-    pack(at, all);
+    close(decoded.documents);
+    close(decoded.counts);
+    --decoded.size;
+    pack(at, decoded);
 }
 
 std::uint32_t PostingList::count_of(Document document) const {
     const auto at = block_at(document);
     if (at == blocks_.size() || blocks_[at].bounds.first > document) return 0;
-    Unpacked all;
-    unpack(at, all);
-    const auto place = place_of(all, document);
-    return place < all.size && all.documents[place] == document ? all.counts[place] : 0;
+    Unpacked decoded;
+    unpack(at, decoded);
+    const auto position = position_in(decoded, document);
+    return position < decoded.size && decoded.documents[position] == document
+               ? decoded.counts[position]
+               : 0;
 }
 
-template <typename Each>
-void PostingList::each_common(const Roaring& documents, Each each) const {
+template <typename Visit>
+void PostingList::each_common(const Roaring& documents, Visit visit) const {
     Unpacked block;
     std::size_t at = 0;
     std::size_t unpacked = SIZE_MAX;
@@ -201,8 +203,8 @@ void PostingList::each_common(const Roaring& documents, Each each) const {
         }
         if (unpacked != at) unpack(at, block);
         unpacked = at;
-        const auto place = place_of(block, *document);
-        if (place < block.size && block.documents[place] == *document) each(*document);
+        const auto position = position_in(block, *document);
+        if (position < block.size && block.documents[position] == *document) visit(*document);
         ++document;
     }
 }

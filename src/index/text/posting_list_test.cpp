@@ -14,7 +14,7 @@
 namespace qdrantd::index {
 namespace {
 
-TEST(PostingList, AnswersAsAMapOfCounts) {
+TEST(PostingList, BehavesLikeAMapOfCounts) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={}", seed));
@@ -22,7 +22,7 @@ TEST(PostingList, AnswersAsAMapOfCounts) {
     PostingList postings;
     std::map<Document, std::uint32_t> counts;
     for (int step = 0; step < 20'000; ++step) {
-        // Dense at first, then with gaps that take two and four bytes.
+        // Most documents are dense, and the others have gaps that take two or four bytes.
         const auto document = static_cast<Document>(
             random.chance(0.6) ? random.below(1500)
                                : random.below(50) * (random.chance(0.5) ? 1000 : 80'000'000));
@@ -43,11 +43,11 @@ TEST(PostingList, AnswersAsAMapOfCounts) {
         ASSERT_EQ(postings.count_of(document), count);
     }
     EXPECT_EQ(postings.to_bitmap(), all);
-    Roaring some;
+    Roaring subset;
     for (int i = 0; i < 800; ++i)
-        some.add(static_cast<Document>(random.below(3000)));
-    EXPECT_EQ(postings.common_with(some), all & some);
-    EXPECT_EQ(postings.count_in(some), all.and_cardinality(some));
+        subset.add(static_cast<Document>(random.below(3000)));
+    EXPECT_EQ(postings.common_with(subset), all & subset);
+    EXPECT_EQ(postings.count_in(subset), all.and_cardinality(subset));
     for (const auto& [document, count] : counts)
         postings.remove(document);
     EXPECT_EQ(postings.size(), 0U);
@@ -65,7 +65,7 @@ TEST(PostingList, BoundsHoldForEveryDocumentOfABlock) {
         ASSERT_EQ(bounds.first, block.documents[0]);
         ASSERT_EQ(bounds.last, block.documents[block.size - 1]);
         for (std::size_t i = 0; i < block.size; ++i) {
-            ASSERT_LE(block.counts[i], bounds.most);
+            ASSERT_LE(block.counts[i], bounds.count_max);
             ASSERT_GE(5 + block.documents[i] / 3 % 11, bounds.shortest);
         }
     }

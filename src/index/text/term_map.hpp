@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A hash table by words that is asked without copies of them. Thread safety: none.
+// A hash map keyed by words that supports lookups by string_view. Thread safety: none.
 #pragma once
 
 #include <functional>

@@ -10,21 +10,22 @@ void TextDocument::read(std::span<const model::ValueView> values, const text::An
     words.clear();
     sequence.clear();
     length = 0;
-    TermMap<std::uint32_t> places;
-    const auto take = [&](std::string_view token, std::uint32_t position) {
-        auto place = places.find(token);
-        if (place == places.end()) {
-            place = places.emplace(token, static_cast<std::uint32_t>(words.size())).first;
+    TermMap<std::uint32_t> word_indexes;
+    const auto add_token = [&](std::string_view token, std::uint32_t position) {
+        auto entry = word_indexes.find(token);
+        if (entry == word_indexes.end()) {
+            entry = word_indexes.emplace(token, static_cast<std::uint32_t>(words.size())).first;
             words.push_back({std::string(token), 0});
         }
-        ++words[place->second].count;
+        ++words[entry->second].count;
         ++length;
-        if (phrases && position != text::Analyzer::Token::kNoPosition) sequence.push_back(place->second);
+        if (phrases && position != text::Analyzer::Token::kNoPosition)
+            sequence.push_back(entry->second);
     };
     for (const auto& value : values) {
         if (value.kind != model::ValueView::Kind::kString) continue;
         if (!sequence.empty()) sequence.push_back(kBreak);
-        analyzer.for_each_token(value.string, text::AnalysisMode::kDocument, take);
+        analyzer.for_each_token(value.string, text::AnalysisMode::kDocument, add_token);
     }
 }
 

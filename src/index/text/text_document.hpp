@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The words that a payload has in a text field, as its index keeps them: the strings of an array
-// are one document, but a phrase lies in one of them. Thread safety: value.
+// The tokenized form of a text field in one payload. All strings of an array form one document, but
+// a phrase must lie within one string. Thread safety: value type.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +18,14 @@ struct TextDocument {
         std::string text;
         std::uint32_t count = 0;
     };
-    /// Between two strings.
+    /// Separates two strings in `sequence`.
     static constexpr std::uint32_t kBreak = UINT32_MAX;
 
-    std::vector<Word> words;              // each once
-    std::uint32_t length = 0;             // of all words together
-    std::vector<std::uint32_t> sequence;  // places in `words`, where phrases are looked for
+    std::vector<Word> words;              // The distinct words.
+    std::uint32_t length = 0;             // The total number of tokens.
+    std::vector<std::uint32_t> sequence;  // Indexes into `words`, for phrase matching.
 
-    /// Replaces what it was by the strings among `values`.
+    /// Replaces the content with the tokens of the strings among `values`.
     void read(std::span<const model::ValueView> values, const text::Analyzer& analyzer,
               bool phrases);
 };

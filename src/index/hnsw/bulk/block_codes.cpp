@@ -13,8 +13,8 @@
 namespace qdrantd::index::hnsw {
 namespace {
 
-/// Sixteen codes without a sign.
-__m128i raised(const std::int8_t* codes) {
+/// Loads sixteen codes and offsets them so that they are unsigned.
+__m128i load_unsigned(const std::int8_t* codes) {
     return _mm_add_epi8(_mm_loadu_si128(reinterpret_cast<const __m128i*>(codes)),
                         _mm_set1_epi8(BlockCodes::kCodeMax));
 }
@@ -24,7 +24,7 @@ __m128i raised(const std::int8_t* codes) {
 void BlockCodes::reset(std::size_t rows) {
     size_ = rows;
     const std::size_t padded = padded_size();
-    // The last one tells: one of the others may have found no memory.
+    // Check the vector that is resized last, because an earlier resize may have thrown.
     if (biases_.size() < padded) {
         codes_.resize(padded * bytes_);
         sums_.resize(padded);
@@ -40,7 +40,7 @@ void BlockCodes::finish(std::size_t row, const BlockScale& scale) {
     const __m128i zero = _mm_setzero_si128();
     __m128i sums = zero;
     for (std::size_t i = 0; i < bytes_; i += sizeof(__m128i))
-        sums = _mm_add_epi32(sums, _mm_sad_epu8(raised(codes + i), zero));
+        sums = _mm_add_epi32(sums, _mm_sad_epu8(load_unsigned(codes + i), zero));
     sums_[row] = sum_of(sums) - kCodeMax * static_cast<std::int32_t>(bytes_);
     scales_[row] = scale.scale;
     biases_[row] = scale.bias;
@@ -52,13 +52,14 @@ void BlockCodes::build_tiles() {
     if (tiles_.size() < rows * bytes) tiles_.resize(rows * bytes);
     for (std::size_t row = 0; row < rows; row += kStripVectors) {
         const std::int8_t* const from = codes(row);
-        std::uint8_t* const to = tiles_.data() + row / kTileSize * kTileSize * bytes + row % kTileSize * kStripVectors;
+        std::uint8_t* const to =
+            tiles_.data() + row / kTileSize * kTileSize * bytes + row % kTileSize * kStripVectors;
         for (std::size_t i = 0; i < bytes; i += sizeof(__m128i)) {
-            // Four codes move together, as if they were a float.
-            __m128 a = _mm_castsi128_ps(raised(from + i));
-            __m128 b = _mm_castsi128_ps(raised(from + bytes + i));
-            __m128 c = _mm_castsi128_ps(raised(from + 2 * bytes + i));
-            __m128 d = _mm_castsi128_ps(raised(from + 3 * bytes + i));
+            // Transpose groups of four codes as if they were floats.
+            __m128 a = _mm_castsi128_ps(load_unsigned(from + i));
+            __m128 b = _mm_castsi128_ps(load_unsigned(from + bytes + i));
+            __m128 c = _mm_castsi128_ps(load_unsigned(from + 2 * bytes + i));
+            __m128 d = _mm_castsi128_ps(load_unsigned(from + 3 * bytes + i));
             _MM_TRANSPOSE4_PS(a, b, c, d);
             auto* const out = reinterpret_cast<float*>(to + i * kTileSize);
             _mm_storeu_ps(out, a);

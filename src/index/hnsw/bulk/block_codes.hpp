@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The memory of a vec::CodeBlock: codes of 6 bits of a few hundred rows, which can be compared all
-// with all. Their similarities estimate the raw ones well enough to choose candidates by. How to
-// use: reset(), write the codes() of each row and finish() it; build_tiles() those that others are compared
-// with. Thread safety: const methods.
+// Owns the memory of a vec::CodeBlock: 6-bit codes of a few hundred vectors, laid out for all-pairs
+// comparison. Their similarities are accurate enough to select candidates.
+// How to use: reset(), then write the codes() of each row and finish() it. Call build_tiles() on
+// the block that others are compared with.
+// Thread safety: const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>
@@ -23,24 +24,26 @@ class BlockCodes {
     static constexpr std::size_t kStripVectors = 4;
     static constexpr int kCodeMax = vec::CodeBlock::kCodeMax;
 
-    /// `bytes` of each row, a multiple of 64.
+    /// `bytes` is the size of one row, a multiple of 64.
     explicit BlockCodes(std::size_t bytes) : bytes_(bytes) {}
 
     void reset(std::size_t rows);
-    /// Where the codes of a row belong, -kCodeMax..kCodeMax.
+    /// Returns the buffer for the codes of a row, which lie in -kCodeMax..kCodeMax.
     [[nodiscard]] std::int8_t* codes(std::size_t row) { return codes_.data() + row * bytes_; }
-    /// REQUIRES: its codes were written.
+    /// REQUIRES: the codes of the row have been written.
     void finish(std::size_t row, const BlockScale& scale);
-    /// REQUIRES: all rows were finished.
+    /// REQUIRES: all rows have been finished.
     void build_tiles();
 
     [[nodiscard]] std::size_t size() const { return size_; }
-    /// The same, and what there is room for in an output.
-    [[nodiscard]] std::size_t padded_size() const { return (size_ + kTileSize - 1) / kTileSize * kTileSize; }
+    /// size() rounded up to whole tiles, which is also the stride of an output.
+    [[nodiscard]] std::size_t padded_size() const {
+        return (size_ + kTileSize - 1) / kTileSize * kTileSize;
+    }
     [[nodiscard]] vec::CodeBlock block() const;
 
-    /// out[q * others.padded_size() + i] = similarity of row first + q, q < 4, to row i of
-    /// `others`. REQUIRES: first % 4 == 0; `others` were laid.
+    /// Sets out[q * others.padded_size() + i] to the similarity of row first + q (q < 4) and row i
+    /// of `others`. REQUIRES: first % 4 == 0, and others.build_tiles() has been called.
     void compare(std::size_t first, const BlockCodes& others, float* out) const;
 
   private:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Links worked out together: graphs as good as those of inserted slots.
+// Tests that bulk builds produce graphs as good as those of incremental inserts.
 #include <qdrantd/index/hnsw_index.hpp>
 
 #include <atomic>
@@ -35,7 +35,7 @@ void insert_singly(HnswIndex& index, Slot from, Slot to) {
         index.insert(slot);
 }
 
-void add_together(HnswIndex& index, Slot from, Slot to, unsigned threads = 1) {
+void build_in_bulk(HnswIndex& index, Slot from, Slot to, unsigned threads = 1) {
     const auto batch = index.begin_bulk_build(slots_between(from, to));
     ASSERT_NE(batch, nullptr);
     {
@@ -52,15 +52,15 @@ void add_together(HnswIndex& index, Slot from, Slot to, unsigned threads = 1) {
 
 double recall_at(TestVectors& data, const HnswIndex& index, std::size_t ef) {
     constexpr std::size_t kTop = 10;
-    std::size_t right = 0;
-    std::size_t wanted = 0;
+    std::size_t correct = 0;
+    std::size_t expected = 0;
     for (int i = 0; i < 50; ++i) {
         const float* query = data.query();
         const auto exact = data.exact(query, kTop);
-        right += test::count_correct(index.search(query, kTop, ef, {}), exact);
-        wanted += exact.size();
+        correct += test::count_correct(index.search(query, kTop, ef, {}), exact);
+        expected += exact.size();
     }
-    return static_cast<double>(right) / static_cast<double>(wanted);
+    return static_cast<double>(correct) / static_cast<double>(expected);
 }
 
 HnswOptions options_of(Distance distance) {
@@ -69,33 +69,34 @@ HnswOptions options_of(Distance distance) {
     return options;
 }
 
-class LinkedTogether : public testing::TestWithParam<Distance> {};
+class BulkBuildRecall : public testing::TestWithParam<Distance> {};
 
-TEST_P(LinkedTogether, FindsAsMuchAsAfterInserts) {
+TEST_P(BulkBuildRecall, MatchesIncrementalInserts) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     TestVectors data(72, GetParam(), seed);
     data.append_random(kAll);
     HnswIndex inserted(options_of(GetParam()), data.rows());
     insert_singly(inserted, 0, kAll);
-    HnswIndex together(options_of(GetParam()), data.rows());
-    insert_singly(together, 0, kFirst);
-    add_together(together, kFirst, kAll, 2);
-    EXPECT_EQ(together.size(), kAll);
+    HnswIndex bulk_built(options_of(GetParam()), data.rows());
+    insert_singly(bulk_built, 0, kFirst);
+    build_in_bulk(bulk_built, kFirst, kAll, 2);
+    EXPECT_EQ(bulk_built.size(), kAll);
     for (const std::size_t ef : {32U, 100U}) {
-        EXPECT_GE(recall_at(data, together, ef), recall_at(data, inserted, ef) - 0.02)
+        EXPECT_GE(recall_at(data, bulk_built, ef), recall_at(data, inserted, ef) - 0.02)
             << "beam " << ef;
     }
-    // Nobody is left without a way to them.
-    std::size_t lost = 0;
+    // Nearly every node must be reachable.
+    std::size_t unreachable = 0;
     for (Slot slot = 0; slot < kAll; slot += 3) {
-        const auto hits = together.search(data.rows().row(slot), 1, 64, {});
-        lost += GetParam() != Distance::kDot && (hits.empty() || hits[0].slot != slot) ? 1U : 0U;
+        const auto hits = bulk_built.search(data.rows().row(slot), 1, 64, {});
+        unreachable +=
+            GetParam() != Distance::kDot && (hits.empty() || hits[0].slot != slot) ? 1U : 0U;
     }
-    EXPECT_LE(lost, kAll / 3 / 200);
+    EXPECT_LE(unreachable, kAll / 3 / 200);
 }
 
-INSTANTIATE_TEST_SUITE_P(Metrics, LinkedTogether,
+INSTANTIATE_TEST_SUITE_P(Metrics, BulkBuildRecall,
                          testing::Values(Distance::kCosine, Distance::kDot, Distance::kEuclid),
                          [](const auto& metric) {
                              return metric.param == Distance::kCosine ? "Cosine"
@@ -103,10 +104,10 @@ INSTANTIATE_TEST_SUITE_P(Metrics, LinkedTogether,
                                                                       : "Euclid";
                          });
 
-/// Rows of which the first are in the graph.
-class LinkBatchTest : public testing::Test {
+/// Provides an index into which the first kFirst vectors have been inserted.
+class BulkBuildTest : public testing::Test {
   protected:
-    LinkBatchTest() {
+    BulkBuildTest() {
         data_.append_random(kAll);
         insert_singly(index_, 0, kFirst);
     }
@@ -117,8 +118,8 @@ class LinkBatchTest : public testing::Test {
     HnswIndex index_{options_of(Distance::kCosine), data_.rows()};
 };
 
-TEST_F(LinkBatchTest, GoesOnWithInsertsAndIsSaved) {
-    add_together(index_, kFirst, kAll - 500);
+TEST_F(BulkBuildTest, SupportsLaterInsertsAndSaving) {
+    build_in_bulk(index_, kFirst, kAll - 500);
     insert_singly(index_, kAll - 500, kAll);
     EXPECT_GE(recall_at(data_, index_, 100), 0.97);
     const std::string path = testing::TempDir() + "batch-graph";
@@ -129,28 +130,29 @@ TEST_F(LinkBatchTest, GoesOnWithInsertsAndIsSaved) {
     EXPECT_EQ((*loaded)->size(), kAll);
 }
 
-TEST(BulkBuild, EqualVectorsTakeOnePlace) {
+TEST(BulkBuild, StoresEqualVectorsAsOneNode) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     TestVectors data(72, Distance::kCosine, seed);
     data.append_random(kFirst);
-    const std::vector<float> crowd(data.rows().row(7), data.rows().row(7) + 72);
+    const std::vector<float> duplicate(data.rows().row(7), data.rows().row(7) + 72);
     for (Slot slot = kFirst; slot < kAll; ++slot) {
         if (slot % 2 == 0) {
-            data.append([&](float* row) { std::copy(crowd.begin(), crowd.end(), row); });
+            data.append([&](float* row) { std::copy(duplicate.begin(), duplicate.end(), row); });
         } else {
             data.append_random();
         }
     }
     HnswIndex index(options_of(Distance::kCosine), data.rows());
     insert_singly(index, 0, kFirst);
-    add_together(index, kFirst, kAll, 2);
+    build_in_bulk(index, kFirst, kAll, 2);
     EXPECT_EQ(index.size(), kAll);
     EXPECT_GE(recall_at(data, index, 100), 0.97);
-    EXPECT_EQ(index.search(crowd.data(), 1400, 1400, {}).size(), 1400U);
+    EXPECT_EQ(index.search(duplicate.data(), 1400, 1400, {}).size(), 1400U);
 }
 
-/// Of rows like `size` others and far from the rest, as texts from one template are.
+/// Returns the fraction of vectors that a search for themselves finds. The vectors form tight
+/// clusters of `size`, as texts from one template do.
 double found_in_clusters(std::size_t size, std::uint64_t seed, bool in_batch) {
     TestVectors data(72, Distance::kCosine, seed);
     std::vector<float> centre(72);
@@ -167,16 +169,16 @@ double found_in_clusters(std::size_t size, std::uint64_t seed, bool in_batch) {
     HnswIndex index(options_of(Distance::kCosine), data.rows());
     insert_singly(index, 0, kFirst);
     if (in_batch) {
-        add_together(index, kFirst, kAll);
+        build_in_bulk(index, kFirst, kAll);
     } else {
         insert_singly(index, kFirst, kAll);
     }
-    std::size_t right = 0;
+    std::size_t correct = 0;
     for (Slot slot = 0; slot < kAll; slot += 10) {
         const auto hits = index.search(data.rows().row(slot), 1, 64, {});
-        right += !hits.empty() && hits.front().slot == slot ? 1U : 0U;
+        correct += !hits.empty() && hits.front().slot == slot ? 1U : 0U;
     }
-    return static_cast<double>(right) / (kAll / 10.0);
+    return static_cast<double>(correct) / (kAll / 10.0);
 }
 
 TEST(HnswIndex, TightClustersAreReached) {
@@ -184,13 +186,13 @@ TEST(HnswIndex, TightClustersAreReached) {
     SCOPED_TRACE(test::replay(seed));
     for (const std::size_t size : {5U, 12U, 40U, 200U}) {
         EXPECT_GE(found_in_clusters(size, seed, false), 0.98) << "inserted, clusters of " << size;
-        EXPECT_GE(found_in_clusters(size, seed, true), 0.98) << "together, clusters of " << size;
+        EXPECT_GE(found_in_clusters(size, seed, true), 0.98) << "bulk build, clusters of " << size;
     }
 }
 
-// A zero vector is nearer to each of these rows than any other is, and hides them from each other.
+// A zero vector is nearer to each vector than any other is, so it occludes their mutual edges.
 TEST(HnswIndex, OutliersThatAreInsertedLaterAreReached) {
-    constexpr Slot kTogether = 8000;
+    constexpr Slot kBulkEnd = 8000;
     constexpr Slot kRows = 11'000;
     TestVectors data(100, Distance::kEuclid, 1);
     for (Slot slot = 0; slot < kRows; ++slot) {
@@ -202,15 +204,15 @@ TEST(HnswIndex, OutliersThatAreInsertedLaterAreReached) {
     }
     HnswIndex index(options_of(Distance::kEuclid), data.rows());
     insert_singly(index, 0, kFirst);
-    add_together(index, kFirst, kTogether);
-    insert_singly(index, kTogether, kRows);
-    std::size_t lost = 0;
-    for (Slot slot = kTogether; slot < kTogether + 1000; ++slot)
-        lost += index.search(data.rows().row(slot), 1, 700, {}).front().raw < 0 ? 1U : 0U;
-    EXPECT_LE(lost, 8U);
+    build_in_bulk(index, kFirst, kBulkEnd);
+    insert_singly(index, kBulkEnd, kRows);
+    std::size_t unreachable = 0;
+    for (Slot slot = kBulkEnd; slot < kBulkEnd + 1000; ++slot)
+        unreachable += index.search(data.rows().row(slot), 1, 700, {}).front().raw < 0 ? 1U : 0U;
+    EXPECT_LE(unreachable, 8U);
 }
 
-TEST(BulkBuild, RowsTooLongToBeComparedAreReached) {
+TEST(BulkBuild, VectorsThatOverflowAreReached) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     TestVectors data(72, Distance::kEuclid, seed);
@@ -225,11 +227,11 @@ TEST(BulkBuild, RowsTooLongToBeComparedAreReached) {
     }
     HnswIndex index(options_of(Distance::kEuclid), data.rows());
     insert_singly(index, 0, kFirst);
-    add_together(index, kFirst, kAll);
+    build_in_bulk(index, kFirst, kAll);
     EXPECT_EQ(index.search(data.query(), kAll, kAll, {}).size(), kAll);
 }
 
-TEST(BulkBuild, LeavesNothingBehindWhereMemoryIsShort) {
+TEST(BulkBuild, LeavesNoStateBehindWhenOutOfMemory) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     TestVectors data(72, Distance::kCosine, seed);
@@ -245,33 +247,33 @@ TEST(BulkBuild, LeavesNothingBehindWhereMemoryIsShort) {
     }
     install_fault_handler({});
     EXPECT_FALSE(index.commit_bulk_build(*batch));
-    // Its equal was deleted meanwhile, and never comes.
+    // The duplicate was deleted meanwhile and is never inserted.
     index.insert(kFirst);
     const auto hits = index.search(last.data(), 1, 64, {});
     ASSERT_EQ(hits.size(), 1U);
     EXPECT_EQ(hits.front().slot, kFirst);
 }
 
-TEST_F(LinkBatchTest, SearchesGoOnBesideIt) {
+TEST_F(BulkBuildTest, AllowsConcurrentSearches) {
     std::vector<float> query(data_.query(), data_.query() + 72);
     query.resize(data_.rows().stride());
     std::atomic<bool> done{false};
-    std::size_t short_ones = 0;
+    std::size_t incomplete = 0;
     std::size_t searches = 0;
     std::jthread reader([&] {
         do {
-            short_ones += index_.search(query.data(), 10, 64, {}).size() < 10 ? 1U : 0U;
+            incomplete += index_.search(query.data(), 10, 64, {}).size() < 10 ? 1U : 0U;
             ++searches;
         } while (!done);
     });
-    add_together(index_, kFirst, kAll);
+    build_in_bulk(index_, kFirst, kAll);
     done = true;
     reader.join();
     EXPECT_GT(searches, 0U);
-    EXPECT_EQ(short_ones, 0U);
+    EXPECT_EQ(incomplete, 0U);
 }
 
-TEST(BulkBuild, IsNotForRowsWithoutSuitableCodes) {
+TEST(BulkBuild, IsUnavailableWithoutSuitableQuantization) {
     TestVectors data(72, Distance::kManhattan, 1);
     data.append_random(kFirst);
     HnswIndex index(options_of(Distance::kManhattan), data.rows());

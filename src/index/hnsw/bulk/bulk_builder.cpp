@@ -16,14 +16,16 @@ namespace {
 constexpr std::size_t kPreparedSlots = 512;
 
 constexpr double kPreparingWeight = 0.2;
-constexpr double kLevelWeight = 0.05;  // of upper levels
+constexpr double kLevelWeight = 0.05;  // The relative cost of an upper level.
 
-/// Of many rows the groups are cut more often, and lose neighbours at each border: two more groups
-/// with each doubling make up for that. Who asks for a wider search while building gets more, too.
-std::size_t groups_of_row(std::uint32_t ef_construct, std::size_t rows) {
-    constexpr std::size_t kFewRows = 125'000;
-    const std::size_t usual = 6 + 2 * std::bit_width(std::max(rows, kFewRows) / kFewRows);
-    return std::clamp<std::size_t>(usual * ef_construct / 100, usual, 3 * usual);
+/// Returns the number of groups that each vector joins. Larger sets are split more often and lose
+/// neighbours at each boundary, which two more groups per doubling make up for. A larger
+/// ef_construct also adds groups.
+std::size_t groups_per_vector(std::uint32_t ef_construct, std::size_t vectors) {
+    constexpr std::size_t kSmallBuildVectors = 125'000;
+    const std::size_t base =
+        6 + 2 * std::bit_width(std::max(vectors, kSmallBuildVectors) / kSmallBuildVectors);
+    return std::clamp<std::size_t>(base * ef_construct / 100, base, 3 * base);
 }
 
 }  // namespace
@@ -45,11 +47,11 @@ BulkBuilder::BulkBuilder(Dependencies dependencies, const Options& options, std:
                [this](std::size_t part) { prepare(part); }, kPreparingWeight});
     level_builders_.resize(top + std::size_t{1});
     for (std::uint32_t level = top + 1; level-- > 0;) {
-        const LevelBuilder::Options of_level{
-            level, groups_of_row(options_.ef_construct, graph.size() + slots_.size()),
+        const LevelBuilder::Options level_options{
+            level, groups_per_vector(options_.ef_construct, graph.size() + slots_.size()),
             options_.seed + level, level == 0 ? 1 : kLevelWeight, dependencies_.inverted};
-        level_builders_[level] =
-            std::make_unique<LevelBuilder>(*dependencies_.graph, dependencies_.codes, *dependencies_.contexts, of_level);
+        level_builders_[level] = std::make_unique<LevelBuilder>(
+            *dependencies_.graph, dependencies_.codes, *dependencies_.contexts, level_options);
         level_builders_[level]->add_stages(work_, [this, level] { return nodes_of(level); });
     }
 }
@@ -57,8 +59,8 @@ BulkBuilder::BulkBuilder(Dependencies dependencies, const Options& options, std:
 std::size_t BulkBuilder::bytes(std::uint32_t m, std::size_t nodes) {
     const std::size_t width = std::size_t{2} * m;
     const std::size_t slots_and_levels = 24;
-    return nodes * (CandidateTable::bytes(2 * width) + ProjectedVectors::kProjectedBytesMax + sizeof(BlockScale) +
-                    width * sizeof(std::uint32_t) + slots_and_levels);
+    return nodes * (CandidateTable::bytes(2 * width) + ProjectedVectors::kProjectedBytesMax +
+                    sizeof(BlockScale) + width * sizeof(std::uint32_t) + slots_and_levels);
 }
 
 void BulkBuilder::prepare(std::size_t part) {
@@ -75,7 +77,7 @@ LevelBuilder::Nodes BulkBuilder::nodes_of(std::uint32_t level) const {
     for (std::size_t i = 0; i < slots_.size(); ++i) {
         if (nodes_[i] == slots_[i] && levels_[i] >= level) nodes.slots.push_back(slots_[i]);
     }
-    nodes.fresh = nodes.slots.size();
+    nodes.new_count = nodes.slots.size();
     const Graph& graph = *dependencies_.graph;
     for (Slot slot = 0; slot < graph.slot_bound(); ++slot) {
         if (graph.contains(slot) && !graph.is_duplicate(slot) && graph.level(slot) >= level)
@@ -84,8 +86,8 @@ LevelBuilder::Nodes BulkBuilder::nodes_of(std::uint32_t level) const {
     return nodes;
 }
 
-void BulkBuilder::store_level_edges(const LevelBuilder& edges, std::uint32_t level, std::size_t from,
-                             std::size_t to) const {
+void BulkBuilder::store_level_edges(const LevelBuilder& edges, std::uint32_t level,
+                                    std::size_t from, std::size_t to) const {
     const Graph& graph = *dependencies_.graph;
     for (std::size_t node = from; node < to; ++node) {
         const Slot slot = edges.nodes().slots[node];
@@ -107,9 +109,10 @@ void BulkBuilder::commit_to_graph() {
         graph.add(slots_[i], levels_[i]);
         if (entry.slot == kNoSlot || levels_[i] > entry.level) entry = {slots_[i], levels_[i]};
     }
-    // New nodes are whole before anything leads to them.
+    // The new nodes get their edges before any existing node points to them.
     for (std::uint32_t level = 0; level < level_builders_.size(); ++level)
-        store_level_edges(*level_builders_[level], level, 0, level_builders_[level]->nodes().fresh);
+        store_level_edges(*level_builders_[level], level, 0,
+                          level_builders_[level]->nodes().new_count);
     for (std::size_t i = 0; i < slots_.size(); ++i) {
         if (nodes_[i] == slots_[i]) graph.publish(slots_[i]);
     }
@@ -118,7 +121,7 @@ void BulkBuilder::commit_to_graph() {
     }
     for (std::uint32_t level = 0; level < level_builders_.size(); ++level) {
         const auto& nodes = level_builders_[level]->nodes();
-        store_level_edges(*level_builders_[level], level, nodes.fresh, nodes.slots.size());
+        store_level_edges(*level_builders_[level], level, nodes.new_count, nodes.slots.size());
     }
     graph.set_entry(entry);
 }

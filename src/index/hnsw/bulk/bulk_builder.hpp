@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What index::BulkBuild does: codes of the slots, their twins, then links level by level. Reads the
-// graph until put_into() changes it; nobody else may add to it meanwhile. Thread safety: work()
-// from any threads, put_into() after all of them. Ownership: borrows the graph and the table of
-// twins.
+// Implements index::BulkBuild: quantizes the slots, finds their duplicates, and then computes the
+// edges level by level. The graph is only read until commit_to_graph(), and no other thread may add
+// to it meanwhile.
+// Thread safety: work() may be called concurrently; commit_to_graph() follows all such calls.
+// Ownership: borrows the graph and the duplicate table.
 #pragma once
 
 #include <cstddef>
@@ -24,35 +25,36 @@ class BulkBuilder {
         DuplicateTable* duplicates = nullptr;
         ContextPool* contexts = nullptr;
         std::shared_ptr<QuantizedVectors> codes;
-        const VectorNorms* inverted = nullptr;  // set if edges are selected between inverted rows
+        // Set if edges are selected between inverted vectors.
+        const VectorNorms* inverted = nullptr;
     };
     struct Options {
-        std::uint64_t seed = 0;  // of the levels
+        std::uint64_t seed = 0;  // Seeds the level assignment.
         std::uint32_t ef_construct = 0;
     };
     BulkBuilder(Dependencies dependencies, const Options& options, std::vector<Slot> slots);
 
-    /// What the work on so many nodes takes in memory until it is over.
+    /// Returns the working memory that a build over this many nodes needs.
     static std::size_t bytes(std::uint32_t m, std::size_t nodes);
     std::optional<double> work() { return work_.work(); }
     [[nodiscard]] bool failed() const { return work_.failed(); }
     [[nodiscard]] const std::vector<Slot>& slots() const { return slots_; }
-    /// Adds everything to the graph. REQUIRES: work() is over and did not fail. Throws
-    /// std::bad_alloc, which leaves a graph of no use.
+    /// Adds all nodes and edges to the graph. Throws std::bad_alloc, which leaves the graph
+    /// unusable. REQUIRES: the work has finished without failure.
     void commit_to_graph();
 
   private:
     void prepare(std::size_t part);
     [[nodiscard]] LevelBuilder::Nodes nodes_of(std::uint32_t level) const;
     void store_level_edges(const LevelBuilder& edges, std::uint32_t level, std::size_t from,
-                    std::size_t to) const;
+                           std::size_t to) const;
 
     const Dependencies dependencies_;
     const Options options_;
     const std::vector<Slot> slots_;
-    std::vector<Slot> nodes_;  // of each slot: itself, or the node that it is a twin of
+    std::vector<Slot> nodes_;  // For each slot, its own slot or the node that it duplicates.
     std::vector<std::uint8_t> levels_;
-    std::vector<std::unique_ptr<LevelBuilder>> level_builders_;  // by level
+    std::vector<std::unique_ptr<LevelBuilder>> level_builders_;  // Indexed by level.
     StagedJob work_;
 };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Candidates for the links of many rows: about the nearest of those that were offered, each once. A
-// candidate belongs into one set of eight, a line of the cache, where it takes the place of the
-// least similar one. Thread safety: offer() for different rows; others after them.
+// Keeps, for each of many nodes, approximately the nearest of the distinct neighbour candidates
+// offered. The table is set-associative: a candidate hashes to a set of eight, one cache line,
+// where it evicts the least similar entry.
+// Thread safety: offer() may run concurrently for different rows. Other methods run afterwards.
 #pragma once
 
 #include <cstddef>
@@ -19,16 +20,16 @@ namespace qdrantd::index::hnsw {
 
 class CandidateTable {
   public:
-    /// Up to `most` candidates for each of `rows`. Throws std::bad_alloc.
-    CandidateTable(std::size_t rows, std::size_t most)
-        : sets_of_row_(sets_for(most)), sets_(rows * sets_of_row_) {}
+    /// Holds up to `capacity` candidates for each of `rows` nodes. Throws std::bad_alloc.
+    CandidateTable(std::size_t rows, std::size_t capacity)
+        : sets_of_row_(sets_for(capacity)), sets_(rows * sets_of_row_) {}
 
-    /// Of a row with up to `most` candidates.
-    static std::size_t bytes(std::size_t most) { return sets_for(most) * sizeof(Set); }
+    /// Returns the size of a row with the given capacity.
+    static std::size_t bytes(std::size_t capacity) { return sets_for(capacity) * sizeof(Set); }
 
-    /// `slots`: of the others, by the numbers that `offers` have for them.
+    /// `slots` maps Neighbour::other to a slot.
     void offer(std::size_t row, std::span<const Neighbour> offers, const Slot* slots);
-    /// Has the memory of a row ready for what comes next.
+    /// Prefetches a row for a later offer() or read().
     void prefetch_data(std::size_t row) const {
         prefetch_prefix(&sets_[row * sets_of_row_], sets_of_row_ * sizeof(Set));
     }
@@ -37,13 +38,13 @@ class CandidateTable {
   private:
     static constexpr std::size_t kWays = 8;
 
-    /// Free places are all zeros.
+    /// Empty entries are all zeros.
     struct alignas(64) Set {
-        std::uint32_t others[kWays];  // slots, plus one
-        std::uint32_t ranks[kWays];   // larger is nearer
+        std::uint32_t others[kWays];  // Slots plus one.
+        std::uint32_t ranks[kWays];   // Larger is nearer.
     };
 
-    static std::size_t sets_for(std::size_t most) { return (most + kWays - 1) / kWays; }
+    static std::size_t sets_for(std::size_t capacity) { return (capacity + kWays - 1) / kWays; }
 
     const std::size_t sets_of_row_;
     LargeArray<Set> sets_;

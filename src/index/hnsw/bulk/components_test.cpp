@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of BulkBuild, each against a plain way to the same.
+// Tests the components of BulkBuild, each against a naive implementation.
 #include <algorithm>
 #include <atomic>
 #include <cfloat>
@@ -13,18 +13,18 @@
 
 #include <gtest/gtest.h>
 
-#include "index/hnsw/bulk/partitioner.hpp"
-#include "index/hnsw/bulk/group_neighbours.hpp"
 #include "index/hnsw/bulk/candidate_table.hpp"
-#include "index/hnsw/bulk/select_nearest.hpp"
+#include "index/hnsw/bulk/group_neighbours.hpp"
+#include "index/hnsw/bulk/partitioner.hpp"
 #include "index/hnsw/bulk/principal_components.hpp"
+#include "index/hnsw/bulk/select_nearest.hpp"
 #include "index/hnsw/bulk/staged_job.hpp"
 #include "index/testing/hnsw_test_data.hpp"
 
 namespace qdrantd::index::hnsw {
 namespace {
 
-TEST(StagedJob, StagesFollowEachOther) {
+TEST(StagedJob, RunsStagesInOrder) {
     constexpr std::size_t kParts = 40;
     StagedJob work;
     std::atomic<std::size_t> done{0};
@@ -58,29 +58,29 @@ TEST(StagedJob, StagesFollowEachOther) {
     EXPECT_EQ(work.work(), std::nullopt);
 }
 
-TEST(StagedJob, EndsWhereMemoryDoes) {
+TEST(StagedJob, StopsWhenOutOfMemory) {
     StagedJob work;
-    bool went_on = false;
+    bool next_stage_ran = false;
     work.add({[] { return 3; },
               [](std::size_t part) {
                   if (part == 1) throw std::bad_alloc();
               }});
     work.add({[&] {
-                  went_on = true;
+                  next_stage_ran = true;
                   return 1;
               },
               [](std::size_t) {}});
     while (work.work()) {
     }
     EXPECT_TRUE(work.failed());
-    EXPECT_FALSE(went_on);
+    EXPECT_FALSE(next_stage_ran);
 }
 
-TEST(FindNearest, FindsWhatSortingWould) {
+TEST(FindNearest, AgreesWithSorting) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     Random random(seed);
-    for (const std::size_t few : {1U, 4U, 7U, 16U, 90U}) {
+    for (const std::size_t k : {1U, 4U, 7U, 16U, 90U}) {
         for (const std::size_t count : {1U, 3U, 64U, 163U, 1000U}) {
             std::vector<float> values((count + 3) / 4 * 4, std::numeric_limits<float>::max());
             std::vector<float> sorted;
@@ -90,16 +90,16 @@ TEST(FindNearest, FindsWhatSortingWould) {
                 if (values[i] == values[i]) sorted.push_back(values[i]);
             }
             std::sort(sorted.begin(), sorted.end(), std::greater<>());
-            std::vector<Neighbour> near(few);
-            const std::size_t found = find_nearest(values.data(), count, few, near.data());
-            ASSERT_EQ(found, std::min(few, sorted.size())) << few << " of " << count;
-            std::set<std::uint32_t> places;
+            std::vector<Neighbour> near(k);
+            const std::size_t found = find_nearest(values.data(), count, k, near.data());
+            ASSERT_EQ(found, std::min(k, sorted.size())) << k << " of " << count;
+            std::set<std::uint32_t> positions;
             for (std::size_t i = 0; i < found; ++i) {
                 EXPECT_NEAR(near[i].similarity, sorted[i], 1e-3F);
                 EXPECT_EQ(near[i].similarity, values[near[i].other]);
-                places.insert(near[i].other);
+                positions.insert(near[i].other);
             }
-            EXPECT_EQ(places.size(), found);
+            EXPECT_EQ(positions.size(), found);
         }
     }
     const std::vector<float> values = {-std::numeric_limits<float>::max(),
@@ -109,22 +109,23 @@ TEST(FindNearest, FindsWhatSortingWould) {
     EXPECT_EQ(near[0].other, 1U);
 }
 
-/// Rows that differ in a quarter of their numbers, and a little in all others.
+/// Appends vectors that vary widely in a quarter of their dimensions and slightly in the others.
 void append_flat(test::TestVectors& data, std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) {
         data.append([&](float* row) {
             for (std::size_t at = 0; at < data.rows().dimension(); ++at) {
-                const double most = at % 4 == 0 ? 1 : 0.02;
-                row[at] = static_cast<float>((data.random().unit() * 2 - 1) * most);
+                const double amplitude = at % 4 == 0 ? 1 : 0.02;
+                row[at] = static_cast<float>((data.random().unit() * 2 - 1) * amplitude);
             }
         });
     }
 }
 
-/// Codes of the first rows of `data`.
-std::unique_ptr<QuantizedVectors> coded(const test::TestVectors& data, std::vector<Slot>& slots) {
+/// Quantizes all vectors of `data`, and appends their slots to `slots`.
+std::unique_ptr<QuantizedVectors> quantize_all(const test::TestVectors& data,
+                                               std::vector<Slot>& slots) {
     const vec::VectorCodec codec(data.rows().dimension(), model::Distance::kCosine,
-                              model::Datatype::kFloat32);
+                                 model::Datatype::kFloat32);
     auto rows = std::make_unique<QuantizedVectors>(QuantizationOptions(), codec, data.rows());
     for (Slot slot = 0; slot < data.size(); ++slot)
         slots.push_back(slot);
@@ -140,7 +141,7 @@ std::vector<std::uint32_t> numbers_below(std::size_t count) {
     return numbers;
 }
 
-TEST(GroupNeighbours, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
+TEST(GroupNeighbours, FindsNearestAndReverseNeighbours) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     GroupNeighbours pairs;
@@ -148,56 +149,59 @@ TEST(GroupNeighbours, FindTheNearestOfEachRowAndThoseThatItIsNearTo) {
         test::TestVectors data(72, model::Distance::kCosine, seed);
         data.append_random(count);
         std::vector<Slot> slots;
-        const auto coded_rows = coded(data, slots);
-        const ProjectedVectors rows(*coded_rows, slots);
+        const auto quantized = quantize_all(data, slots);
+        const ProjectedVectors rows(*quantized, slots);
         BlockCodes codes(rows.bytes());
         rows.gather(numbers_below(count), codes);
         codes.build_tiles();
-        for (const Slot fresh : {count, count / 2}) {
-            pairs.find(codes, fresh);
-            Slot answered = 0;
+        for (const Slot new_count : {count, count / 2}) {
+            pairs.find(codes, new_count);
+            Slot reciprocated = 0;
             for (Slot row = 0; row < count; ++row) {
                 const auto exact = [&](Slot other) {
                     return data.similarity(data.rows().row(slots[row]), slots[other]);
                 };
                 const auto near = pairs.candidates(row);
                 ASSERT_GE(near.size(), std::min<std::size_t>(vec::CodeBlock::kNearest, count - 1));
-                for (Slot other = 0; other < (row < fresh ? count : fresh); ++other)
+                for (Slot other = 0; other < (row < new_count ? count : new_count); ++other)
                     EXPECT_TRUE(other == row || near[0].similarity > exact(other) - 0.05F);
-                std::size_t strangers = 0;
-                for (const Neighbour one : near) {
-                    ASSERT_LT(one.other, count);
-                    EXPECT_NE(one.other, row);
-                    if (one.similarity == -FLT_MAX) {
-                        ++strangers;
+                std::size_t random_candidates = 0;
+                for (const Neighbour neighbour : near) {
+                    ASSERT_LT(neighbour.other, count);
+                    EXPECT_NE(neighbour.other, row);
+                    if (neighbour.similarity == -FLT_MAX) {
+                        ++random_candidates;
                     } else {
-                        EXPECT_NEAR(one.similarity, exact(one.other), 0.05F);
+                        EXPECT_NEAR(neighbour.similarity, exact(neighbour.other), 0.05F);
                     }
                 }
-                EXPECT_EQ(strangers, row < fresh ? 1U : 0U);
+                EXPECT_EQ(random_candidates, row < new_count ? 1U : 0U);
                 const auto theirs = pairs.candidates(near[0].other);
-                answered += std::any_of(theirs.begin(), theirs.end(),
-                                        [&](Neighbour one) { return one.other == row; });
+                reciprocated += std::any_of(theirs.begin(), theirs.end(), [&](Neighbour neighbour) {
+                    return neighbour.other == row;
+                });
             }
-            EXPECT_GE(answered, count * 3 / 4) << "the nearest of a row has it for a candidate";
+            EXPECT_GE(reciprocated, count * 3 / 4)
+                << "a vector is a candidate of its nearest neighbour";
         }
     }
 }
 
-TEST(CandidateTable, KeepsTheNearestEachOnce) {
+TEST(CandidateTable, KeepsTheNearestDistinctCandidates) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     Random random(seed);
     const std::vector<Slot> slots = numbers_below(1000);
-    // The lower the nearer, on both sides of zero; the last is a stranger.
+    // Lower slots are nearer, and similarities have both signs. The last slot doubles as the random
+    // candidate.
     std::vector<Neighbour> offers;
     for (std::uint32_t other = 0; other < 2000; ++other)
         offers.push_back({static_cast<float>(3 - static_cast<int>(other % 1000)), other % 1000});
     std::shuffle(offers.begin(), offers.end(), random);
-    const Neighbour stranger{-FLT_MAX, 999};
+    const Neighbour random_candidate{-FLT_MAX, 999};
     CandidateTable table(3, 64);
     table.offer(0, offers, slots.data());
-    table.offer(2, std::span(&stranger, 1), slots.data());
+    table.offer(2, std::span(&random_candidate, 1), slots.data());
     std::vector<Slot> kept;
     table.read(0, kept);
     std::sort(kept.begin(), kept.end());
@@ -211,16 +215,16 @@ TEST(CandidateTable, KeepsTheNearestEachOnce) {
     EXPECT_EQ(kept, std::vector<Slot>{999});
 }
 
-class FoldedRows : public testing::Test {
+class Projection : public testing::Test {
   protected:
     static constexpr std::size_t kSize = 256;
     static constexpr std::size_t kCount = 8200;
 
-    /// Folds all rows, and compares some with their exact similarities.
-    void project(bool stays_folded) {
+    /// Projects all vectors, and compares some estimates with the exact similarities.
+    void project(bool stays_projected) {
         std::vector<Slot> slots;
-        const auto coded_rows = coded(data_, slots);
-        ProjectedVectors rows(*coded_rows, slots);
+        const auto quantized = quantize_all(data_, slots);
+        ProjectedVectors rows(*quantized, slots);
         ASSERT_TRUE(rows.is_projected());
         EXPECT_LE(rows.bytes(), kSize / 2);
         const auto numbers = numbers_below(slots.size());
@@ -228,8 +232,8 @@ class FoldedRows : public testing::Test {
             rows.project(std::span(numbers).subspan(
                 begin, std::min<std::size_t>(500, numbers.size() - begin)));
         rows.validate_projection();
-        EXPECT_EQ(rows.is_projected(), stays_folded);
-        EXPECT_EQ(rows.bytes() == kSize, !stays_folded);
+        EXPECT_EQ(rows.is_projected(), stays_projected);
+        EXPECT_EQ(rows.bytes() == kSize, !stays_projected);
         BlockCodes codes(rows.bytes());
         rows.gather(std::span(numbers).last(100), codes);
         std::vector<float> similarities(4 * codes.padded_size());
@@ -249,12 +253,12 @@ class FoldedRows : public testing::Test {
     test::TestVectors data_{kSize, model::Distance::kCosine, seed_};
 };
 
-TEST_F(FoldedRows, KeepSimilarities) {
+TEST_F(Projection, PreservesSimilarities) {
     append_flat(data_, kCount);
     project(true);
 }
 
-TEST_F(FoldedRows, AreGivenUpForAFewThatDifferFromAll) {
+TEST_F(Projection, IsAbandonedForAFewOutliers) {
     append_flat(data_, kCount);
     for (int i = 0; i < 8; ++i) {
         data_.append([&](float* row) {
@@ -265,13 +269,13 @@ TEST_F(FoldedRows, AreGivenUpForAFewThatDifferFromAll) {
     project(false);
 }
 
-TEST(PrincipalComponents, AreThoseInWhichRowsDiffer) {
+TEST(PrincipalComponents, SpanTheDirectionsOfVariance) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     constexpr std::size_t kSize = 192;
     constexpr std::size_t kCount = 512;
     Random random(seed);
-    // Each row is made of 20 vectors, in sizes of its own.
+    // Each vector is a random combination of 20 basis vectors.
     std::vector<float> parts(20 * kSize);
     for (float& number : parts)
         number = static_cast<float>(random.unit() - 0.5);
@@ -289,16 +293,18 @@ TEST(PrincipalComponents, AreThoseInWhichRowsDiffer) {
         const float* const row = rows.data() + i;
         float kept = 0;
         for (std::size_t at = 0; at < found.count; ++at) {
-            const float place = vec::kernels().dot(row, found.numbers.data() + at * kSize, kSize);
-            kept += place * place;
+            const float coordinate =
+                vec::kernels().dot(row, found.basis.data() + at * kSize, kSize);
+            kept += coordinate * coordinate;
         }
         const float length = vec::kernels().dot(row, row, kSize);
         EXPECT_NEAR(kept, length, 1e-3F * length);
     }
     for (float& number : rows)
         number = static_cast<float>(random.unit() - 0.5);
-    EXPECT_EQ(find_principal_components(rows, kSize, 128, 0.9).count, 0U) << "they differ in all directions";
-    // Nearly all of what rows are lies between clusters, and nothing of what tells near ones apart.
+    EXPECT_EQ(find_principal_components(rows, kSize, 128, 0.9).count, 0U)
+        << "the vectors vary in all directions";
+    // Nearly all variance is between clusters, and none of it distinguishes near neighbours.
     std::vector<float> centres(20 * kSize);
     for (float& number : centres)
         number = 10 * static_cast<float>(random.unit() - 0.5);
@@ -307,29 +313,29 @@ TEST(PrincipalComponents, AreThoseInWhichRowsDiffer) {
     EXPECT_EQ(find_principal_components(rows, kSize, 64, 0.8).count, 0U) << "clusters";
 }
 
-TEST(Partitioner, PutsEveryRowIntoSmallGroups) {
+TEST(Partitioner, PutsEveryVectorIntoSmallGroups) {
     const std::uint64_t seed = test::test_seed();
     SCOPED_TRACE(test::replay(seed));
     test::TestVectors data(72, model::Distance::kCosine, seed);
     data.append_random(3000);
-    // What no cut tells apart.
-    const std::vector<float> crowd(data.rows().row(0), data.rows().row(0) + 72);
+    // No split can separate these duplicates.
+    const std::vector<float> duplicate(data.rows().row(0), data.rows().row(0) + 72);
     for (int i = 0; i < 2000; ++i)
-        data.append([&](float* row) { std::copy(crowd.begin(), crowd.end(), row); });
+        data.append([&](float* row) { std::copy(duplicate.begin(), duplicate.end(), row); });
     std::vector<Slot> slots;
-    const auto coded_rows = coded(data, slots);
-    const ProjectedVectors rows(*coded_rows, slots);
-    Partitioner carver(rows, 4, seed);
+    const auto quantized = quantize_all(data, slots);
+    const ProjectedVectors rows(*quantized, slots);
+    Partitioner partitioner(rows, 4, seed);
     BlockCodes codes(rows.bytes());
     rows.gather(numbers_below(slots.size()), codes);
-    carver.assign(0, codes);
-    auto order = carver.locality_order();
+    partitioner.assign(0, codes);
+    auto order = partitioner.locality_order();
     std::sort(order.begin(), order.end());
     EXPECT_EQ(order, numbers_below(slots.size()));
     std::vector<int> times(slots.size());
-    const std::size_t groups = carver.groups();
+    const std::size_t groups = partitioner.groups();
     for (std::size_t i = 0; i < groups; ++i) {
-        carver.group(i, [&](std::span<const std::uint32_t> group) {
+        partitioner.group(i, [&](std::span<const std::uint32_t> group) {
             EXPECT_LE(group.size(), Partitioner::kBlockVectorsMax);
             EXPECT_TRUE(std::is_sorted(group.begin(), group.end()));
             EXPECT_EQ(std::adjacent_find(group.begin(), group.end()), group.end());

@@ -12,15 +12,15 @@ namespace {
 
 using vec::CodeBlock;
 
-Neighbour near_of(float with_place) {
-    constexpr std::uint32_t kPlace = CodeBlock::kBlockVectorsMax - 1;
-    const auto bits = std::bit_cast<std::uint32_t>(with_place);
-    return {std::bit_cast<float>(bits & ~kPlace), bits & kPlace};
+Neighbour unpack_neighbour(float packed) {
+    constexpr std::uint32_t kPositionMask = CodeBlock::kBlockVectorsMax - 1;
+    const auto bits = std::bit_cast<std::uint32_t>(packed);
+    return {std::bit_cast<float>(bits & ~kPositionMask), bits & kPositionMask};
 }
 
 }  // namespace
 
-void GroupNeighbours::find(const BlockCodes& codes, std::size_t fresh) {
+void GroupNeighbours::find(const BlockCodes& codes, std::size_t new_count) {
     const std::size_t size = codes.size();
     const std::size_t stride = codes.padded_size();
     QD_ASSERT(stride <= CodeBlock::kBlockVectorsMax);
@@ -28,26 +28,28 @@ void GroupNeighbours::find(const BlockCodes& codes, std::size_t fresh) {
     nearest_.resize(CodeBlock::kBlockVectorsMax * CodeBlock::kNearest);
     candidates_.resize(CodeBlock::kBlockVectorsMax * kWidth);
     counts_.assign(CodeBlock::kBlockVectorsMax, 0);
-    vec::kernels().find_nearest_in_block(codes.block(), fresh, scratch_.data(), nearest_.data());
+    vec::kernels().find_nearest_in_block(codes.block(), new_count, scratch_.data(),
+                                         nearest_.data());
     for (std::size_t row = 0; row < size; ++row) {
         for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
-            const float found = nearest_[i * stride + row];
-            add(row, near_of(found), found > -FLT_MAX);
+            const float packed = nearest_[i * stride + row];
+            add(row, unpack_neighbour(packed), packed > -FLT_MAX);
         }
-        const auto stranger = static_cast<std::uint32_t>(row + size / 2);
+        const auto arbitrary = static_cast<std::uint32_t>(row + size / 2);
         add(row,
-            {-FLT_MAX, stranger < size ? stranger : stranger - static_cast<std::uint32_t>(size)},
-            row < fresh && size > 1);
+            {-FLT_MAX, arbitrary < size ? arbitrary : arbitrary - static_cast<std::uint32_t>(size)},
+            row < new_count && size > 1);
     }
     const float* const last = nearest_.data() + (CodeBlock::kNearest - 1) * stride;
     for (std::uint32_t row = 0; row < size; ++row) {
         for (std::size_t i = 0; i < CodeBlock::kNearest; ++i) {
-            const float found = nearest_[i * stride + row];
-            if (found == -FLT_MAX) break;
-            const Neighbour near = near_of(found);
-            // Or it has this one already.
-            const bool is_new = near.similarity < near_of(last[near.other]).similarity;
-            add(near.other, {near.similarity, row}, is_new);
+            const float packed = nearest_[i * stride + row];
+            if (packed == -FLT_MAX) break;
+            const Neighbour neighbour = unpack_neighbour(packed);
+            // Otherwise this row is already among the neighbour's own nearest.
+            const bool is_new =
+                neighbour.similarity < unpack_neighbour(last[neighbour.other]).similarity;
+            add(neighbour.other, {neighbour.similarity, row}, is_new);
         }
     }
 }

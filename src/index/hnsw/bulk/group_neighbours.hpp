@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares the rows of a group, all with all, and finds candidates for each: about its nearest few,
-// those that it is among the nearest of, and a stranger, for nothing would lead from a cluster to
-// others if its rows knew each other alone. Thread safety: none; one user, who uses it again for
-// the next group.
+// Compares all pairs of vectors in a group and finds neighbour candidates for each vector: its
+// approximate nearest neighbours, its reverse nearest neighbours, and one arbitrary vector. Without
+// the last, a tight cluster would be connected only internally.
+// Thread safety: none. An instance is reused for successive groups.
 #pragma once
 
 #include <cstddef>
@@ -16,25 +16,25 @@ namespace qdrantd::index::hnsw {
 
 class GroupNeighbours {
   public:
-    /// Rows from `fresh` on need not be compared with each other. REQUIRES: at most
-    /// vec::CodeBlock::kBlockVectorsMax codes, which were laid.
-    void find(const BlockCodes& codes, std::size_t fresh);
-    /// Of a row, by their places in the group, its own nearest first. The stranger is less similar
-    /// than any other.
+    /// Rows from `new_count` on need not be compared with each other. REQUIRES: `codes` has at most
+    /// vec::CodeBlock::kBlockVectorsMax rows, and its tiles have been built.
+    void find(const BlockCodes& codes, std::size_t new_count);
+    /// Returns the candidates of a row by their positions in the group, its nearest neighbours
+    /// first. The arbitrary candidate has the lowest possible similarity.
     [[nodiscard]] std::span<const Neighbour> candidates(std::size_t row) const {
         return {candidates_.data() + row * kWidth, counts_[row]};
     }
 
   private:
-    /// Room for the candidates of a row. One that is near to more has enough of them.
+    /// The candidate capacity of a row. A hub that has more already has enough.
     static constexpr std::size_t kWidth = 24;
 
-    /// Without a branch, which nobody could foretell.
-    void add(std::size_t row, Neighbour near, bool counts) {
+    /// Branchless, because the conditions are unpredictable.
+    void add(std::size_t row, Neighbour neighbour, bool is_valid) {
         std::uint32_t& count = counts_[row];
-        candidates_[row * kWidth + count] = near;
+        candidates_[row * kWidth + count] = neighbour;
         count +=
-            static_cast<std::uint32_t>(counts) & static_cast<std::uint32_t>(count < kWidth - 1);
+            static_cast<std::uint32_t>(is_valid) & static_cast<std::uint32_t>(count < kWidth - 1);
     }
 
     std::vector<float> scratch_;

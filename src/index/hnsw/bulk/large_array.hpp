@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// An array of plain values that is read here and there, all zeros at first. A large one has huge
-// pages, without which each access would wait for the page table, too; and it goes back to the
-// system at once. Thread safety: as an array. Errors: throws std::bad_alloc.
+// A zero-initialized array of trivial values for random access. A large array uses huge pages to
+// avoid TLB misses, and its memory returns to the kernel as soon as it is destroyed.
+// Thread safety: as for a plain array. Errors: throws std::bad_alloc.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,7 @@ class LargeArray {
     [[nodiscard]] const T& operator[](std::size_t at) const { return values_[checked(at)]; }
 
   private:
-    /// Sanitizers do not know where it ends.
+    /// Sanitizers do not know the bounds of arena memory.
     [[nodiscard]] std::size_t checked(std::size_t at) const {
         QD_DCHECK(at < size_);
         return at;

@@ -17,8 +17,8 @@ constexpr std::size_t kDirectionStep = 64;
 constexpr std::size_t kRounds = 4;
 constexpr std::size_t kRowsPerPair = 8;
 
-/// What columns of the rows have in common, each with each.
-std::vector<float> products_of_columns(const std::vector<float>& rows, std::size_t size) {
+/// Returns the Gram matrix of the columns.
+std::vector<float> gram_matrix(const std::vector<float>& rows, std::size_t size) {
     const std::size_t count = rows.size() / size;
     std::vector<float> columns(rows.size());
     for (std::size_t row = 0; row < count; ++row) {
@@ -44,25 +44,25 @@ void add_scaled(float* to, const float* from, float factor, std::size_t size) {
                       _mm_add_ps(_mm_loadu_ps(to + i), _mm_mul_ps(_mm_loadu_ps(from + i), by)));
 }
 
-/// Gram and Schmidt: each direction loses what those before it have. One that has nothing else
-/// becomes zero.
+/// Gram-Schmidt orthonormalization. A direction that depends on the earlier ones becomes zero.
 void make_orthonormal(std::vector<float>& directions, std::size_t size) {
-    std::vector<float> left(size);
+    std::vector<float> residual(size);
     for (std::size_t at = 0; at < directions.size(); at += size) {
         float* const direction = directions.data() + at;
-        std::copy_n(direction, size, left.begin());
+        std::copy_n(direction, size, residual.begin());
         for (std::size_t other = 0; other < at; other += size) {
             const float* const taken = directions.data() + other;
-            add_scaled(left.data(), taken, -vec::kernels().dot(direction, taken, size), size);
+            add_scaled(residual.data(), taken, -vec::kernels().dot(direction, taken, size), size);
         }
         const float before = vec::kernels().dot(direction, direction, size);
-        const float after = vec::kernels().dot(left.data(), left.data(), size);
+        const float after = vec::kernels().dot(residual.data(), residual.data(), size);
         std::fill_n(direction, size, 0.0F);
-        if (after > 1e-6F * before) add_scaled(direction, left.data(), 1 / std::sqrt(after), size);
+        if (after > 1e-6F * before)
+            add_scaled(direction, residual.data(), 1 / std::sqrt(after), size);
     }
 }
 
-/// Spreads what the rows have evenly over the directions.
+/// Rotates the directions so that the variance is spread evenly over them.
 void mix(std::vector<float>& directions, std::size_t size) {
     const std::size_t count = directions.size() / size;
     const vec::Rotation rotation(count);
@@ -76,7 +76,7 @@ void mix(std::vector<float>& directions, std::size_t size) {
     }
 }
 
-/// Each of `count` rows times the matrix, which equals its own mirror image.
+/// Multiplies each row by the symmetric matrix.
 void multiply(const std::vector<float>& matrix, std::size_t size, std::vector<float>& rows) {
     std::vector<const float*> pointers;
     for (std::size_t at = 0; at < rows.size(); at += size)
@@ -92,7 +92,7 @@ void multiply(const std::vector<float>& matrix, std::size_t size, std::vector<fl
     rows.swap(products);
 }
 
-/// What some rows lack to the nearest other one.
+/// Returns the difference between each of some sampled vectors and its nearest neighbour.
 std::vector<float> differences_of(const std::vector<float>& rows, std::size_t size) {
     const std::size_t count = rows.size() / size;
     std::vector<const float*> pointers;
@@ -113,22 +113,22 @@ std::vector<float> differences_of(const std::vector<float>& rows, std::size_t si
     return differences;
 }
 
-/// What is left of the squared lengths of rows along the first so many steps of directions, as the
-/// mean of their shares.
+/// For each multiple of kDirectionStep, returns the mean fraction of the squared row lengths that
+/// this many leading directions preserve.
 std::vector<double> shares_kept(const std::vector<float>& rows, std::size_t size,
                                 const std::vector<float>& directions) {
     std::vector<double> kept(directions.size() / size / kDirectionStep);
     double counted = 0;
     for (std::size_t row = 0; row < rows.size(); row += size) {
-        const float* const numbers = rows.data() + row;
-        const auto length = static_cast<double>(vec::kernels().dot(numbers, numbers, size));
+        const float* const vector = rows.data() + row;
+        const auto length = static_cast<double>(vec::kernels().dot(vector, vector, size));
         if (!(length > 0)) continue;
         ++counted;
         double sum = 0;
         for (std::size_t at = 0; at * size < directions.size(); ++at) {
-            const auto place = static_cast<double>(
-                vec::kernels().dot(numbers, directions.data() + at * size, size));
-            sum += place * place;
+            const auto coordinate = static_cast<double>(
+                vec::kernels().dot(vector, directions.data() + at * size, size));
+            sum += coordinate * coordinate;
             if ((at + 1) % kDirectionStep == 0) kept[at / kDirectionStep] += sum / length;
         }
     }
@@ -140,19 +140,19 @@ std::vector<double> shares_kept(const std::vector<float>& rows, std::size_t size
 }  // namespace
 
 PrincipalComponents find_principal_components(const std::vector<float>& rows, std::size_t size,
-                                    std::size_t most, double share) {
-    const std::vector<float> products = products_of_columns(rows, size);
-    // Rows lie along the wanted directions more than along others.
+                                              std::size_t count_max, double share) {
+    const std::vector<float> products = gram_matrix(rows, size);
+    // The vectors themselves are a good initial guess, since they lean towards the main directions.
     std::vector<float> directions(rows.begin(),
-                                  rows.begin() + static_cast<std::ptrdiff_t>(most * size));
+                                  rows.begin() + static_cast<std::ptrdiff_t>(count_max * size));
     make_orthonormal(directions, size);
     for (std::size_t round = 0; round < kRounds; ++round) {
         multiply(products, size, directions);
         make_orthonormal(directions, size);
     }
     const std::vector<double> kept = shares_kept(differences_of(rows, size), size, directions);
-    const auto enough =
-        std::find_if(kept.begin(), kept.end(), [&](double some) { return some >= share; });
+    const auto enough = std::find_if(kept.begin(), kept.end(),
+                                     [&](double preserved) { return preserved >= share; });
     if (enough == kept.end()) return {};
     const std::size_t count = static_cast<std::size_t>(enough - kept.begin() + 1) * kDirectionStep;
     directions.resize(count * size);

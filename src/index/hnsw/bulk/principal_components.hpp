@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The few directions in which rows differ most (principal components), by orthogonal iteration.
-// Vectors of most models need far fewer of them than they have numbers. Thread safety: free
-// functions.
+// Principal component analysis by orthogonal iteration. The embeddings of most models have far
+// fewer significant components than dimensions. Thread safety: pure function.
 #pragma once
 
 #include <cstddef>
@@ -11,14 +10,15 @@ namespace qdrantd::index::hnsw {
 
 struct PrincipalComponents {
     std::size_t count = 0;
-    std::vector<float> numbers;  // of each, one after the other; orthonormal
+    std::vector<float> basis;  // The orthonormal components, concatenated.
 };
 
-/// As many directions, a multiple of 64, as keep `share` of what lies between a row and the nearest
-/// other one: rows of tight clusters differ little by the directions between clusters. None where
-/// more than `most` would be needed. `rows`: one after the other, `size` numbers each; both counts
-/// are multiples of 64, and there are at least `most` rows.
+/// Returns enough components, a multiple of 64, to preserve `share` of the squared distance between
+/// a vector and its nearest neighbour. Total variance is not used, because the directions between
+/// clusters do not separate the vectors within one. Returns no components if more than `count_max`
+/// would be needed. `rows` holds at least `count_max` concatenated vectors of dimension `size`;
+/// `size` and the number of vectors are multiples of 64.
 PrincipalComponents find_principal_components(const std::vector<float>& rows, std::size_t size,
-                                    std::size_t most, double share);
+                                              std::size_t count_max, double share);
 
 }  // namespace qdrantd::index::hnsw

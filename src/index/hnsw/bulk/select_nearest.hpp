@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The largest few of many similarities. Thread safety: free functions.
+// Top-k selection among similarities. Thread safety: pure function.
 #pragma once
 
 #include <cstddef>
@@ -15,10 +15,11 @@ struct Neighbour {
 inline constexpr std::size_t kSelectInputMax = 1024;
 inline constexpr std::size_t kSelectOutputMax = 128;
 
-/// Writes the `few` largest of `values` and their places to `out`, the largest first, and returns
-/// their number: less than `few` where fewer are above -FLT_MAX / 2. NaN is not. Those that differ
-/// by less than 1 in 10,000 may change places. REQUIRES: count <= kSelectInputMax; 0 < few <=
-/// kSelectOutputMax; `values` can be read up to a multiple of 4.
-std::size_t find_nearest(const float* values, std::size_t count, std::size_t few, Neighbour* out);
+/// Writes the `k` largest `values` and their positions to `out`, largest first, and returns their
+/// number. NaN and values below -FLT_MAX / 2 are skipped, so there may be fewer than `k`. Values
+/// that differ by less than 1 in 10,000 may be swapped.
+/// REQUIRES: count <= kSelectInputMax; 0 < k <= kSelectOutputMax; `values` is readable up to a
+/// multiple of 4.
+std::size_t find_nearest(const float* values, std::size_t count, std::size_t k, Neighbour* out);
 
 }  // namespace qdrantd::index::hnsw

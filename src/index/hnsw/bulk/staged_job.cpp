@@ -20,21 +20,21 @@ std::optional<double> StagedJob::work() {
     const double share = stage.weight / weights_ / static_cast<double>(parts_);
     ++running_;
     lock.unlock();
-    bool done = true;
+    bool succeeded = true;
     try {
         stage.run(part);
     } catch (const std::bad_alloc&) {
-        done = false;
+        succeeded = false;
     }
     lock.lock();
     --running_;
-    if (!done) abort_job();
+    if (!succeeded) abort_job();
     if (!failed_ && ++done_ == parts_) enter(stage_ + 1, lock);
     if (failed_) changed_.notify_all();
     return share;
 }
 
-/// Begins the next stage that has parts. Nobody else gets past the lock's condition meanwhile.
+/// Begins the next stage that has parts. Other threads keep waiting on changed_ meanwhile.
 void StagedJob::enter(std::size_t stage, std::unique_lock<std::mutex>& lock) {
     begun_ = true;
     parts_ = next_ = done_ = 0;
@@ -43,16 +43,16 @@ void StagedJob::enter(std::size_t stage, std::unique_lock<std::mutex>& lock) {
         ++running_;
         lock.unlock();
         std::size_t parts = 0;
-        bool done = true;
+        bool succeeded = true;
         try {
             parts = stages_[stage].begin();
         } catch (const std::bad_alloc&) {
-            done = false;
+            succeeded = false;
         }
         lock.lock();
         --running_;
         parts_ = parts;
-        if (!done) abort_job();
+        if (!succeeded) abort_job();
     }
     if (parts_ == 0) stage_ = stages_.size();
     changed_.notify_all();

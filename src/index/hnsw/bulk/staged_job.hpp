@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Work in stages, each cut into parts that any number of threads take one by one; a stage begins
-// when all parts of the one before are done. How to use: each thread calls work() until nothing is
-// left. Thread safety: work() and failed(). Errors: a part that finds no memory ends the whole.
+// A job that consists of stages, each divided into parts that any number of threads take one at a
+// time. A stage begins when all parts of the previous stage are done.
+// How to use: each thread calls work() until it returns nullopt.
+// Thread safety: work() and failed() are thread-safe.
+// Errors: std::bad_alloc in any part fails the whole job.
 #pragma once
 
 #include <condition_variable>
@@ -16,16 +18,16 @@ namespace qdrantd::index::hnsw {
 class StagedJob {
   public:
     struct Stage {
-        /// Called once, by one thread; returns the number of parts.
+        /// Called once, by one thread. Returns the number of parts.
         std::function<std::size_t()> begin;
         std::function<void(std::size_t part)> run;
-        double weight = 1;  // how long it takes, beside the other stages
+        double weight = 1;  // The duration relative to the other stages.
     };
 
     void add(Stage stage);
 
-    /// Does one part, after waiting for those of the stage before where they are in other hands.
-    /// Returns roughly what share of the whole it was; nothing when all is done.
+    /// Runs one part, first waiting for other threads to finish the previous stage. Returns the
+    /// part's approximate fraction of the whole job, or nullopt when the job is over.
     std::optional<double> work();
     [[nodiscard]] bool failed() const;
 
@@ -38,7 +40,7 @@ class StagedJob {
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::size_t stage_ = 0;
-    bool begun_ = false;  // some thread calls, or called, `begin` of the stage
+    bool begun_ = false;  // Whether some thread has entered the first stage.
     std::size_t parts_ = 0;
     std::size_t next_ = 0;
     std::size_t done_ = 0;
