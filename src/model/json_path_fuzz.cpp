@@ -11,7 +11,7 @@ QD_FUZZ_TARGET(json_path_fuzz) {
     const auto text = path->to_string();
     const auto again = JsonPath::parse(text);
     QD_HOLDS(again.ok() && *again == *path && again->to_string() == text);
-    // An index is kept for elements under either name.
+    // A path with [] appended must be valid too, because `nested` is stored in that form.
     const auto elements = path->with_all_elements();
     QD_HOLDS(path->steps().size() == JsonPath::kMaxSteps ||
              JsonPath::parse(elements.to_string()).ok());

@@ -58,7 +58,7 @@ TEST(PointId, KeysSortAsIdsDo) {
     }
 }
 
-TEST(PointId, DamagedKeysAreErrors) {
+TEST(PointId, RejectsCorruptKeys) {
     for (const std::string_view bytes :
          {std::string_view("\x02xxxxxxxxxxxxxxxx"), std::string_view("\x01xx"), {}}) {
         auto key = bytes;
@@ -104,7 +104,7 @@ TEST(CollectionConfig, SurvivesEncodingAndDecoding) {
     EXPECT_FALSE(decode_collection_config("not json").ok());
 }
 
-/// A configuration with everything that a request can set.
+/// Returns a configuration with everything that a request can set.
 CollectionConfig full_config() {
     CollectionConfig config;
     auto& params = config.params;
@@ -164,9 +164,9 @@ TEST(CollectionConfig, ShowsVectorsOfEveryKindAsTheyWereGiven) {
     }
 }
 
-TEST(CollectionConfig, PatchChangesCodesAndSparseVectors) {
+TEST(CollectionConfig, PatchChangesQuantizationAndSparseVectors) {
     CollectionPatch patch;
-    patch.vectors["rows"].quantization.emplace();  // none from now on
+    patch.vectors["rows"].quantization.emplace();  // Disables quantization.
     patch.sparse_vectors["words"].index.emplace().on_disk = false;
     patch.quantization = QuantizationConfig{.method = TurboQuantization{}};
     patch.id_tracker_memory = Memory::kCold;
@@ -185,11 +185,11 @@ TEST(CollectionConfig, PatchChangesCodesAndSparseVectors) {
               "Not existing vector name error: rows");
 }
 
-TEST(CollectionConfig, TakesNewVectorsOnce) {
+TEST(CollectionConfig, AddsANamedVectorIdempotently) {
     auto params = example_config().params;
     const VectorParams dense{.size = 3, .distance = Distance::kDot};
     EXPECT_TRUE(*add_named_vector(params, "more", dense));
-    EXPECT_FALSE(params.vectors.single) << "the unnamed one is one of several now";
+    EXPECT_FALSE(params.vectors.single) << "the unnamed vector is now an entry of a map";
     EXPECT_EQ(params.vectors.by_name.size(), 2U);
     EXPECT_TRUE(*add_named_vector(params, "words", SparseVectorParams{}));
     const auto before = params;
@@ -197,7 +197,7 @@ TEST(CollectionConfig, TakesNewVectorsOnce) {
     auto same = dense;
     same.datatype = Datatype::kFloat32;
     EXPECT_FALSE(*add_named_vector(params, "more", same));
-    params.vectors.by_name["more"].on_disk = true;  // patched since
+    params.vectors.by_name["more"].on_disk = true;  // As if a patch had changed it since.
     EXPECT_FALSE(*add_named_vector(params, "more", dense));
     params = before;
     const auto rejection = [&](const std::string& name, const NewVector& vector) {
@@ -205,7 +205,8 @@ TEST(CollectionConfig, TakesNewVectorsOnce) {
         return added.ok() ? std::string() : added.error().message;
     };
     same.size = 4;
-    EXPECT_EQ(rejection("more", same), "Vector `more` already exists with a different configuration");
+    EXPECT_EQ(rejection("more", same),
+              "Vector `more` already exists with a different configuration");
     EXPECT_EQ(rejection("words", dense), "Vector `words` already exists as a sparse vector");
     EXPECT_EQ(rejection("more", SparseVectorParams{}),
               "Vector `more` already exists as a dense vector");
@@ -214,7 +215,7 @@ TEST(CollectionConfig, TakesNewVectorsOnce) {
     EXPECT_EQ(params, before);
 }
 
-TEST(CollectionConfig, PatchMergesAndRefusesUnknownVectors) {
+TEST(CollectionConfig, PatchMergesAndRejectsUnknownVectors) {
     CollectionPatch patch;
     patch.hnsw.m = 32;
     patch.optimizers.indexing_threshold = 0;
@@ -263,7 +264,7 @@ TEST(FieldSchema, EchoesItsForm) {
     EXPECT_EQ(*decode_field_schema(encode_field_schema(schema)), schema);
 }
 
-TEST(Validate, NamesTheMistake) {
+TEST(Validate, DescribesInvalidVectors) {
     const auto params = example_config().params;
     const auto message = [&](const NamedVectors& vectors) {
         const auto status = validate_vectors(params, vectors);
@@ -282,7 +283,7 @@ TEST(Validate, NamesTheMistake) {
     EXPECT_EQ(validate_update(params, UpsertPoints{}).error().message, "Empty update request");
 }
 
-TEST(Validate, KnowsTheKindsOfVectors) {
+TEST(Validate, DistinguishesDenseSparseAndMultivectors) {
     const auto params = full_config().params;
     const auto message = [&](std::string_view name, const VectorValue& value) {
         const auto status = validate_vector(params, name, value);
@@ -322,7 +323,7 @@ TEST(Validate, KnowsTheKindsOfVectors) {
     EXPECT_TRUE(validate_query(params, query).ok());
 }
 
-TEST(Validate, NamesAndTypesOfVectors) {
+TEST(Validate, ChecksVectorNamesAndDatatypes) {
     const auto rejection = [](const std::function<void(CollectionParams&)>& change) {
         auto config = full_config();
         change(config.params);
@@ -345,14 +346,14 @@ TEST(Validate, NamesAndTypesOfVectors) {
     EXPECT_NE(rejection([](auto& p) { p.vectors.by_name["large"].size = 65537; }), "");
 }
 
-TEST(Validate, IndexesOfArrayElements) {
+TEST(Validate, ChecksNestedIndexes) {
     const auto result = [](std::string_view field, std::string_view nested,
                            bool principal = false) {
         FieldSchema schema{.type = FieldType::kInteger, .object_form = true};
         schema.nested = *JsonPath::parse(nested);
         schema.is_principal = principal;
-        const auto kept = validate_field_index(*JsonPath::parse(field), schema);
-        return kept.ok() ? kept->nested->to_string() : kept.error().message;
+        const auto validated = validate_field_index(*JsonPath::parse(field), schema);
+        return validated.ok() ? validated->nested->to_string() : validated.error().message;
     };
     EXPECT_EQ(result("offers[].price", "offers"), "offers[]");
     EXPECT_EQ(result("offers[].price", "offers[]"), "offers[]");
@@ -369,7 +370,7 @@ TEST(Validate, IndexesOfArrayElements) {
               "nested `offers[]` can't be combined with `is_tenant` or `is_principal`");
 }
 
-TEST(Validate, CollectionNames) {
+TEST(Validate, ChecksCollectionNames) {
     EXPECT_TRUE(validate_collection_name("ok name.1").ok());
     EXPECT_TRUE(validate_collection_name(std::string(255, 'a')).ok());
     EXPECT_FALSE(validate_collection_name(std::string(256, 'a')).ok());
@@ -383,7 +384,7 @@ TEST(Validate, CollectionNames) {
               "collection_name: collection name cannot contain \"/\" char");
 }
 
-TEST(Normalise, LeavesZeroAndUnitVectorsAlone) {
+TEST(Normalize, LeavesZeroAndUnitVectorsAlone) {
     std::array zero{0.0F, 0.0F};
     normalize(zero);
     EXPECT_EQ(zero, (std::array{0.0F, 0.0F}));

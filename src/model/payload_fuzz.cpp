@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A payload, or a path and a payload on the lines below it.
+// The input is a payload, or a path on the first line followed by a payload.
 #include <qdrantd/model/point/payload.hpp>
 
 #include "tests/support/fuzzing.hpp"
@@ -7,7 +7,7 @@
 namespace qdrantd::model {
 namespace {
 
-/// What is stored is read again as it is.
+/// Parsing a stored payload must not change it.
 void expect_stored_form(const Payload& payload) {
     const auto again = Payload::parse(payload.json());
     QD_HOLDS(again.ok() && *again == payload);
@@ -15,12 +15,12 @@ void expect_stored_form(const Payload& payload) {
 
 void change_at(const JsonPath& path, const Payload& payload) {
     const auto merged = merge_payload_at(payload, path, payload);
-    // What was merged may be deeper than what is taken from outside.
+    // A merged payload may exceed the depth limit for input.
     if (const auto again = Payload::parse(merged.json()); again.ok()) QD_HOLDS(*again == merged);
     expect_stored_form(remove_from_payload(payload, std::vector{path}));
     for (const auto kind : {PayloadSelector::Kind::kInclude, PayloadSelector::Kind::kExclude}) {
-        const auto shown = select_payload(payload.json(), {kind, {path}});
-        QD_HOLDS(Payload::parse(shown).ok());
+        const auto selected = select_payload(payload.json(), {kind, {path}});
+        QD_HOLDS(Payload::parse(selected).ok());
     }
 }
 
@@ -29,12 +29,12 @@ void change_at(const JsonPath& path, const Payload& payload) {
 QD_FUZZ_TARGET(payload_fuzz) {
     const auto line = input.find('\n');
     const auto path = JsonPath::parse(input.substr(0, line));
-    const bool both = line != std::string_view::npos && path.ok();
-    const auto payload = Payload::parse(both ? input.substr(line + 1) : input);
+    const bool has_path = line != std::string_view::npos && path.ok();
+    const auto payload = Payload::parse(has_path ? input.substr(line + 1) : input);
     if (!payload.ok()) return;
     expect_stored_form(*payload);
     expect_stored_form(merge_payload(*payload, *payload));
-    if (both) change_at(*path, *payload);
+    if (has_path) change_at(*path, *payload);
 }
 
 }  // namespace qdrantd::model

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON that comes from disks, snapshots, other peers and the inference service.
+// Fuzzes the JSON that comes from disk, snapshots, other peers and the inference service.
 #include <qdrantd/model/config/collection_config_json.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/filter/datetime.hpp>
 #include <qdrantd/model/query/inference_json.hpp>
-#include <qdrantd/model/config/strict_mode.hpp>
 
 #include "tests/support/fuzzing.hpp"
 
@@ -19,8 +19,8 @@ QD_FUZZ_TARGET(stored_json_fuzz) {
         const auto again = decode_field_schema(encode_field_schema(*schema));
         QD_HOLDS(again.ok() && *again == *schema);
     }
-    if (const auto answer = parse_inference_response(input); answer.ok()) {
-        for (const auto& vector : answer->vectors)
+    if (const auto response = parse_inference_response(input); response.ok()) {
+        for (const auto& vector : response->vectors)
             QD_HOLDS(!std::holds_alternative<PendingVector>(vector));
     }
     static_cast<void>(parse_strict_mode(input));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors of points and queries against the collection's configuration.
+// Validates the vectors of points and queries against the collection's configuration.
 #include <qdrantd/model/validate.hpp>
 
 #include <algorithm>
@@ -11,8 +11,8 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Numbers in all rows of one multivector.
-constexpr std::size_t kMultiVectorNumbersMax = (1U << 20U) - 1;
+/// The maximum number of values in all rows of one multivector.
+constexpr std::size_t kMultiVectorValuesMax = (1U << 20U) - 1;
 
 Error wrong_input(std::string message) { return Error{ErrorCode::kBadInput, std::move(message)}; }
 
@@ -26,18 +26,18 @@ Error multi_mismatch() {
     return wrong_input("Conversion between multi and regular vectors failed");
 }
 
-/// Which vector of whom; named by errors.
-struct Place {
+/// Identifies the vector that is being checked, for error messages.
+struct VectorRef {
     std::string_view name;
-    const PointId* point = nullptr;  // null: no point's
+    const PointId* point = nullptr;  // Null if the vector does not belong to a point.
 
     [[nodiscard]] std::string for_name() const {
         return name.empty() ? std::string() : fmt::format(" for vector '{}'", name);
     }
-    [[nodiscard]] Status check_dimension(std::size_t wanted, std::size_t got) const {
-        if (wanted == got) return {};
-        return wrong_input(fmt::format("Vector dimension error: expected dim: {}, got {}{}", wanted,
-                                       got, for_name()));
+    [[nodiscard]] Status check_dimension(std::size_t expected, std::size_t actual) const {
+        if (expected == actual) return {};
+        return wrong_input(fmt::format("Vector dimension error: expected dim: {}, got {}{}",
+                                       expected, actual, for_name()));
     }
     [[nodiscard]] Status check_finite(const std::vector<float>& values) const {
         const auto finite = [](float value) { return std::isfinite(value); };
@@ -48,64 +48,65 @@ struct Place {
     }
 };
 
-Error not_made() {
+Error unresolved_inference() {
     return {ErrorCode::kInternal,
             "InferenceService URL not configured - please provide valid address in config"};
 }
 
 struct CheckDense {
     const VectorParams& params;
-    Place place;
+    VectorRef ref;
 
     Status operator()(const DenseVector& vector) const {
-        QD_TRY(place.check_dimension(params.size, vector.size()));
-        return place.check_finite(vector);
+        QD_TRY(ref.check_dimension(params.size, vector.size()));
+        return ref.check_finite(vector);
     }
     Status operator()(const MultiVector& vector) const {
-        QD_TRY(place.check_dimension(params.size, vector.dimension));
+        QD_TRY(ref.check_dimension(params.size, vector.dimension));
         if (!params.multivector) return multi_mismatch();
-        const auto numbers = vector.values.size();
-        if (numbers == 0 || numbers % vector.dimension != 0) {
-            return wrong_input(fmt::format("A multivector needs whole rows of {} numbers{}",
-                                           params.size, place.for_name()));
+        const auto value_count = vector.values.size();
+        if (value_count == 0 || value_count % vector.dimension != 0) {
+            return wrong_input(
+                fmt::format("A multivector must consist of complete vectors of dimension {}{}",
+                            params.size, ref.for_name()));
         }
-        if (numbers > kMultiVectorNumbersMax) {
-            return wrong_input(fmt::format("A multivector has {} numbers, the limit is {}{}",
-                                           numbers, kMultiVectorNumbersMax, place.for_name()));
+        if (value_count > kMultiVectorValuesMax) {
+            return wrong_input(fmt::format("A multivector has {} values, but the limit is {}{}",
+                                           value_count, kMultiVectorValuesMax, ref.for_name()));
         }
-        return place.check_finite(vector.values);
+        return ref.check_finite(vector.values);
     }
     Status operator()(const SparseVector& /*vector*/) const { return sparse_mismatch(); }
-    Status operator()(const PendingVector& /*vector*/) const { return not_made(); }
+    Status operator()(const PendingVector& /*vector*/) const { return unresolved_inference(); }
 };
 
 struct CheckSparse {
-    Place place;
+    VectorRef ref;
 
     Status operator()(const SparseVector& vector) const {
         const auto& indices = vector.indices;
         if (indices.size() != vector.values.size()) {
             return wrong_input(fmt::format("A sparse vector has {} indices but {} values{}",
-                                           indices.size(), vector.values.size(), place.for_name()));
+                                           indices.size(), vector.values.size(), ref.for_name()));
         }
         if (std::adjacent_find(indices.begin(), indices.end(), std::greater_equal<>()) !=
             indices.end()) {
             return wrong_input(fmt::format("Indices of a sparse vector are not unique and sorted{}",
-                                           place.for_name()));
+                                           ref.for_name()));
         }
-        return place.check_finite(vector.values);
+        return ref.check_finite(vector.values);
     }
     Status operator()(const DenseVector& /*vector*/) const { return sparse_mismatch(); }
     Status operator()(const MultiVector& /*vector*/) const { return multi_mismatch(); }
-    Status operator()(const PendingVector& /*vector*/) const { return not_made(); }
+    Status operator()(const PendingVector& /*vector*/) const { return unresolved_inference(); }
 };
 
-Status check_value(const CollectionParams& params, const VectorValue& value, const Place& place) {
-    const auto name = std::string(place.name);
+Status check_value(const CollectionParams& params, const VectorValue& value, const VectorRef& ref) {
+    const auto name = std::string(ref.name);
     const auto dense = params.vectors.by_name.find(name);
     if (dense != params.vectors.by_name.end())
-        return std::visit(CheckDense{dense->second, place}, value);
-    if (params.sparse_vectors.contains(name)) return std::visit(CheckSparse{place}, value);
+        return std::visit(CheckDense{dense->second, ref}, value);
+    if (params.sparse_vectors.contains(name)) return std::visit(CheckSparse{ref}, value);
     return unknown_vector(name);
 }
 
@@ -118,7 +119,7 @@ Status check_points(const CollectionParams& params, const auto& points) {
     return {};
 }
 
-Status check_selector(const PointSelector& selector) {
+Status check_selector_not_empty(const PointSelector& selector) {
     if (const auto* ids = std::get_if<std::vector<PointId>>(&selector); ids && ids->empty()) {
         return Error{ErrorCode::kBadRequest, "Empty update request"};
     }
@@ -139,7 +140,9 @@ struct CheckUpdate {
             return Error{ErrorCode::kBadRequest, "Empty update request"};
         return check_names(params, removal.names);
     }
-    Status operator()(const auto& operation) const { return check_selector(operation.selector); }
+    Status operator()(const auto& operation) const {
+        return check_selector_not_empty(operation.selector);
+    }
 
     static Status check_names(const CollectionParams& params,
                               const std::vector<std::string>& names) {
@@ -150,42 +153,42 @@ struct CheckUpdate {
     }
 };
 
-/// The vectors that a ranking compares with.
+/// Checks the vectors that a ranking compares with.
 struct CheckRanking {
     const CollectionParams& params;
     const std::string& name;
 
     Status operator()(const ExampleScore& score) const {
-        QD_TRY(all(score.positive));
-        return all(score.negative);
+        QD_TRY(check_all(score.positive));
+        return check_all(score.negative);
     }
     Status operator()(const ContextScore& score) const {
-        if (score.target) QD_TRY(one(*score.target));
+        if (score.target) QD_TRY(check_one(*score.target));
         for (const auto& pair : score.pairs) {
-            QD_TRY(one(pair.positive));
-            QD_TRY(one(pair.negative));
+            QD_TRY(check_one(pair.positive));
+            QD_TRY(check_one(pair.negative));
         }
         return {};
     }
     Status operator()(const FeedbackScore& score) const {
-        QD_TRY(one(score.target));
+        QD_TRY(check_one(score.target));
         for (const auto& item : score.items)
-            QD_TRY(one(item.example));
+            QD_TRY(check_one(item.example));
         return {};
     }
-    // Without vectors.
+    // The remaining rankings have no vectors.
     Status operator()(const std::monostate& /*none*/) const { return {}; }
     Status operator()(const TextScore& /*score*/) const { return {}; }
     Status operator()(const OrderBy& /*order*/) const { return {}; }
     Status operator()(const SampleOrder& /*order*/) const { return {}; }
 
   private:
-    [[nodiscard]] Status one(const VectorValue& value) const {
+    [[nodiscard]] Status check_one(const VectorValue& value) const {
         return check_value(params, value, {name});
     }
-    [[nodiscard]] Status all(const std::vector<VectorValue>& values) const {
+    [[nodiscard]] Status check_all(const std::vector<VectorValue>& values) const {
         for (const auto& value : values)
-            QD_TRY(one(value));
+            QD_TRY(check_one(value));
         return {};
     }
 };

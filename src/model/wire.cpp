@@ -9,23 +9,28 @@
 
 namespace qdrantd::model {
 
-// Found by the types of their arguments, so not in an unnamed namespace.
+// These overloads are found by argument-dependent lookup, so they cannot be in an unnamed
+// namespace.
 
-// The fields of each struct, in the order of the wire. Another order is another version.
+// Each overload lists the fields of a struct in wire order. Changing the order needs a new version.
 
 static auto members(MaybeConst<MatchValue> auto& v) { return std::tie(v.value); }
 static auto members(MaybeConst<MatchAny> auto& v) { return std::tie(v.values); }
 static auto members(MaybeConst<MatchExcept> auto& v) { return std::tie(v.values); }
 static auto members(MaybeConst<MatchText> auto& v) { return std::tie(v.kind, v.text); }
 static auto members(MaybeConst<Range> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
-static auto members(MaybeConst<DatetimeRange> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
+static auto members(MaybeConst<DatetimeRange> auto& v) {
+    return std::tie(v.gt, v.gte, v.lt, v.lte);
+}
 static auto members(MaybeConst<ValuesCount> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
 static auto members(MaybeConst<FieldIsEmpty> auto& v) { return std::tie(v.wanted); }
 static auto members(MaybeConst<FieldIsNull> auto& v) { return std::tie(v.wanted); }
 static auto members(MaybeConst<ExactRange> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
 static auto members(MaybeConst<GeoPoint> auto& v) { return std::tie(v.lon, v.lat); }
 static auto members(MaybeConst<GeoRadius> auto& v) { return std::tie(v.center, v.radius); }
-static auto members(MaybeConst<GeoBoundingBox> auto& v) { return std::tie(v.top_left, v.bottom_right); }
+static auto members(MaybeConst<GeoBoundingBox> auto& v) {
+    return std::tie(v.top_left, v.bottom_right);
+}
 static auto members(MaybeConst<GeoPolygon> auto& v) { return std::tie(v.exterior, v.interiors); }
 static auto members(MaybeConst<FieldCondition> auto& v) { return std::tie(v.key, v.clause); }
 static auto members(MaybeConst<IsEmptyCondition> auto& v) { return std::tie(v.key); }
@@ -48,10 +53,18 @@ static auto members(MaybeConst<UpsertPoints> auto& v) {
     return std::tie(v.points, v.update_filter, v.mode);
 }
 static auto members(MaybeConst<DeletePoints> auto& v) { return std::tie(v.selector); }
-static auto members(MaybeConst<UpdateVectors> auto& v) { return std::tie(v.points, v.update_filter); }
-static auto members(MaybeConst<DeleteVectors> auto& v) { return std::tie(v.names, v.ids, v.filter); }
-static auto members(MaybeConst<SetPayload> auto& v) { return std::tie(v.payload, v.selector, v.key); }
-static auto members(MaybeConst<OverwritePayload> auto& v) { return std::tie(v.payload, v.selector); }
+static auto members(MaybeConst<UpdateVectors> auto& v) {
+    return std::tie(v.points, v.update_filter);
+}
+static auto members(MaybeConst<DeleteVectors> auto& v) {
+    return std::tie(v.names, v.ids, v.filter);
+}
+static auto members(MaybeConst<SetPayload> auto& v) {
+    return std::tie(v.payload, v.selector, v.key);
+}
+static auto members(MaybeConst<OverwritePayload> auto& v) {
+    return std::tie(v.payload, v.selector);
+}
 static auto members(MaybeConst<DeletePayload> auto& v) { return std::tie(v.keys, v.selector); }
 static auto members(MaybeConst<ClearPayload> auto& v) { return std::tie(v.selector); }
 static auto members(MaybeConst<UpdateResult> auto& v) { return std::tie(v.operation_id, v.status); }
@@ -68,11 +81,17 @@ static auto members(MaybeConst<SearchParams> auto& v) {
     return std::tie(v.hnsw_ef, v.exact, v.indexed_only, v.oversampling);
 }
 static auto members(MaybeConst<NearestQuery> auto& v) { return std::tie(v.target); }
-static auto members(MaybeConst<OrderBy> auto& v) { return std::tie(v.key, v.descending, v.start_from); }
+static auto members(MaybeConst<OrderBy> auto& v) {
+    return std::tie(v.key, v.descending, v.start_from);
+}
 static auto members(MaybeConst<VectorPair> auto& v) { return std::tie(v.positive, v.negative); }
-static auto members(MaybeConst<ExampleScore> auto& v) { return std::tie(v.positive, v.negative, v.sum); }
+static auto members(MaybeConst<ExampleScore> auto& v) {
+    return std::tie(v.positive, v.negative, v.sum);
+}
 static auto members(MaybeConst<ContextScore> auto& v) { return std::tie(v.target, v.pairs); }
-static auto members(MaybeConst<FeedbackScore::Item> auto& v) { return std::tie(v.example, v.score); }
+static auto members(MaybeConst<FeedbackScore::Item> auto& v) {
+    return std::tie(v.example, v.score);
+}
 static auto members(MaybeConst<FeedbackScore> auto& v) {
     return std::tie(v.target, v.items, v.a, v.b, v.c);
 }
@@ -82,16 +101,18 @@ static auto members(MaybeConst<QueryRequest> auto& v) {
     return std::tie(v.nearest, v.using_vector, v.filter, v.params, v.score_threshold, v.limit,
                     v.offset, v.with_payload, v.with_vector);
 }
-/// Fields that the first release lacks. They follow the message where one of them says something,
-/// so that peers of that release understand whatever they can do.
-static auto later_members(MaybeConst<QueryRequest> auto& v) {
+/// The fields that the first release lacks. They are appended only if one of them is set, so that
+/// peers of that release understand every request that they can execute.
+static auto extension_members(MaybeConst<QueryRequest> auto& v) {
     return std::tie(v.params.ignore_quantization, v.params.rescore, v.params.idf_corpus, v.ranking);
 }
-static bool says_more(const QueryRequest& v) {
+static bool has_extensions(const QueryRequest& v) {
     return v.params.ignore_quantization || v.params.rescore || v.params.idf_corpus ||
            v.ranking.index() != 0 || v.statistics;
 }
-static auto members(MaybeConst<TermStatistics::Frequency> auto& v) { return std::tie(v.term, v.documents); }
+static auto members(MaybeConst<TermStatistics::Frequency> auto& v) {
+    return std::tie(v.term, v.documents);
+}
 static auto members(MaybeConst<TermStatistics> auto& v) {
     return std::tie(v.documents, v.total_length, v.frequencies);
 }
@@ -112,7 +133,7 @@ static auto members(MaybeConst<StoredSizes> auto& v) {
     return std::tie(v.points, v.vector_bytes, v.payload_bytes);
 }
 
-// What the core relies on beyond the types.
+// The invariants that the rest of the server relies on, beyond the types.
 
 static bool is_valid(const HasIdCondition& v) {
     return std::adjacent_find(v.ids.begin(), v.ids.end(), std::greater_equal<>()) == v.ids.end();
@@ -124,13 +145,17 @@ static bool is_valid(const HashRangesCondition& v) {
 }
 static bool is_valid(const MinShould& v) { return v.min_count > 0; }
 static bool is_valid(const NestedCondition& v) {
-    const auto& steps = v.key.steps();  // none where the path was not read
+    const auto& steps = v.key.steps();  // Empty if the path failed to decode.
     return !steps.empty() && std::holds_alternative<JsonPath::AllElements>(steps.back());
 }
 
-static constexpr auto last_enumerator(MatchText::Kind /*kind*/) { return MatchText::Kind::kSubstring; }
+static constexpr auto last_enumerator(MatchText::Kind /*kind*/) {
+    return MatchText::Kind::kSubstring;
+}
 static constexpr auto last_enumerator(UpdateMode /*mode*/) { return UpdateMode::kUpdateOnly; }
-static constexpr auto last_enumerator(UpdateStatus /*status*/) { return UpdateStatus::kWaitTimeout; }
+static constexpr auto last_enumerator(UpdateStatus /*status*/) {
+    return UpdateStatus::kWaitTimeout;
+}
 static constexpr auto last_enumerator(VectorSelector::Kind /*kind*/) {
     return VectorSelector::Kind::kNames;
 }
@@ -142,20 +167,20 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 
-// On the wire: do not renumber.
-constexpr std::uint8_t number_of(const UpdateOperation* /*type*/) { return 1; }
-constexpr std::uint8_t number_of(const QueryRequest* /*type*/) { return 2; }
-constexpr std::uint8_t number_of(const RetrieveRequest* /*type*/) { return 3; }
-constexpr std::uint8_t number_of(const ScrollRequest* /*type*/) { return 4; }
-constexpr std::uint8_t number_of(const CountRequest* /*type*/) { return 5; }
-constexpr std::uint8_t number_of(const UpdateResult* /*type*/) { return 6; }
-constexpr std::uint8_t number_of(const StoredSizes* /*type*/) { return 7; }
-constexpr std::uint8_t number_of(const ScrollPage* /*type*/) { return 8; }
-constexpr std::uint8_t number_of(const std::vector<ScoredPoint>* /*type*/) { return 9; }
-constexpr std::uint8_t number_of(const std::vector<Record>* /*type*/) { return 10; }
-constexpr std::uint8_t number_of(const FacetRequest* /*type*/) { return 11; }
-constexpr std::uint8_t number_of(const std::vector<FacetHit>* /*type*/) { return 12; }
-constexpr std::uint8_t number_of(const TermStatistics* /*type*/) { return 13; }
+// These type tags are on the wire: do not renumber.
+constexpr std::uint8_t type_tag_of(const UpdateOperation* /*type*/) { return 1; }
+constexpr std::uint8_t type_tag_of(const QueryRequest* /*type*/) { return 2; }
+constexpr std::uint8_t type_tag_of(const RetrieveRequest* /*type*/) { return 3; }
+constexpr std::uint8_t type_tag_of(const ScrollRequest* /*type*/) { return 4; }
+constexpr std::uint8_t type_tag_of(const CountRequest* /*type*/) { return 5; }
+constexpr std::uint8_t type_tag_of(const UpdateResult* /*type*/) { return 6; }
+constexpr std::uint8_t type_tag_of(const StoredSizes* /*type*/) { return 7; }
+constexpr std::uint8_t type_tag_of(const ScrollPage* /*type*/) { return 8; }
+constexpr std::uint8_t type_tag_of(const std::vector<ScoredPoint>* /*type*/) { return 9; }
+constexpr std::uint8_t type_tag_of(const std::vector<Record>* /*type*/) { return 10; }
+constexpr std::uint8_t type_tag_of(const FacetRequest* /*type*/) { return 11; }
+constexpr std::uint8_t type_tag_of(const std::vector<FacetHit>* /*type*/) { return 12; }
+constexpr std::uint8_t type_tag_of(const TermStatistics* /*type*/) { return 13; }
 
 }  // namespace
 
@@ -163,12 +188,13 @@ template <typename T>
 void append_wire(const T& value, std::string& out) {
     ByteWriter head(out);
     head.u8(kVersion);
-    head.u8(number_of(&value));
+    head.u8(type_tag_of(&value));
     WireWriter writer(out);
     writer.put(value);
-    if constexpr (requires { later_members(value); }) {
-        if (!says_more(value)) return;
-        std::apply([&](const auto&... fields) { (writer.put(fields), ...); }, later_members(value));
+    if constexpr (requires { extension_members(value); }) {
+        if (!has_extensions(value)) return;
+        std::apply([&](const auto&... fields) { (writer.put(fields), ...); },
+                   extension_members(value));
         // Statistics come last and have no presence flag, so that older peers can read the rest.
         if (value.statistics) writer.put(*value.statistics);
     }
@@ -178,26 +204,25 @@ template <typename T>
 Result<T> read_wire(std::string_view bytes) {
     ByteReader head(bytes);
     const auto version = head.u8();
-    const auto number = head.u8();
-    if (!head.ok()) return Error{ErrorCode::kFormat, "a message of another peer is cut"};
+    const auto tag = head.u8();
+    if (!head.ok()) return Error{ErrorCode::kFormat, "truncated message from a peer"};
     if (version != kVersion) {
         return Error{ErrorCode::kFormat,
-                     fmt::format("a message of another peer has version {}", version)};
+                     fmt::format("message from a peer has unsupported version {}", version)};
     }
-    if (number != number_of(static_cast<const T*>(nullptr))) {
+    if (tag != type_tag_of(static_cast<const T*>(nullptr))) {
         return Error{ErrorCode::kFormat,
-                     fmt::format("a message of another peer holds something else ({})", number)};
+                     fmt::format("message from a peer has unexpected type {}", tag)};
     }
     T value;
     WireReader in(bytes.substr(2));
     in.take(value);
-    if constexpr (requires { later_members(value); }) {
+    if constexpr (requires { extension_members(value); }) {
         if (in.ok() && !in.at_end())
-            std::apply([&](auto&... fields) { (in.take(fields), ...); }, later_members(value));
+            std::apply([&](auto&... fields) { (in.take(fields), ...); }, extension_members(value));
         if (in.ok() && !in.at_end()) in.take(value.statistics.emplace());
     }
-    if (!in.ok() || !in.at_end())
-        return Error{ErrorCode::kFormat, "a message of another peer is damaged"};
+    if (!in.ok() || !in.at_end()) return Error{ErrorCode::kFormat, "malformed message from a peer"};
     return value;
 }
 

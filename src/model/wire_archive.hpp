@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes and reads values by one description of their fields: members(value) gives a tuple of
-// references, found for each struct where wire.cpp describes it. How to use: WireWriter or
-// WireReader, then put() or take() one value; at the end the reader's ok(). Thread safety: one
-// thread. Bounds: a list is grown by what was read, never by its announced length alone; filters
-// nest up to kNestingMax.
+// Writes and reads values from a single description of their fields: members(value), defined for
+// each struct in wire.cpp, returns a tuple of references.
+// How to use: put() one value into a WireWriter, or take() one from a WireReader and check ok().
+// Thread safety: none.
+// Bounds: a list grows as its elements are read, never by its declared length alone. Filters nest
+// at most kNestingMax deep.
 #pragma once
 
 #include <algorithm>
@@ -27,7 +28,7 @@
 
 namespace qdrantd::model {
 
-/// T, const or not.
+/// Matches U and const U.
 template <typename T, typename U>
 concept MaybeConst = std::same_as<std::remove_const_t<T>, U>;
 
@@ -64,7 +65,8 @@ class WireWriter {
         bytes_.floats(vector.values);
     }
     void put(std::monostate /*nothing*/) {}
-    /// REQUIRES: there is none below the facade; what is written is refused by the reader.
+    /// REQUIRES: inference has replaced every PendingVector. The reader rejects one that is
+    /// written.
     void put(const PendingVector& /*pending*/) {}
     template <typename E>
     requires std::is_enum_v<E>
@@ -72,8 +74,8 @@ class WireWriter {
     template <typename T>
     void put(const std::vector<T>& list) {
         bytes_.varint(list.size());
-        for (const auto& one : list)
-            put(one);
+        for (const auto& item : list)
+            put(item);
     }
     template <typename T>
     void put(const std::optional<T>& value) {
@@ -83,7 +85,7 @@ class WireWriter {
     template <typename... Ts>
     void put(const std::variant<Ts...>& value) {
         bytes_.u8(static_cast<std::uint8_t>(value.index()));
-        std::visit([this](const auto& one) { put(one); }, value);
+        std::visit([this](const auto& item) { put(item); }, value);
     }
     template <typename T>
     requires requires(const T& value) { members(value); }
@@ -143,11 +145,11 @@ class WireReader {
     void take(Payload& payload) { payload = Payload::trusted(std::string(bytes_.str())); }
     template <typename T>
     void take(std::shared_ptr<const T>& value) {
-        auto made = std::make_shared<T>();
+        auto decoded = std::make_shared<T>();
         if (++nesting_ > kNestingMax) ok_ = false;
-        if (ok()) take(*made);
+        if (ok()) take(*decoded);
         --nesting_;
-        value = std::move(made);
+        value = std::move(decoded);
     }
     void take(DenseVector& vector) { take_floats(vector, bytes_.varint()); }
     void take(SparseVector& vector) {
@@ -184,7 +186,7 @@ class WireReader {
     template <typename T>
     void take(std::vector<T>& list) {
         const auto count = bytes_.varint();
-        // Every element has a byte at least.
+        // Every element takes at least one byte.
         if (count > bytes_.left()) {
             ok_ = false;
             return;

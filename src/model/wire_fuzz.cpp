@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests and answers of points as another peer sends them. The second byte says which one it is.
+// Fuzzes the point requests and responses that peers send. The second byte selects the type.
 #include <qdrantd/model/wire.hpp>
 
 #include "tests/support/fuzzing.hpp"
@@ -9,16 +9,16 @@ namespace {
 
 template <typename... T>
 void read_each(std::string_view input) {
-    const auto read = [input]<typename One>(const One* /*type*/) {
-        const auto value = read_wire<One>(input);
+    const auto read = [input]<typename Message>(const Message* /*type*/) {
+        const auto value = read_wire<Message>(input);
         if (!value.ok()) return;
         std::string bytes;
         append_wire(*value, bytes);
-        const auto again = read_wire<One>(bytes);
+        const auto again = read_wire<Message>(bytes);
         QD_HOLDS(again.ok());
-        std::string same;
-        if (again.ok()) append_wire(*again, same);
-        QD_HOLDS(same == bytes);
+        std::string reencoded;
+        if (again.ok()) append_wire(*again, reencoded);
+        QD_HOLDS(reencoded == bytes);
     };
     (read(static_cast<const T*>(nullptr)), ...);
 }

@@ -9,10 +9,10 @@
 
 #include <qdrantd/base/random.hpp>
 
+#include "model/testing/test_path.hpp"
+
 namespace qdrantd::model {
 namespace {
-
-JsonPath path(const char* text) { return *JsonPath::parse(text); }
 
 template <typename T>
 std::string bytes_of(const T& value) {
@@ -21,32 +21,33 @@ std::string bytes_of(const T& value) {
     return out;
 }
 
-/// `values` differ from each other in one field each: every field is carried, and comes back.
+/// The `values` differ from each other in one field each, so every field must survive a round trip.
 template <typename T>
-void expect_all_carried(const std::vector<T>& values) {
+void expect_round_trips(const std::vector<T>& values) {
     std::set<std::string> seen;
     for (std::size_t i = 0; i < values.size(); ++i) {
         const auto bytes = bytes_of(values[i]);
-        EXPECT_TRUE(seen.insert(bytes).second) << "value " << i << " is not told apart";
-        const auto back = read_wire<T>(bytes);
-        ASSERT_TRUE(back.ok()) << i << ": " << describe(back.error());
-        EXPECT_EQ(bytes_of(*back), bytes) << i;
+        EXPECT_TRUE(seen.insert(bytes).second)
+            << "value " << i << " has the same encoding as another";
+        const auto decoded = read_wire<T>(bytes);
+        ASSERT_TRUE(decoded.ok()) << i << ": " << describe(decoded.error());
+        EXPECT_EQ(bytes_of(*decoded), bytes) << i;
     }
 }
 
-/// `made` with one field changed.
+/// Returns `value` with one field changed.
 template <typename T, typename Change>
-T with(T made, Change change) {
-    change(made);
-    return made;
+T with(T value, Change change) {
+    change(value);
+    return value;
 }
 
-Filter filter_of(Condition condition) { return {{std::move(condition)}, {}, {}, {}}; }
+Filter filter_with(Condition condition) { return {{std::move(condition)}, {}, {}, {}}; }
 
-/// One filter for each kind of condition and clause.
+/// Returns one filter for each kind of condition and clause.
 std::vector<Filter> filters() {
     std::vector<Filter> out{{}};
-    const auto add = [&](Condition condition) { out.push_back(filter_of(std::move(condition))); };
+    const auto add = [&](Condition condition) { out.push_back(filter_with(std::move(condition))); };
     const auto field = [&](auto clause) { add(FieldCondition{path("a.b[]"), std::move(clause)}); };
     field(Match(MatchValue{std::string("x")}));
     field(Match(MatchValue{std::int64_t{-3}}));
@@ -82,11 +83,11 @@ std::vector<Filter> filters() {
     add(SliceCondition{3, 1});
     add(NestedCondition{path("n[]"), std::make_shared<Filter>(out[1])});
     add(SubFilter{std::make_shared<Filter>(out[2])});
-    const Condition one = IsNullCondition{path("k")};
-    out.push_back({{}, {one}, {}, {}});
-    out.push_back({{}, {}, {one}, {}});
-    out.push_back({{}, {}, {}, MinShould{{one}, 1}});
-    out.push_back({{}, {}, {}, MinShould{{one}, 7}});
+    const Condition is_null = IsNullCondition{path("k")};
+    out.push_back({{}, {is_null}, {}, {}});
+    out.push_back({{}, {}, {is_null}, {}});
+    out.push_back({{}, {}, {}, MinShould{{is_null}, 1}});
+    out.push_back({{}, {}, {}, MinShould{{is_null}, 7}});
     return out;
 }
 
@@ -100,7 +101,7 @@ TEST(Wire, CarriesEveryCondition) {
     std::vector<CountRequest> requests{{std::nullopt, true}, {std::nullopt, false}};
     for (auto& filter : filters())
         requests.push_back({std::move(filter), true});
-    expect_all_carried(requests);
+    expect_round_trips(requests);
 }
 
 TEST(Wire, CarriesEveryUpdate) {
@@ -132,12 +133,12 @@ TEST(Wire, CarriesEveryUpdate) {
         updates.emplace_back(DeletePayload{{path("x"), path("y[0]")}, selector});
         updates.emplace_back(ClearPayload{selector});
     }
-    expect_all_carried(updates);
+    expect_round_trips(updates);
 }
 
 TEST(Wire, CarriesEveryRead) {
     const QueryRequest query;
-    expect_all_carried<QueryRequest>({
+    expect_round_trips<QueryRequest>({
         query,
         with(query,
              [](auto& q) {
@@ -172,7 +173,7 @@ TEST(Wire, CarriesEveryRead) {
              }),
     });
     const ScrollRequest scroll;
-    expect_all_carried<ScrollRequest>({
+    expect_round_trips<ScrollRequest>({
         scroll,
         with(scroll, [](auto& s) { s.offset = PointId(1); }),
         with(scroll, [](auto& s) { s.limit = 3; }),
@@ -198,7 +199,7 @@ TEST(Wire, CarriesEveryRead) {
              }),
     });
     const RetrieveRequest retrieve{{PointId(1)}, {}, {}};
-    expect_all_carried<RetrieveRequest>({
+    expect_round_trips<RetrieveRequest>({
         retrieve,
         with(retrieve, [](auto& r) { r.ids.clear(); }),
         with(retrieve, [](auto& r) { r.with_payload = PayloadSelector::all(); }),
@@ -206,15 +207,15 @@ TEST(Wire, CarriesEveryRead) {
     });
 }
 
-TEST(Wire, CarriesEveryAnswer) {
-    expect_all_carried<UpdateResult>({{{}, UpdateStatus::kCompleted},
+TEST(Wire, CarriesEveryResponse) {
+    expect_round_trips<UpdateResult>({{{}, UpdateStatus::kCompleted},
                                       {{}, UpdateStatus::kAcknowledged},
                                       {{}, UpdateStatus::kWaitTimeout},
                                       {7, UpdateStatus::kCompleted}});
-    expect_all_carried<StoredSizes>({{0, 0, 0}, {1, 0, 0}, {0, 1, 0}, {0, 0, 1}});
+    expect_round_trips<StoredSizes>({{0, 0, 0}, {1, 0, 0}, {0, 1, 0}, {0, 0, 1}});
     const ScoredPoint hit;
     using Hits = std::vector<ScoredPoint>;
-    expect_all_carried<Hits>({
+    expect_round_trips<Hits>({
         {},
         {hit},
         {with(hit, [](auto& h) { h.id = PointId(4); })},
@@ -237,19 +238,19 @@ TEST(Wire, CarriesEveryAnswer) {
     };
     std::vector<std::vector<Record>> lists{{}};
     std::vector<ScrollPage> pages{{}, {{}, PointId(1)}};
-    for (const auto& one : records) {
-        lists.push_back({one});
-        pages.push_back({{one}, {}});
+    for (const auto& variant : records) {
+        lists.push_back({variant});
+        pages.push_back({{variant}, {}});
     }
-    expect_all_carried(lists);
-    expect_all_carried(pages);
+    expect_round_trips(lists);
+    expect_round_trips(pages);
 }
 
-TEST(Wire, ValuesComeBackAsTheyWere) {
-    const auto back = read_wire<UpdateOperation>(
+TEST(Wire, PreservesValues) {
+    const auto decoded = read_wire<UpdateOperation>(
         bytes_of<UpdateOperation>(UpsertPoints{{{PointId(8), vectors(), {}}}, {}, {}}));
-    ASSERT_TRUE(back.ok());
-    const auto& point = std::get<UpsertPoints>(*back).points.at(0);
+    ASSERT_TRUE(decoded.ok());
+    const auto& point = std::get<UpsertPoints>(*decoded).points.at(0);
     EXPECT_EQ(point.id, PointId(8));
     EXPECT_EQ(point.vectors, vectors());
     const auto hits = read_wire<std::vector<ScoredPoint>>(
@@ -277,7 +278,7 @@ TEST(Wire, CarriesTheSumOfTermStatisticsWithAQuery) {
     EXPECT_EQ(sum.frequency_of(std::string("d")), 0U);
 }
 
-TEST(Wire, RefusesWhatItCannotMean) {
+TEST(Wire, RejectsInvalidMessages) {
     const auto count = bytes_of(CountRequest{});
     EXPECT_EQ(read_wire<QueryRequest>(count).error().code, ErrorCode::kFormat);
     EXPECT_EQ(read_wire<CountRequest>(count + "x").error().code, ErrorCode::kFormat);
@@ -285,19 +286,19 @@ TEST(Wire, RefusesWhatItCannotMean) {
     auto newer = count;
     newer[0] = 2;
     EXPECT_EQ(read_wire<CountRequest>(newer).error().code, ErrorCode::kFormat);
-    const auto refused = [](Condition condition) {
+    const auto rejected = [](Condition condition) {
         return !read_wire<CountRequest>(
-                    bytes_of(CountRequest{filter_of(std::move(condition)), true}))
+                    bytes_of(CountRequest{filter_with(std::move(condition)), true}))
                     .ok();
     };
-    EXPECT_TRUE(refused(HasIdCondition{{PointId(2), PointId(1)}}));
-    EXPECT_TRUE(refused(HasIdCondition{{PointId(1), PointId(1)}}));
-    EXPECT_TRUE(refused(SliceCondition{0, 0}));
-    EXPECT_TRUE(refused(NestedCondition{path("a"), std::make_shared<Filter>()}));
+    EXPECT_TRUE(rejected(HasIdCondition{{PointId(2), PointId(1)}}));
+    EXPECT_TRUE(rejected(HasIdCondition{{PointId(1), PointId(1)}}));
+    EXPECT_TRUE(rejected(SliceCondition{0, 0}));
+    EXPECT_TRUE(rejected(NestedCondition{path("a"), std::make_shared<Filter>()}));
     auto deep = std::make_shared<Filter>();
     for (int i = 0; i < 200; ++i)
-        deep = std::make_shared<Filter>(filter_of(SubFilter{deep}));
-    EXPECT_TRUE(refused(SubFilter{deep}));
+        deep = std::make_shared<Filter>(filter_with(SubFilter{deep}));
+    EXPECT_TRUE(rejected(SubFilter{deep}));
     EXPECT_FALSE(
         read_wire<std::vector<Record>>(
             bytes_of(std::vector<Record>{{.id = PointId(1),
@@ -307,8 +308,8 @@ TEST(Wire, RefusesWhatItCannotMean) {
             .ok());
 }
 
-/// Damage is refused or read as something else, and costs no more memory than there are bytes.
-TEST(Wire, DamagedBytesAreHarmless) {
+/// Corrupt input is rejected or decoded as a different value, and never causes a huge allocation.
+TEST(Wire, SurvivesCorruptInput) {
     const char* given = std::getenv("QDRANTD_SEED");
     const auto seed = given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={} model_test --gtest_filter=Wire.*", seed));
@@ -321,21 +322,21 @@ TEST(Wire, DamagedBytesAreHarmless) {
         upsert.points.push_back({PointId(id), vectors(), Payload::trusted(R"({"a":1})")});
     const auto update = bytes_of<UpdateOperation>(upsert);
     const auto counted = bytes_of(count);
-    for (std::size_t cut = 0; cut < update.size(); ++cut)
-        EXPECT_FALSE(read_wire<UpdateOperation>(std::string_view(update).substr(0, cut)).ok());
-    int refused = 0;
+    for (std::size_t size = 0; size < update.size(); ++size)
+        EXPECT_FALSE(read_wire<UpdateOperation>(std::string_view(update).substr(0, size)).ok());
+    int rejected = 0;
     for (int round = 0; round < 5000; ++round) {
-        for (const auto* whole : {&update, &counted}) {
-            auto bytes = *whole;
+        for (const auto* intact : {&update, &counted}) {
+            auto bytes = *intact;
             for (auto flips = 1 + random.below(3); flips > 0; --flips)
                 bytes[random.below(bytes.size())] = static_cast<char>(random.below(256));
-            const bool ok = whole == &update ? read_wire<UpdateOperation>(bytes).ok()
-                                             : read_wire<CountRequest>(bytes).ok();
-            refused += ok ? 0 : 1;
+            const bool ok = intact == &update ? read_wire<UpdateOperation>(bytes).ok()
+                                              : read_wire<CountRequest>(bytes).ok();
+            rejected += ok ? 0 : 1;
         }
     }
-    EXPECT_GT(refused, 0);
-    // A length of 2^60 that nothing covers.
+    EXPECT_GT(rejected, 0);
+    // This declares a length of 2^60 that the input does not cover.
     std::string huge{1, 9};
     for (int i = 0; i < 8; ++i)
         huge.push_back(static_cast<char>(0x80));

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests and answers of points as bytes, from one peer to another (docs/formats/peer-wire.md):
-// version, what it is, then its fields. How to use: append_wire() behind what the message has in
-// front, read_wire<T>() what follows it. T is one of UpdateOperation, QueryRequest,
-// RetrieveRequest, ScrollRequest, CountRequest, UpdateResult, StoredSizes, TermStatistics,
-// ScrollPage and lists of ScoredPoint and Record. Thread safety: pure functions. Ownership: values
-// own their data. Errors: kFormat for bytes that are cut, damaged, of another version or of another
-// T; payloads are trusted to be what a peer wrote. Bounds: nothing is allocated by a number that
-// was read and not covered by bytes.
+// The binary encoding of point requests and responses between peers (docs/formats/peer-wire.md): a
+// version, a type tag, and the fields.
+// How to use: append_wire() appends a value to a message, and read_wire<T>() decodes those bytes. T
+// is UpdateOperation, QueryRequest, RetrieveRequest, ScrollRequest, CountRequest, FacetRequest,
+// UpdateResult, StoredSizes, TermStatistics, ScrollPage, or a vector of ScoredPoint, Record or
+// FacetHit.
+// Thread safety: pure functions. Ownership: decoded values own their data.
+// Errors: kFormat for input that is truncated, malformed, or of another version or type. Payloads
+// are not validated again. No allocation is sized by a length that the input does not cover.
 #pragma once
 
 #include <string>
 #include <string_view>
 
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/query/query.hpp>
 
 namespace qdrantd::model {
 

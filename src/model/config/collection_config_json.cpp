@@ -11,28 +11,28 @@ namespace qdrantd::model {
 namespace {
 
 constexpr EnumNames<Datatype, 6> kDatatypeWords{{{Datatype::kFloat32, "float32"},
-                                             {Datatype::kFloat16, "float16"},
-                                             {Datatype::kUint8, "uint8"},
-                                             {Datatype::kTurbo4, "turbo4"},
-                                             {Datatype::kTurbo8, "turbo8"},
-                                             {Datatype::kTurbo16, "turbo16"}}};
+                                                 {Datatype::kFloat16, "float16"},
+                                                 {Datatype::kUint8, "uint8"},
+                                                 {Datatype::kTurbo4, "turbo4"},
+                                                 {Datatype::kTurbo8, "turbo8"},
+                                                 {Datatype::kTurbo16, "turbo16"}}};
 constexpr EnumNames<Distance, 4> kDistanceWords{{{Distance::kCosine, "Cosine"},
-                                             {Distance::kEuclid, "Euclid"},
-                                             {Distance::kDot, "Dot"},
-                                             {Distance::kManhattan, "Manhattan"}}};
+                                                 {Distance::kEuclid, "Euclid"},
+                                                 {Distance::kDot, "Dot"},
+                                                 {Distance::kManhattan, "Manhattan"}}};
 constexpr EnumNames<SparseModifier, 2> kModifierWords{
     {{SparseModifier::kNone, "none"}, {SparseModifier::kIdf, "idf"}}};
 
 using Compression = ProductQuantization::Compression;
 constexpr EnumNames<Compression, 5> kCompressionWords{{{Compression::kX4, "x4"},
-                                                   {Compression::kX8, "x8"},
-                                                   {Compression::kX16, "x16"},
-                                                   {Compression::kX32, "x32"},
-                                                   {Compression::kX64, "x64"}}};
+                                                       {Compression::kX8, "x8"},
+                                                       {Compression::kX16, "x16"},
+                                                       {Compression::kX32, "x32"},
+                                                       {Compression::kX64, "x64"}}};
 using Encoding = BinaryQuantization::Encoding;
 constexpr EnumNames<Encoding, 3> kEncodingWords{{{Encoding::kOneBit, "one_bit"},
-                                             {Encoding::kTwoBits, "two_bits"},
-                                             {Encoding::kOneAndHalfBits, "one_and_half_bits"}}};
+                                                 {Encoding::kTwoBits, "two_bits"},
+                                                 {Encoding::kOneAndHalfBits, "one_and_half_bits"}}};
 using QueryEncoding = BinaryQuantization::QueryEncoding;
 constexpr EnumNames<QueryEncoding, 4> kQueryEncodingWords{
     {{QueryEncoding::kDefault, "default"},
@@ -41,12 +41,12 @@ constexpr EnumNames<QueryEncoding, 4> kQueryEncodingWords{
      {QueryEncoding::kScalar8Bits, "scalar8bits"}}};
 using Bits = TurboQuantization::Bits;
 constexpr EnumNames<Bits, 5> kBitsWords{{{Bits::k1, "bits1"},
-                                     {Bits::k1_5, "bits1_5"},
-                                     {Bits::k2, "bits2"},
-                                     {Bits::k4, "bits4"},
-                                     {Bits::k8, "bits8"}}};
+                                         {Bits::k1_5, "bits1_5"},
+                                         {Bits::k2, "bits2"},
+                                         {Bits::k4, "bits4"},
+                                         {Bits::k8, "bits8"}}};
 
-/// Of an HnswConfig or an HnswConfigDiff. The order is that of the text.
+/// Visits the fields of an HnswConfig or HnswConfigDiff in the order of the JSON text.
 template <typename Hnsw, typename Visit>
 void each_hnsw_field(Hnsw& hnsw, const Visit& visit) {
     visit("m", hnsw.m);
@@ -79,7 +79,7 @@ void each_wal_field(Wal& wal, const Visit& visit) {
     visit("wal_retain_closed", wal.wal_retain_closed);
 }
 
-/// All but the vectors, the sharding method and the payload's memory.
+/// Visits the plain fields. Vectors, the sharding method and memory placements are handled apart.
 template <typename Params, typename Visit>
 void each_params_field(Params& params, const Visit& visit) {
     visit("shard_number", params.shard_number);
@@ -103,31 +103,31 @@ HnswConfigDiff decode_hnsw(const Json& json) {
     return hnsw;
 }
 
-/// The name of the method and its own fields; the placement is written behind them.
+/// Writes the method's name and specific fields. The caller appends the memory placement.
 struct MethodWriter {
     Json& json;
 
     Json& operator()(const ScalarQuantization& scalar) const {
-        auto& own = json["scalar"];
-        own["type"] = "int8";
-        FieldWriter{own}("quantile", scalar.quantile);
-        return own;
+        auto& section = json["scalar"];
+        section["type"] = "int8";
+        FieldWriter{section}("quantile", scalar.quantile);
+        return section;
     }
     Json& operator()(const ProductQuantization& product) const {
-        auto& own = json["product"];
-        own["compression"] = enum_name(kCompressionWords, product.compression);
-        return own;
+        auto& section = json["product"];
+        section["compression"] = enum_name(kCompressionWords, product.compression);
+        return section;
     }
     Json& operator()(const BinaryQuantization& binary) const {
-        auto& own = json["binary"] = Json::object();
-        FieldWriter{own}("encoding", binary.encoding, kEncodingWords);
-        FieldWriter{own}("query_encoding", binary.query_encoding, kQueryEncodingWords);
-        return own;
+        auto& section = json["binary"] = Json::object();
+        FieldWriter{section}("encoding", binary.encoding, kEncodingWords);
+        FieldWriter{section}("query_encoding", binary.query_encoding, kQueryEncodingWords);
+        return section;
     }
     Json& operator()(const TurboQuantization& turbo) const {
-        auto& own = json["turbo"] = Json::object();
-        FieldWriter{own}("bits", turbo.bits, kBitsWords);
-        return own;
+        auto& section = json["turbo"] = Json::object();
+        FieldWriter{section}("bits", turbo.bits, kBitsWords);
+        return section;
     }
 };
 
@@ -142,25 +142,26 @@ Json encode_quantization(const QuantizationConfig& config) {
 QuantizationConfig decode_quantization(const Json& json) {
     QuantizationConfig config;
     const FieldReader methods{json};
-    const Json* own = nullptr;
+    const Json* section = nullptr;
     if (methods.given("scalar") != nullptr) {
-        own = methods.given("scalar");
-        FieldReader{*own}("quantile", config.method.emplace<ScalarQuantization>().quantile);
+        section = methods.given("scalar");
+        FieldReader{*section}("quantile", config.method.emplace<ScalarQuantization>().quantile);
     } else if (methods.given("product") != nullptr) {
-        own = methods.given("product");
-        config.method = ProductQuantization{enum_value(kCompressionWords, own->at("compression"))};
+        section = methods.given("product");
+        config.method =
+            ProductQuantization{enum_value(kCompressionWords, section->at("compression"))};
     } else if (methods.given("binary") != nullptr) {
-        own = methods.given("binary");
+        section = methods.given("binary");
         auto& binary = config.method.emplace<BinaryQuantization>();
-        FieldReader{*own}("encoding", binary.encoding, kEncodingWords);
-        FieldReader{*own}("query_encoding", binary.query_encoding, kQueryEncodingWords);
+        FieldReader{*section}("encoding", binary.encoding, kEncodingWords);
+        FieldReader{*section}("query_encoding", binary.query_encoding, kQueryEncodingWords);
     } else if (methods.given("turbo") != nullptr) {
-        own = methods.given("turbo");
-        FieldReader{*own}("bits", config.method.emplace<TurboQuantization>().bits, kBitsWords);
+        section = methods.given("turbo");
+        FieldReader{*section}("bits", config.method.emplace<TurboQuantization>().bits, kBitsWords);
     } else {
         throw DecodeError{"unknown method of quantization"};
     }
-    const FieldReader read{*own};
+    const FieldReader read{*section};
     read("always_ram", config.always_ram);
     read("memory", config.memory);
     return config;
@@ -187,8 +188,8 @@ VectorParams decode_vector(const Json& json) {
     params.distance = enum_value(kDistanceWords, json.at("distance"));
     const FieldReader read{json};
     if (const auto* hnsw = read.given("hnsw_config")) params.hnsw_config = decode_hnsw(*hnsw);
-    if (const auto* codes = read.given("quantization_config"))
-        params.quantization = decode_quantization(*codes);
+    if (const auto* quantization = read.given("quantization_config"))
+        params.quantization = decode_quantization(*quantization);
     read("on_disk", params.on_disk);
     read("memory", params.memory);
     read("datatype", params.datatype, kDatatypeWords);
@@ -234,12 +235,12 @@ Json encode_sparse(const SparseVectorParams& params) {
 SparseVectorParams decode_sparse(const Json& json) {
     SparseVectorParams params;
     if (const auto* index = FieldReader{json}.given("index")) {
-        auto& own = params.index.emplace();
+        auto& section = params.index.emplace();
         const FieldReader read{*index};
-        read("full_scan_threshold", own.full_scan_threshold);
-        read("on_disk", own.on_disk);
-        read("memory", own.memory);
-        read("datatype", own.datatype, kDatatypeWords);
+        read("full_scan_threshold", section.full_scan_threshold);
+        read("on_disk", section.on_disk);
+        read("memory", section.memory);
+        read("datatype", section.datatype, kDatatypeWords);
     }
     FieldReader{json}("modifier", params.modifier, kModifierWords);
     return params;
@@ -290,7 +291,7 @@ Json encode_config(const CollectionConfig& config) {
     return json;
 }
 
-/// Whether vectors or payloads are read from files, and not kept in memory.
+/// Whether vectors or payloads are read from files rather than kept in memory.
 bool is_cold(const std::optional<Memory>& memory, bool on_disk) {
     return memory ? *memory == Memory::kCold : on_disk;
 }
@@ -323,7 +324,7 @@ Json encode_segment_sparse(const SparseVectorParams& params) {
 }  // namespace
 
 std::string segment_config_api_json(const CollectionConfig& config,
-                                const std::set<std::string>& indexed) {
+                                    const std::set<std::string>& indexed) {
     const auto& params = config.params;
     Json json;
     auto& vectors = json["vector_data"] = Json::object();
@@ -339,7 +340,7 @@ std::string segment_config_api_json(const CollectionConfig& config,
 
 std::string collection_config_api_json(const CollectionConfig& config) {
     auto json = encode_config(config);
-    // Stored configurations and the defaults of the settings may hold unknown keys.
+    // Stored configurations and the server's default settings may contain unknown keys.
     if (!config.strict_mode_json.empty())
         json["strict_mode_config"] = Json::parse(strip_unknown_limits(config.strict_mode_json));
     return json.dump();
@@ -348,10 +349,10 @@ std::string collection_config_api_json(const CollectionConfig& config) {
 std::string encode_collection_config(const CollectionConfig& config) {
     auto json = encode_config(config);
     if (config.created_at) json["created_at"] = *config.created_at;
-    if (const auto& lives = config.params.vector_generations; lives.changes > 0) {
-        auto& own = json["vector_lives"];
-        own["changes"] = lives.changes;
-        own["born"] = lives.added_at;
+    if (const auto& generations = config.params.vector_generations; generations.changes > 0) {
+        auto& section = json["vector_lives"];
+        section["changes"] = generations.changes;
+        section["born"] = generations.added_at;
     }
     return json.dump();
 }
@@ -364,15 +365,15 @@ Result<CollectionConfig> decode_collection_config(std::string_view text) {
         each_optimizers_field(config.optimizers, FieldReader{json.at("optimizer_config")});
         each_wal_field(config.wal, FieldReader{json.at("wal_config")});
         const FieldReader read{json};
-        if (const auto* codes = read.given("quantization_config"))
-            config.quantization = decode_quantization(*codes);
+        if (const auto* quantization = read.given("quantization_config"))
+            config.quantization = decode_quantization(*quantization);
         if (json.contains("strict_mode_config"))
             config.strict_mode_json = json["strict_mode_config"].dump();
         if (json.contains("metadata")) config.metadata_json = json["metadata"].dump();
         read("created_at", config.created_at);
-        if (const auto* lives = read.given("vector_lives")) {
-            FieldReader{*lives}("changes", config.params.vector_generations.changes);
-            FieldReader{*lives}("born", config.params.vector_generations.added_at);
+        if (const auto* generations = read.given("vector_lives")) {
+            FieldReader{*generations}("changes", config.params.vector_generations.changes);
+            FieldReader{*generations}("born", config.params.vector_generations.added_at);
         }
         return config;
     });

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of a configuration that is there (spec data.md §2.5).
 #include <qdrantd/model/config/collection_patch.hpp>
 
 #include "model/json/json_fields.hpp"
@@ -8,8 +7,8 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Merges the top level of `patch` into `base`; a null removes the key when `null_removes`, else is
-/// passed over.
+/// Merges the top level of `patch` into `base`. A null removes the key if `null_removes` is set,
+/// and is ignored otherwise.
 std::string merge_objects(const std::string& base, const std::string& patch, bool null_removes) {
     auto merged = base.empty() ? Json::object() : Json::parse(base);
     const auto changes = Json::parse(patch);
@@ -74,7 +73,7 @@ Status apply(CollectionParams& params, const CollectionPatch& patch) {
     return {};
 }
 
-/// What a request for a vector can say; the rest is changed by patches.
+/// Compares the settings that a request to add a vector can give. Patches change the others.
 bool same_settings(const VectorParams& a, const VectorParams& b) {
     return a.size == b.size && a.distance == b.distance && a.multivector == b.multivector &&
            a.datatype.value_or(Datatype::kFloat32) == b.datatype.value_or(Datatype::kFloat32);
@@ -87,17 +86,17 @@ bool same_settings(const SparseVectorParams& a, const SparseVectorParams& b) {
     return a.uses_idf() == b.uses_idf() && datatype(a) == datatype(b);
 }
 
-Error other_vector(std::string_view name, std::string_view what) {
-    return {ErrorCode::kBadInput, fmt::format("Vector `{}` already exists {}", name, what)};
+Error vector_conflict(std::string_view name, std::string_view detail) {
+    return {ErrorCode::kBadInput, fmt::format("Vector `{}` already exists {}", name, detail)};
 }
 
-/// `own`: vectors of its kind.
+/// `existing` holds the vectors of the same kind.
 template <typename Params>
 Result<bool> add_new(CollectionParams& params, const std::string& name, const Params& vector,
-                     const std::map<std::string, Params>& own) {
-    if (const auto found = own.find(name); found != own.end()) {
+                     const std::map<std::string, Params>& existing) {
+    if (const auto found = existing.find(name); found != existing.end()) {
         if (same_settings(found->second, vector)) return false;
-        return other_vector(name, "with a different configuration");
+        return vector_conflict(name, "with a different configuration");
     }
     add_vector(params, name, vector);
     return true;
@@ -108,10 +107,11 @@ Result<bool> add_new(CollectionParams& params, const std::string& name, const Pa
 Result<bool> add_named_vector(CollectionParams& params, const std::string& name,
                               const NewVector& vector) {
     if (const auto* dense = std::get_if<VectorParams>(&vector)) {
-        if (params.sparse_vectors.contains(name)) return other_vector(name, "as a sparse vector");
+        if (params.sparse_vectors.contains(name))
+            return vector_conflict(name, "as a sparse vector");
         return add_new(params, name, *dense, params.vectors.by_name);
     }
-    if (params.vectors.by_name.contains(name)) return other_vector(name, "as a dense vector");
+    if (params.vectors.by_name.contains(name)) return vector_conflict(name, "as a dense vector");
     return add_new(params, name, std::get<SparseVectorParams>(vector), params.sparse_vectors);
 }
 

@@ -17,31 +17,31 @@ namespace {
 constexpr std::uint32_t kLargestVector = 65536;
 constexpr std::size_t kNameCharactersMax = 255;
 
-/// Where the checked fields are.
+/// The section of a request that contains the checked fields.
 struct Section {
-    const IssueSink& note;
-    std::string path = {};  // empty, or with a dot at its end
+    const IssueSink& report;
+    std::string path = {};  // Empty, or ends with a dot.
 
     [[nodiscard]] Section in(std::string_view name) const {
-        return {note, fmt::format("{}{}.", path, name)};
+        return {report, fmt::format("{}{}.", path, name)};
     }
     void issue(std::string_view field, std::string_view detail) const {
-        note(fmt::format("{}{}", path, field), detail);
+        report(fmt::format("{}{}", path, field), detail);
     }
-    void at_least(std::uint64_t least, std::string_view field, const auto& value) const {
+    void at_least(std::uint64_t min, std::string_view field, const auto& value) const {
         if (!value) return;
-        if (const auto fault = validation_issue(std::uint64_t{*value}, CountBounds{least}))
-            issue(field, *fault);
+        if (const auto detail = validation_issue(std::uint64_t{*value}, CountBounds{min}))
+            issue(field, *detail);
     }
     void within(const NumberBounds& bounds, std::string_view field,
                 const std::optional<double>& value) const {
         if (!value) return;
-        if (const auto fault = validation_issue(*value, bounds)) issue(field, *fault);
+        if (const auto detail = validation_issue(*value, bounds)) issue(field, *detail);
     }
-    void not_pinned(const std::optional<Memory>& memory, std::string_view what) const {
+    void not_pinned(const std::optional<Memory>& memory, std::string_view storage) const {
         if (memory == Memory::kPinned) {
-            issue("memory",
-                  fmt::format("`pinned` memory placement is not supported for {} storage", what));
+            issue("memory", fmt::format("`pinned` memory placement is not supported for {} storage",
+                                        storage));
         }
     }
 };
@@ -56,9 +56,9 @@ void check_section(const OptimizersConfigDiff& optimizers, const Section& at) {
     at.at_least(1, "max_segment_size", optimizers.max_segment_size);
 }
 
-void check_section(const std::optional<QuantizationConfig>& codes, const Section& at) {
-    if (!codes) return;
-    if (const auto* scalar = std::get_if<ScalarQuantization>(&codes->method))
+void check_section(const std::optional<QuantizationConfig>& quantization, const Section& at) {
+    if (!quantization) return;
+    if (const auto* scalar = std::get_if<ScalarQuantization>(&quantization->method))
         at.in("scalar").within({0.5, 1}, "quantile", scalar->quantile);
 }
 
@@ -89,10 +89,10 @@ void add_unique(std::vector<std::string>& list, std::string_view word) {
 
 }  // namespace
 
-void check(const CreateCollection& request, const IssueSink& note) {
-    const Section root{note};
+void check(const CreateCollection& request, const IssueSink& report) {
+    const Section root{report};
     const auto vectors = root.in("vectors");
-    // Names that the client gave are not told in paths.
+    // Paths show a `?` instead of a name that the client chose.
     for (const auto& [name, vector] : request.vectors.by_name)
         check_section(vector, request.vectors.single ? vectors : vectors.in("?"));
     root.at_least(1, "shard_number", request.shard_number);
@@ -107,8 +107,8 @@ void check(const CreateCollection& request, const IssueSink& note) {
     check_section(request.quantization, root.in("quantization_config"));
 }
 
-void check(const CollectionPatch& patch, const IssueSink& note) {
-    const Section root{note};
+void check(const CollectionPatch& patch, const IssueSink& report) {
+    const Section root{report};
     for (const auto& [name, vector] : patch.vectors)
         check_section(vector, root.in("vectors").in("?"));
     const auto params = root.in("params");
@@ -120,19 +120,19 @@ void check(const CollectionPatch& patch, const IssueSink& note) {
     if (patch.quantization) check_section(*patch.quantization, root.in("quantization_config"));
 }
 
-void check(const NewVector& vector, const IssueSink& note) {
+void check(const NewVector& vector, const IssueSink& report) {
     if (const auto* dense = std::get_if<VectorParams>(&vector))
-        check_section(*dense, Section{note}.in("dense"));
+        check_section(*dense, Section{report}.in("dense"));
 }
 
-void check(const FieldSchema& schema, const IssueSink& note) {
+void check(const FieldSchema& schema, const IssueSink& report) {
     if (schema.type == FieldType::kInteger && !schema.lookup.value_or(true) &&
         !schema.range.value_or(true)) {
-        note({}, "the 'lookup' and 'range' capabilities can't be both disabled");
+        report({}, "the 'lookup' and 'range' capabilities can't be both disabled");
     }
     const auto& text = schema.text;
     if (text.min_token_len && text.max_token_len && *text.min_token_len > *text.max_token_len)
-        note({}, "min_token_len can't be greater than max_token_len");
+        report({}, "min_token_len can't be greater than max_token_len");
 }
 
 Result<std::string> resolve_stemmer_language(std::string_view language) {
@@ -176,8 +176,8 @@ Status check_vector_name_length(std::string_view name) {
 }
 
 std::uint32_t vector_size(std::uint64_t given) {
-    constexpr std::uint64_t kMost = std::numeric_limits<std::uint32_t>::max();
-    return static_cast<std::uint32_t>(std::min(given, kMost));
+    constexpr std::uint64_t kSizeMax = std::numeric_limits<std::uint32_t>::max();
+    return static_cast<std::uint32_t>(std::min(given, kSizeMax));
 }
 
 std::vector<std::string> config_warnings(const CollectionConfig& config) {

@@ -17,7 +17,7 @@ std::vector<std::string> issues_in(const Request& request) {
 
 using Issues = std::vector<std::string>;
 
-TEST(ConfigChecks, TellAllThatIsWrongWithANewCollection) {
+TEST(ConfigChecks, ReportEveryIssueOfANewCollection) {
     CreateCollection request;
     request.vectors.single = true;
     auto& vector = request.vectors.by_name[""];
@@ -53,7 +53,7 @@ TEST(ConfigChecks, HideNamesThatTheClientGave) {
                       "or larger"}));
 }
 
-TEST(ConfigChecks, RefuseIndexesThatFindNothing) {
+TEST(ConfigChecks, RejectIndexesThatCannotMatch) {
     FieldSchema schema;
     schema.type = FieldType::kInteger;
     schema.lookup = false;
@@ -79,7 +79,7 @@ TEST(ConfigChecks, CountCharactersOfVectorNames) {
     EXPECT_EQ(check_vector_name_length("").error().code, ErrorCode::kValidation);
 }
 
-TEST(ConfigChecks, SizesBeyondAnyVectorStayTooLarge) {
+TEST(ConfigChecks, RejectSizesBeyondThirtyTwoBits) {
     const NewVector vector = VectorParams{.size = vector_size(1ULL << 32U)};
     ASSERT_EQ(issues_in(vector).size(), 1U);
     EXPECT_EQ(vector_size(4), 4U);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON form of a payload index, as it was given (spec data.md §4).
+// The JSON form of a payload index definition, which preserves how the client gave it.
 #include <qdrantd/model/config/collection_config_json.hpp>
 
 #include "model/json/json_fields.hpp"
@@ -9,13 +9,13 @@ namespace qdrantd::model {
 namespace {
 
 constexpr EnumNames<FieldType, 8> kFieldTypeWords{{{FieldType::kKeyword, "keyword"},
-                                               {FieldType::kInteger, "integer"},
-                                               {FieldType::kFloat, "float"},
-                                               {FieldType::kBool, "bool"},
-                                               {FieldType::kGeo, "geo"},
-                                               {FieldType::kDatetime, "datetime"},
-                                               {FieldType::kUuid, "uuid"},
-                                               {FieldType::kText, "text"}}};
+                                                   {FieldType::kInteger, "integer"},
+                                                   {FieldType::kFloat, "float"},
+                                                   {FieldType::kBool, "bool"},
+                                                   {FieldType::kGeo, "geo"},
+                                                   {FieldType::kDatetime, "datetime"},
+                                                   {FieldType::kUuid, "uuid"},
+                                                   {FieldType::kText, "text"}}};
 constexpr EnumNames<text::Tokenizer, 5> kTokenizerWords{
     {{text::Tokenizer::kWord, "word"},
      {text::Tokenizer::kWhitespace, "whitespace"},
@@ -23,7 +23,7 @@ constexpr EnumNames<text::Tokenizer, 5> kTokenizerWords{
      {text::Tokenizer::kMultilingual, "multilingual"},
      {text::Tokenizer::kCode, "code"}}};
 
-/// All that every type has but the type itself.
+/// Visits the fields that all index types have, except for the type itself.
 template <typename Schema, typename Visit>
 void each_schema_field(Schema& schema, const Visit& visit) {
     visit("is_tenant", schema.is_tenant);

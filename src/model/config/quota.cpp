@@ -11,7 +11,7 @@ namespace qdrantd::model {
 
 namespace {
 
-constexpr std::uint32_t kUsualMargin = 5;
+constexpr std::uint32_t kDefaultMarginPercent = 5;
 
 struct QuotaField {
     const char* name;
@@ -23,9 +23,9 @@ constexpr std::array<QuotaField, 3> kQuotaFields{{
     {"release_margin_percent", &QuotaConfig::release_margin_percent},
 }};
 
-/// Below it writes are taken again.
+/// Returns the usage below which writes are accepted again.
 std::uint32_t release_at(const QuotaConfig& config, std::uint32_t limit) {
-    const auto margin = config.release_margin_percent.value_or(kUsualMargin);
+    const auto margin = config.release_margin_percent.value_or(kDefaultMarginPercent);
     return limit > margin ? limit - margin : 1;
 }
 
@@ -40,8 +40,8 @@ bool is_far_over(std::optional<std::uint32_t> limit, std::optional<std::uint32_t
 }
 
 struct Resource {
-    std::string_view usage;  // what is at so many percent
-    std::string_view whole;
+    std::string_view usage;  // The name of the measured quantity.
+    std::string_view total;
     std::string_view advice;
     std::string_view setting;
 };
@@ -50,18 +50,18 @@ constexpr Resource kMemory{"Resident memory usage", "memory", "Delete points or 
 constexpr Resource kDisk{"Disk usage", "capacity", "Delete points or collections, free disk space",
                          "max_disk_usage_percent"};
 
-Error quota_refusal(const Resource& resource, std::uint32_t used, std::uint32_t limit,
-                    std::uint32_t release) {
-    const auto why =
+Error quota_rejection(const Resource& resource, std::uint32_t used, std::uint32_t limit,
+                      std::uint32_t release) {
+    const auto reason =
         used >= limit
             ? fmt::format("exceeding the configured limit of {}%", limit)
             : fmt::format("having reached the configured limit of {}%, and must fall below {}%",
                           limit, release);
-    return {
-        ErrorCode::kInsufficientStorage,
-        fmt::format("{} is at {}% of total {}, {}. Help: {}, or raise `{}` in the global quota "
-                    "config.",
-                    resource.usage, used, resource.whole, why, resource.advice, resource.setting)};
+    return {ErrorCode::kInsufficientStorage,
+            fmt::format("{} is at {}% of total {}, {}. Help: {}, or raise `{}` in the global quota "
+                        "config.",
+                        resource.usage, used, resource.total, reason, resource.advice,
+                        resource.setting)};
 }
 
 }  // namespace
@@ -79,14 +79,16 @@ Result<QuotaConfig> decode_quotas(std::string_view text) {
     const auto json = nlohmann::json::parse(text, nullptr, false);
     const auto enabled = json.find("enabled");
     if (!json.is_object() || enabled == json.end() || !enabled->is_boolean())
-        return Error{ErrorCode::kFormat, "quotas do not read"};
+        return Error{ErrorCode::kFormat, "malformed quota config"};
     QuotaConfig config;
     config.enabled = enabled->get<bool>();
     for (const auto& [name, member] : kQuotaFields) {
         const auto value = json.find(name);
         if (value == json.end() || value->is_null()) continue;
         if (!value->is_number_unsigned() || value->get<std::uint64_t>() > 100)
-            return Error{ErrorCode::kFormat, fmt::format("quotas do not read: {}", name)};
+            return Error{
+                ErrorCode::kFormat,
+                fmt::format("malformed quota config: `{}` must be an integer from 0 to 100", name)};
         config.*member = value->get<std::uint32_t>();
     }
     return config;
@@ -104,14 +106,14 @@ bool is_far_over_quota(const QuotaConfig& config, const QuotaUsage& usage) {
             is_far_over(config.max_disk_usage_percent, usage.disk_usage_percent));
 }
 
-Error quota_exceeded_error(const QuotaConfig& config, const QuotaUsage& usage, QuotaState verdict) {
-    const auto& resource = verdict.memory ? kMemory : kDisk;
+Error quota_exceeded_error(const QuotaConfig& config, const QuotaUsage& usage, QuotaState state) {
+    const auto& resource = state.memory ? kMemory : kDisk;
     const auto limit =
-        (verdict.memory ? config.max_resident_memory_percent : config.max_disk_usage_percent)
+        (state.memory ? config.max_resident_memory_percent : config.max_disk_usage_percent)
             .value_or(100);
     const auto used =
-        (verdict.memory ? usage.resident_memory_percent : usage.disk_usage_percent).value_or(0);
-    return quota_refusal(resource, used, limit, release_at(config, limit));
+        (state.memory ? usage.resident_memory_percent : usage.disk_usage_percent).value_or(0);
+    return quota_rejection(resource, used, limit, release_at(config, limit));
 }
 
 }  // namespace qdrantd::model

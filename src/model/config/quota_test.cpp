@@ -13,10 +13,10 @@ QuotaUsage disk_used(std::uint32_t percent) { return {std::nullopt, percent}; }
 
 TEST(Quota, TripsAtItsLimitAndIsReleasedBelowTheMargin) {
     const auto config = disk_at(90);
-    QuotaState verdict;
+    QuotaState state;
     const auto at = [&](std::uint32_t percent) {
-        verdict = evaluate_quotas(config, disk_used(percent), verdict);
-        return verdict.any();
+        state = evaluate_quotas(config, disk_used(percent), state);
+        return state.any();
     };
     EXPECT_FALSE(at(89));
     EXPECT_TRUE(at(90));
@@ -26,7 +26,7 @@ TEST(Quota, TripsAtItsLimitAndIsReleasedBelowTheMargin) {
     EXPECT_FALSE(at(89));
     EXPECT_TRUE(evaluate_quotas(disk_at(90, 0), disk_used(90), {}).disk);
     EXPECT_FALSE(evaluate_quotas(disk_at(90, 0), disk_used(89), {false, true}).disk);
-    // A margin beyond the limit leaves one percent to fall below.
+    // If the margin exceeds the limit, usage must fall below one percent.
     EXPECT_TRUE(evaluate_quotas(disk_at(3), disk_used(1), {false, true}).disk);
     EXPECT_FALSE(evaluate_quotas(disk_at(3), disk_used(0), {false, true}).disk);
 }
@@ -42,13 +42,13 @@ TEST(Quota, LimitsOnlyWhatIsSetWhileItIsEnabled) {
     EXPECT_EQ(evaluate_quotas(config, {99, 10}, {}), (QuotaState{true, false}));
 }
 
-TEST(Quota, IsFarOverHalfOfTheWayToTheWhole) {
+TEST(Quota, IsFarOverFromHalfwayToFull) {
     EXPECT_FALSE(is_far_over_quota(disk_at(90), disk_used(94)));
     EXPECT_TRUE(is_far_over_quota(disk_at(90), disk_used(95)));
     EXPECT_TRUE(is_far_over_quota(disk_at(100), disk_used(100)));
 }
 
-TEST(Quota, TellsWhatIsFullAndWhatHelps) {
+TEST(Quota, ErrorNamesTheResourceAndTheRemedy) {
     EXPECT_EQ(quota_exceeded_error(disk_at(90), disk_used(91), {false, true}),
               (Error{ErrorCode::kInsufficientStorage,
                      "Disk usage is at 91% of total capacity, exceeding the configured limit of "
@@ -62,7 +62,7 @@ TEST(Quota, TellsWhatIsFullAndWhatHelps) {
                                          "exceeding the configured limit of 60%. Help: "));
 }
 
-TEST(Quota, ReadsWhatItWrote) {
+TEST(Quota, SurvivesEncodingAndDecoding) {
     for (const auto& config :
          {QuotaConfig{}, disk_at(90), QuotaConfig{true, 80, 90, 0}, QuotaConfig{false, {}, 1, 7}}) {
         const auto read = decode_quotas(encode_quotas(config));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading the limits of a configuration.
+// Parses the strict mode limits of a configuration.
 #include <qdrantd/model/config/strict_mode.hpp>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace {
 struct CountField {
     const char* name;
     std::optional<std::uint64_t> StrictMode::*member;
-    std::uint64_t least;
+    std::uint64_t min;
 };
 struct FlagField {
     const char* name;
@@ -77,53 +77,54 @@ void keep_keys(Json& json, Keep keep) {
     json = std::move(kept);
 }
 
-Error wrong_type(std::string_view name, const char* wanted) {
+Error wrong_type(std::string_view name, const char* expected) {
     return {ErrorCode::kFormat,
-            fmt::format("strict_mode_config.{}: invalid type, expected {}", name, wanted)};
+            fmt::format("strict_mode_config.{}: invalid type, expected {}", name, expected)};
 }
 
-/// The field, or null where it is absent or null.
-const Json* given(const Json& json, const char* name) {
+/// Returns the field, or null if it is absent or null.
+const Json* find_non_null(const Json& json, const char* name) {
     const auto found = json.find(name);
     return found == json.end() || found->is_null() ? nullptr : &*found;
 }
 
-/// `name`: as errors say it.
+/// `name` is the field's path in error messages.
 Result<std::optional<std::uint64_t>> read_number(const Json* value, std::string_view name,
-                                                 std::uint64_t least) {
+                                                 std::uint64_t min) {
     if (value == nullptr) return std::optional<std::uint64_t>();
     if (!value->is_number_unsigned()) return wrong_type(name, "an unsigned integer");
     const auto number = value->get<std::uint64_t>();
-    if (number < least) {
+    if (number < min) {
         return Error{ErrorCode::kValidation,
                      fmt::format("strict_mode_config.{}: value {} invalid, must be {} or larger",
-                                 name, number, least)};
+                                 name, number, min)};
     }
     return std::optional<std::uint64_t>(number);
 }
 
 Status read_count(const Json& json, const CountField& field, StrictMode& out) {
-    QD_ASSIGN(out.*field.member, read_number(given(json, field.name), field.name, field.least));
+    QD_ASSIGN(out.*field.member,
+              read_number(find_non_null(json, field.name), field.name, field.min));
     return {};
 }
 
-/// `{vector: {limit: number}}`
+/// Reads a section of the form `{vector name: {limit: number}}`.
 Status read_by_vector(const Json& json, const char* section, const char* limit,
                       std::map<std::string, std::uint64_t>& out) {
-    const auto* vectors = given(json, section);
+    const auto* vectors = find_non_null(json, section);
     if (vectors == nullptr) return {};
     if (!vectors->is_object()) return wrong_type(section, "a map");
     for (const auto& [name, limits] : vectors->items()) {
         const auto path = fmt::format("{}.?.{}", section, limit);
         if (!limits.is_object()) return wrong_type(section, "a map of maps");
-        QD_ASSIGN(const auto number, read_number(given(limits, limit), path, 1));
+        QD_ASSIGN(const auto number, read_number(find_non_null(limits, limit), path, 1));
         if (number) out.emplace(name, *number);
     }
     return {};
 }
 
 Status read_flag(const Json& json, const FlagField& field, StrictMode& out) {
-    const auto* value = given(json, field.name);
+    const auto* value = find_non_null(json, field.name);
     if (value == nullptr) return {};
     if (!value->is_boolean()) return wrong_type(field.name, "a boolean");
     out.*field.member = value->get<bool>();
@@ -142,7 +143,7 @@ Result<StrictMode> parse_strict_mode(std::string_view text) {
         QD_TRY(read_count(json, field, limits));
     for (const auto& field : kFlags)
         QD_TRY(read_flag(json, field, limits));
-    if (const auto* value = given(json, kOversamplingLimit)) {
+    if (const auto* value = find_non_null(json, kOversamplingLimit)) {
         if (!value->is_number()) return wrong_type(kOversamplingLimit, "a number");
         limits.search_max_oversampling = value->get<double>();
     }

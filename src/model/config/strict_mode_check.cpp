@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Does a request keep to the limits of its collection?
+// Checks requests against the strict mode limits of their collection.
 #include <algorithm>
 #include <numeric>
 #include <set>
@@ -15,21 +15,21 @@ namespace qdrantd::model {
 
 namespace {
 
-Error rejection(std::string_view what, std::string_view help) {
-    return {ErrorCode::kBadRequest, fmt::format("{}. Help: {}", what, help)};
+Error rejection(std::string_view problem, std::string_view help) {
+    return {ErrorCode::kBadRequest, fmt::format("{}. Help: {}", problem, help)};
 }
 
 template <typename T>
-Status check_most(std::optional<T> most, T value, std::string_view name) {
-    if (!most || value <= *most) return {};
-    return rejection(fmt::format("Limit exceeded {} > {} for \"{}\"", value, *most, name),
-                   fmt::format("Reduce the \"{}\" parameter to or below {}.", name, *most));
+Status check_at_most(std::optional<T> maximum, T value, std::string_view name) {
+    if (!maximum || value <= *maximum) return {};
+    return rejection(fmt::format("Limit exceeded {} > {} for \"{}\"", value, *maximum, name),
+                     fmt::format("Reduce the \"{}\" parameter to or below {}.", name, *maximum));
 }
 
-/// Ways to serve a condition by an index. An empty list needs none.
+/// The index types that can serve a condition. A match against an empty list needs no index.
 struct IndexNeed {
     bool needed = false;
-    std::set<std::string> types;  // as messages name them, in their order
+    std::set<std::string> types;  // Named and ordered as in error messages.
 };
 
 constexpr const char* kKeyword = "keyword";
@@ -144,11 +144,12 @@ Error not_indexed(const JsonPath& path, const IndexNeed& need) {
         "Create an index for this key or use a different filter.");
 }
 
-/// Looks for an index behind every condition of a filter, below `outer` in nested ones.
+/// Checks that every condition of a filter has an index. `outer` is the enclosing nested array.
 struct IndexCheck {
     const FieldSchemas& schema;
     const JsonPath* outer = nullptr;
-    std::map<JsonPath, IndexNeed>* missing = nullptr;  // null: the first one missing is an error
+    // If null, the first missing index is an error.
+    std::map<JsonPath, IndexNeed>* missing = nullptr;
 
     Status operator()(const FieldCondition& condition) const {
         return look_up(condition.key, std::visit(ClauseNeed{}, condition.clause));
@@ -189,7 +190,7 @@ struct IndexCheck {
     }
 };
 
-/// What a need's type stands for, in its simplest definition.
+/// Returns the simplest index definition for a type named in an IndexNeed.
 FieldSchema schema_of(const std::string& type) {
     FieldSchema schema;
     const auto is = [&type](const char* name) { return type.starts_with(name); };
@@ -220,7 +221,7 @@ IndexNeed need_of(FieldUsage use) {
     return {true, {"bool", kIntegerLookup, kKeyword, "uuid"}};
 }
 
-/// Grouping wants the lookup of an index that was given as an object spelled out (data.md §1.9).
+/// As in Qdrant, grouping needs an explicit `lookup` on an integer index given in object form.
 bool hides_lookup(const FieldSchema& schema) {
     return schema.type == FieldType::kInteger && schema.object_form && !schema.lookup;
 }
@@ -230,7 +231,7 @@ std::size_t list_size(
     return std::visit([](const auto& values) { return values.size(); }, list);
 }
 
-/// Values that one condition lists.
+/// Returns the number of values that one condition lists.
 std::size_t condition_size(const Condition& condition) {
     if (const auto* ids = std::get_if<HasIdCondition>(&condition)) return ids->ids.size();
     const auto* field = std::get_if<FieldCondition>(&condition);
@@ -253,26 +254,27 @@ const Filter* inner_filter(const Condition& condition) {
     return nullptr;
 }
 
-Status check_condition_sizes(const Filter& filter, std::uint64_t most) {
-    return each_condition(filter, [most](const Condition& condition) -> Status {
-        if (const auto* inner = inner_filter(condition)) return check_condition_sizes(*inner, most);
+Status check_condition_sizes(const Filter& filter, std::uint64_t maximum) {
+    return each_condition(filter, [maximum](const Condition& condition) -> Status {
+        if (const auto* inner = inner_filter(condition))
+            return check_condition_sizes(*inner, maximum);
         const auto size = condition_size(condition);
-        if (size <= most) return {};
-        return rejection(fmt::format("Condition size limit reached ({} > {})", size, most),
-                       "Reduce the number of values of the condition.");
+        if (size <= maximum) return {};
+        return rejection(fmt::format("Condition size limit reached ({} > {})", size, maximum),
+                         "Reduce the number of values of the condition.");
     });
 }
 
-/// `free`: filters need no index.
-Status check_filter(const StrictModeContext& context, const Filter& filter, bool free) {
+/// If `allows_unindexed` is set, the filter needs no indexes.
+Status check_filter(const StrictModeContext& context, const Filter& filter, bool allows_unindexed) {
     const auto& limits = context.limits;
-    if (!free) QD_TRY(IndexCheck{context.schema}.check(filter));
+    if (!allows_unindexed) QD_TRY(IndexCheck{context.schema}.check(filter));
     if (limits.filter_max_conditions) {
         const auto count = count_conditions(filter);
         if (count > *limits.filter_max_conditions) {
             return rejection(fmt::format("Filter condition limit reached ({} > {})", count,
-                                       *limits.filter_max_conditions),
-                           "Reduce the number of conditions of the filter.");
+                                         *limits.filter_max_conditions),
+                             "Reduce the number of conditions of the filter.");
         }
     }
     if (limits.condition_max_size)
@@ -290,7 +292,7 @@ Status check_exact(const StrictMode& limits, bool exact) {
     return rejection("Exact search disabled!", "Set exact=false.");
 }
 
-/// Does a filter name a tenant, by whose links the graph can be searched?
+/// Whether the filter selects a tenant, which Qdrant searches in a per-tenant graph.
 bool names_tenant(const StrictModeContext& context, const std::optional<Filter>& filter) {
     if (!filter) return false;
     return std::any_of(filter->must.begin(), filter->must.end(), [&](const Condition& condition) {
@@ -306,7 +308,7 @@ Status check_has_graph(const StrictModeContext& context, const QueryRequest& req
     if (context.limits.search_allow_exact || !request.nearest) return {};
     const auto& vectors = context.config.params.vectors.by_name;
     const auto found = vectors.find(request.using_vector);
-    if (found == vectors.end()) return {};  // refused by validate_query
+    if (found == vectors.end()) return {};  // validate_query() rejects this.
     const auto hnsw =
         found->second.hnsw_config.value_or(HnswConfigDiff{}).applied_to(context.config.hnsw);
     if (hnsw.m > 0) return {};
@@ -322,7 +324,7 @@ Status check_has_graph(const StrictModeContext& context, const QueryRequest& req
         "Set hnsw_config.payload_m, or allow exact search.");
 }
 
-Status check_selector(const StrictModeContext& context, const PointSelector& selector) {
+Status check_selector_filter(const StrictModeContext& context, const PointSelector& selector) {
     const auto* filter = std::get_if<Filter>(&selector);
     if (filter == nullptr) return {};
     return check_filter(context, *filter, context.limits.unindexed_filtering_update);
@@ -332,13 +334,13 @@ struct UpdateCheck {
     const StrictModeContext& context;
 
     Status operator()(const UpsertPoints& upsert) const {
-        QD_TRY(check_most<std::uint64_t>(context.limits.upsert_max_batchsize, upsert.points.size(),
-                                         "upsert limit"));
+        QD_TRY(check_at_most<std::uint64_t>(context.limits.upsert_max_batchsize,
+                                            upsert.points.size(), "upsert limit"));
         return check_condition(upsert.update_filter);
     }
     Status operator()(const UpdateVectors& update) const {
-        QD_TRY(check_most<std::uint64_t>(context.limits.upsert_max_batchsize, update.points.size(),
-                                         "update limit"));
+        QD_TRY(check_at_most<std::uint64_t>(context.limits.upsert_max_batchsize,
+                                            update.points.size(), "update limit"));
         return check_condition(update.update_filter);
     }
     Status operator()(const DeleteVectors& removal) const {
@@ -346,11 +348,11 @@ struct UpdateCheck {
         return check_filter(context, *removal.filter, context.limits.unindexed_filtering_update);
     }
     Status operator()(const auto& operation) const {
-        return check_selector(context, operation.selector);
+        return check_selector_filter(context, operation.selector);
     }
 
   private:
-    /// It is asked of the points of the request only, so it needs no index.
+    /// An update filter is evaluated only on the points of the request, so it needs no index.
     [[nodiscard]] Status check_condition(const std::optional<Filter>& filter) const {
         return filter ? check_filter(context, *filter, true) : Status();
     }
@@ -366,10 +368,10 @@ bool adds_payload(const UpdateOperation& operation) {
            std::holds_alternative<OverwritePayload>(operation);
 }
 
-Error storage_full(std::string_view what, std::uint64_t limit) {
+Error storage_full(std::string_view storage, std::uint64_t limit) {
     const auto mebibytes = static_cast<float>(limit) / (1024.0F * 1024.0F);
     return {ErrorCode::kBadRequest,
-            fmt::format("Max {} storage size limit of {}MB reached!", what, mebibytes)};
+            fmt::format("Max {} storage size limit of {}MB reached!", storage, mebibytes)};
 }
 
 }  // namespace
@@ -392,19 +394,20 @@ std::size_t count_conditions(const std::optional<Filter>& filter) {
 
 std::vector<MissingIndex> missing_indexes(const FieldSchemas& schema, const Filter& filter) {
     std::map<JsonPath, IndexNeed> needs;
-    ignore_result(IndexCheck{schema, nullptr, &needs}.check(filter), "missing ones are collected");
+    ignore_result(IndexCheck{schema, nullptr, &needs}.check(filter),
+                  "missing indexes are collected, not returned as errors");
     std::vector<MissingIndex> missing;
     for (const auto& [field, need] : needs) {
-        auto& one = missing.emplace_back(MissingIndex{field, {}});
+        auto& entry = missing.emplace_back(MissingIndex{field, {}});
         for (const auto& type : need.types)
-            one.choices.push_back(schema_of(type));
+            entry.choices.push_back(schema_of(type));
     }
     return missing;
 }
 
 Status check_timeout(const StrictMode& limits, std::optional<std::uint64_t> timeout_sec) {
     if (!timeout_sec) return {};
-    return check_most(limits.max_timeout, *timeout_sec, "timeout");
+    return check_at_most(limits.max_timeout, *timeout_sec, "timeout");
 }
 
 Status check_queries(const StrictModeContext& context, const std::vector<QueryRequest>& requests) {
@@ -415,21 +418,21 @@ Status check_queries(const StrictModeContext& context, const std::vector<QueryRe
 }
 
 Status check_batch_size(const StrictMode& limits, std::size_t queries) {
-    return check_most<std::uint64_t>(limits.search_max_batchsize, queries, "search batch size");
+    return check_at_most<std::uint64_t>(limits.search_max_batchsize, queries, "search batch size");
 }
 
 Status check_query_stage(const StrictModeContext& context, const QueryRequest& request) {
     const auto& limits = context.limits;
-    QD_TRY(check_most(limits.max_query_limit, request.limit, "limit"));
+    QD_TRY(check_at_most(limits.max_query_limit, request.limit, "limit"));
     QD_TRY(check_read_filter(context, request.filter));
     QD_TRY(check_read_filter(context, request.params.idf_corpus));
     QD_TRY(check_exact(limits, request.params.exact));
     if (request.params.oversampling) {
-        QD_TRY(check_most(limits.search_max_oversampling, *request.params.oversampling,
-                          "oversampling"));
+        QD_TRY(check_at_most(limits.search_max_oversampling, *request.params.oversampling,
+                             "oversampling"));
     }
     if (request.params.hnsw_ef)
-        QD_TRY(check_most(limits.search_max_hnsw_ef, *request.params.hnsw_ef, "hnsw_ef"));
+        QD_TRY(check_at_most(limits.search_max_hnsw_ef, *request.params.hnsw_ef, "hnsw_ef"));
     return check_has_graph(context, request);
 }
 
@@ -442,15 +445,15 @@ Status check_field_use(const StrictModeContext& context, const JsonPath& key, Fi
     if (indexed && serves(found->second, need) && !(groups && hides_lookup(found->second)))
         return {};
     if (!groups) return not_indexed(key, need);
-    const auto what = indexed
-                          ? fmt::format("Index of type \"{}\" found for \"{}\"",
-                                        field_type_name(found->second.type), key.to_string())
-                          : fmt::format("Index required but not found for \"{}\"", key.to_string());
-    return rejection(what, "Create an index that supports match for this key.");
+    const auto problem =
+        indexed ? fmt::format("Index of type \"{}\" found for \"{}\"",
+                              field_type_name(found->second.type), key.to_string())
+                : fmt::format("Index required but not found for \"{}\"", key.to_string());
+    return rejection(problem, "Create an index that supports match for this key.");
 }
 
 Status check_scroll(const StrictModeContext& context, const ScrollRequest& request) {
-    QD_TRY(check_most(context.limits.max_query_limit, request.limit, "limit"));
+    QD_TRY(check_at_most(context.limits.max_query_limit, request.limit, "limit"));
     return check_read_filter(context, request.filter);
 }
 
@@ -466,9 +469,10 @@ Status check_update(const StrictModeContext& context, const UpdateOperation& ope
 
 Status check_index_count(const StrictMode& limits, std::size_t existing) {
     if (!limits.max_payload_index_count || existing < *limits.max_payload_index_count) return {};
-    return rejection(fmt::format("Collection already has the maximum number of payload indices ({})",
-                               *limits.max_payload_index_count),
-                   "Delete an existing index before creating a new one.");
+    return rejection(
+        fmt::format("Collection already has the maximum number of payload indices ({})",
+                    *limits.max_payload_index_count),
+        "Delete an existing index before creating a new one.");
 }
 
 bool is_subject_to_size_limits(const StrictMode& limits, const UpdateOperation& operation) {
@@ -482,17 +486,18 @@ bool is_subject_to_size_limits(const StrictMode& limits, const UpdateOperation& 
 }
 
 Status check_size_limits(const StrictMode& limits, const UpdateOperation& operation,
-                    const StoredSizes& stored) {
+                         const StoredSizes& stored) {
     const auto& vector_bytes = limits.max_collection_vector_size_bytes;
     const auto& payload_bytes = limits.max_collection_payload_size_bytes;
     const auto& points = limits.max_points_count;
     const bool vectors = adds_vectors(operation);
     if (const auto percent = limits.max_resident_memory_percent;
         percent && stored.resident_percent > *percent) {
-        return rejection(fmt::format("Resident memory usage is at {}% of total memory, exceeding the "
-                                   "configured limit of {}%",
-                                   stored.resident_percent, *percent),
-                       "Free memory or raise the limit.");
+        return rejection(
+            fmt::format("Resident memory usage is at {}% of total memory, exceeding the "
+                        "configured limit of {}%",
+                        stored.resident_percent, *percent),
+            "Free memory or raise the limit.");
     }
     if (vectors && vector_bytes && stored.vector_bytes >= *vector_bytes)
         return storage_full("vector", *vector_bytes);

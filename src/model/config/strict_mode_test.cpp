@@ -4,10 +4,10 @@
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/validate.hpp>
 
+#include "model/testing/test_path.hpp"
+
 namespace qdrantd::model {
 namespace {
-
-JsonPath path(std::string_view text) { return *JsonPath::parse(text); }
 
 Condition matches(std::string_view key, Match match) {
     return FieldCondition{path(key), std::move(match)};
@@ -66,7 +66,7 @@ TEST(StrictMode, ReadsAllLimits) {
     EXPECT_EQ(read->filter_max_conditions, 0U);
 }
 
-TEST(StrictMode, RefusesWhatItCannotKeep) {
+TEST(StrictMode, RejectsInvalidLimits) {
     const auto rejection = [](std::string_view json) {
         CollectionConfig config;
         config.strict_mode_json = json;
@@ -80,7 +80,8 @@ TEST(StrictMode, RefusesWhatItCannotKeep) {
     EXPECT_EQ(rejection(R"({"max_timeout":-1})").code, ErrorCode::kFormat);
     EXPECT_EQ(rejection(R"({"enabled":1})").code, ErrorCode::kFormat);
     EXPECT_EQ(rejection(R"({"max_resident_memory_percent":101})").code, ErrorCode::kValidation);
-    EXPECT_EQ(rejection(R"({"sparse_config":{"s":{"max_length":0}}})").code, ErrorCode::kValidation);
+    EXPECT_EQ(rejection(R"({"sparse_config":{"s":{"max_length":0}}})").code,
+              ErrorCode::kValidation);
     EXPECT_EQ(rejection(R"({"multivector_config":{"s":5}})").code, ErrorCode::kFormat);
 }
 
@@ -161,7 +162,7 @@ TEST_F(StrictModeCheck, NamesTheIndexThatAConditionNeeds) {
     EXPECT_EQ(types(filter_of({HasIdCondition{{PointId(1)}}, SliceCondition{}})), "");
 }
 
-TEST_F(StrictModeCheck, GroupsNeedAnIndexThatFindsValues) {
+TEST_F(StrictModeCheck, GroupingNeedsAnIndexThatSupportsMatch) {
     limits_.unindexed_filtering_retrieve = false;
     const auto groups = [&] {
         return text(check_field_use(context(), path("a"), FieldUsage::kGroups));
@@ -178,7 +179,7 @@ TEST_F(StrictModeCheck, GroupsNeedAnIndexThatFindsValues) {
     EXPECT_EQ(groups(), "");
 }
 
-TEST_F(StrictModeCheck, LooksAtTheFilterOfACorpus) {
+TEST_F(StrictModeCheck, ChecksTheIdfCorpusFilter) {
     limits_.unindexed_filtering_retrieve = false;
     QueryRequest request;
     request.params.idf_corpus = filter_of({matches("a", MatchValue{"x"})});
@@ -243,7 +244,7 @@ TEST_F(StrictModeCheck, BoundsUpdates) {
     EXPECT_TRUE(update(vectors).starts_with(R"(Limit exceeded 2 > 1 for "update limit".)"));
     upsert.points.resize(1, Point{PointId(1), {}, {}});
     upsert.update_filter = filter_of({matches("a", MatchValue{"x"})});
-    EXPECT_EQ(update(upsert), "");  // its own condition needs no index
+    EXPECT_EQ(update(upsert), "");  // An update filter needs no index.
     EXPECT_TRUE(update(DeletePoints{*upsert.update_filter}).starts_with("Index required"));
     EXPECT_EQ(update(DeletePoints{std::vector<PointId>{PointId(1)}}), "");
     EXPECT_EQ(text(check_index_count(limits_, 100)), "");
@@ -282,18 +283,17 @@ TEST_F(StrictModeCheck, BoundsMemory) {
 }
 
 TEST(MissingIndexes, AreThoseThatWouldHelpTheFilter) {
-    const auto path = [](const char* text) { return *JsonPath::parse(text); };
     Filter filter;
     filter.must.emplace_back(FieldCondition{path("city"), Match{MatchValue{"Rome"}}});
     filter.must.emplace_back(FieldCondition{path("price"), Range{1.0, {}, {}, {}}});
     filter.must_not.emplace_back(FieldCondition{path("city"), Match{MatchValue{"Oslo"}}});
     FieldSchemas schema;
-    const auto both = missing_indexes(schema, filter);
-    ASSERT_EQ(both.size(), 2U);
-    EXPECT_EQ(both[0].field, path("city"));
-    ASSERT_EQ(both[0].choices.size(), 1U);
-    EXPECT_EQ(both[0].choices[0].type, FieldType::kKeyword);
-    ASSERT_EQ(both[1].choices.size(), 2U);  // float or integer
+    const auto missing = missing_indexes(schema, filter);
+    ASSERT_EQ(missing.size(), 2U);
+    EXPECT_EQ(missing[0].field, path("city"));
+    ASSERT_EQ(missing[0].choices.size(), 1U);
+    EXPECT_EQ(missing[0].choices[0].type, FieldType::kKeyword);
+    ASSERT_EQ(missing[1].choices.size(), 2U);  // A float or an integer index would do.
     schema[path("city")] = FieldSchema{};
     EXPECT_EQ(missing_indexes(schema, filter).size(), 1U);
     schema[path("price")].type = FieldType::kFloat;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Limits of single vectors that are stored.
+// Checks the strict mode limits on the length of individual stored vectors.
 #include <fmt/core.h>
 
 #include <qdrantd/model/config/strict_mode.hpp>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names and configurations of collections.
+// Validates the names and configurations of collections.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -16,9 +16,9 @@ namespace {
 constexpr std::size_t kVectorNameBytesMax = 200;
 constexpr std::string_view kForbiddenInNames = "<>:\"/\\|?*";
 constexpr std::uint32_t kVectorSizeMax = 65536;
-/// Links are allocated by these numbers, so they end where no graph gains from more.
-constexpr std::uint64_t kLinksMax = 2048;
-constexpr std::uint64_t kBeamMax = 65536;
+/// These settings size allocations, so they are capped where no graph benefits from larger values.
+constexpr std::uint64_t kHnswEdgesMax = 2048;
+constexpr std::uint64_t kEfConstructMax = 65536;
 
 Error bad_input(std::string message) { return Error{ErrorCode::kBadInput, std::move(message)}; }
 
@@ -36,25 +36,25 @@ std::string printable(char c) {
     return std::string(1, c);
 }
 
-/// Why `name` can be no name of a `what`; empty when it can.
-std::string name_fault(std::string_view what, std::string_view name) {
+/// Returns why `name` is invalid for the given `kind` of object, or an empty string if it is valid.
+std::string name_issue(std::string_view kind, std::string_view name) {
     if (name == "." || name == "..") {
-        return fmt::format("{} name cannot be \"{}\", it is used as a directory name on disk", what,
+        return fmt::format("{} name cannot be \"{}\", it is used as a directory name on disk", kind,
                            name);
     }
     if (const auto c = forbidden_character(name))
-        return fmt::format("{} name cannot contain \"{}\" char", what, printable(*c));
+        return fmt::format("{} name cannot contain \"{}\" char", kind, printable(*c));
     return {};
 }
 
 Status check_vector_name(std::string_view kind, std::string_view name) {
-    const auto invalid = [&](std::string_view why) {
+    const auto invalid = [&](std::string_view reason) {
         return bad_input(fmt::format("Invalid {} vector name `{}`: {}", kind,
-                                     name.substr(0, kVectorNameBytesMax), why));
+                                     name.substr(0, kVectorNameBytesMax), reason));
     };
     if (name.size() > kVectorNameBytesMax)
         return invalid(fmt::format("it is longer than {} bytes", kVectorNameBytesMax));
-    if (const auto fault = name_fault("vector", name); !fault.empty()) return invalid(fault);
+    if (const auto issue = name_issue("vector", name); !issue.empty()) return invalid(issue);
     return {};
 }
 
@@ -64,10 +64,11 @@ Status check_hnsw(const HnswConfig& hnsw) {
                      fmt::format("hnsw_config.{}: value {} invalid, must be {} or smaller", field,
                                  value, limit)};
     };
-    if (hnsw.m > kLinksMax) return too_large("m", hnsw.m, kLinksMax);
-    if (hnsw.payload_m.value_or(0) > kLinksMax)
-        return too_large("payload_m", *hnsw.payload_m, kLinksMax);
-    if (hnsw.ef_construct > kBeamMax) return too_large("ef_construct", hnsw.ef_construct, kBeamMax);
+    if (hnsw.m > kHnswEdgesMax) return too_large("m", hnsw.m, kHnswEdgesMax);
+    if (hnsw.payload_m.value_or(0) > kHnswEdgesMax)
+        return too_large("payload_m", *hnsw.payload_m, kHnswEdgesMax);
+    if (hnsw.ef_construct > kEfConstructMax)
+        return too_large("ef_construct", hnsw.ef_construct, kEfConstructMax);
     return {};
 }
 
@@ -98,9 +99,9 @@ Status check_sparse(const std::string& name, const SparseVectorParams& vector,
 
 Status validate_collection_name(std::string_view name) {
     QD_TRY(check_collection_name(name));
-    if (const auto fault = name_fault("collection", name); !fault.empty())
+    if (const auto issue = name_issue("collection", name); !issue.empty())
         return make_error(ErrorCode::kValidation, ErrorReason::kPathParameter,
-                          "collection_name: " + fault);
+                          "collection_name: " + issue);
     return {};
 }
 
@@ -139,8 +140,8 @@ Status validate_config(const CollectionConfig& config) {
     for (const auto& [name, vector] : params.vectors.by_name) {
         QD_TRY(check_vector_name("dense", name));
         if (vector.size < 1 || vector.size > kVectorSizeMax) {
-            return bad_input(
-                fmt::format("Vector size {} is not from 1 to {}", vector.size, kVectorSizeMax));
+            return bad_input(fmt::format("Vector size {} is invalid: it must be from 1 to {}",
+                                         vector.size, kVectorSizeMax));
         }
         if (vector.hnsw_config) QD_TRY(check_hnsw(vector.hnsw_config->applied_to(config.hnsw)));
     }

@@ -11,17 +11,17 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Never part of a name (validate.hpp).
-constexpr char kMark = '\x1F';
+/// Validation forbids this character in vector names (validate.hpp).
+constexpr char kGenerationSeparator = '\x1F';
 
-std::uint32_t birth_of(const CollectionParams& params, std::string_view name) {
+std::uint32_t current_generation(const CollectionParams& params, std::string_view name) {
     const auto found = params.vector_generations.added_at.find(std::string(name));
     return found == params.vector_generations.added_at.end() ? 0 : found->second;
 }
 
-/// The number in a stored name; 0 where it has none, nothing where nobody stored it.
-std::optional<std::uint32_t> birth_in(std::string_view stored) {
-    const auto at = stored.find(kMark);
+/// Returns the generation in a stored name: 0 if it has none, and nullopt if it is malformed.
+std::optional<std::uint32_t> parse_generation(std::string_view stored) {
+    const auto at = stored.find(kGenerationSeparator);
     if (at == std::string_view::npos) return 0;
     const auto number = stored.substr(at + 1);
     const auto* end = number.data() + number.size();
@@ -31,7 +31,7 @@ std::optional<std::uint32_t> birth_in(std::string_view stored) {
     return added_at;
 }
 
-void note_birth(CollectionParams& params, const std::string& name) {
+void start_generation(CollectionParams& params, const std::string& name) {
     params.vector_generations.added_at[name] = ++params.vector_generations.changes;
 }
 
@@ -44,13 +44,13 @@ bool has_vector(const CollectionParams& params, const std::string& name) {
 void add_vector(CollectionParams& params, const std::string& name, const VectorParams& vector) {
     params.vectors.single = false;
     params.vectors.by_name.insert_or_assign(name, vector);
-    note_birth(params, name);
+    start_generation(params, name);
 }
 
 void add_vector(CollectionParams& params, const std::string& name,
                 const SparseVectorParams& vector) {
     params.sparse_vectors.insert_or_assign(name, vector);
-    note_birth(params, name);
+    start_generation(params, name);
 }
 
 bool remove_vector(CollectionParams& params, const std::string& name) {
@@ -63,33 +63,34 @@ bool remove_vector(CollectionParams& params, const std::string& name) {
 
 std::string stored_name(const CollectionParams& params, std::string_view name) {
     std::string stored(name);
-    if (const auto added_at = birth_of(params, name); added_at != 0) stored += kMark + std::to_string(added_at);
+    if (const auto added_at = current_generation(params, name); added_at != 0)
+        stored += kGenerationSeparator + std::to_string(added_at);
     return stored;
 }
 
 std::string_view configured_name(std::string_view stored) {
-    return stored.substr(0, stored.find(kMark));
+    return stored.substr(0, stored.find(kGenerationSeparator));
 }
 
 VectorGenerations generations_of(const std::vector<std::string>& stored) {
-    VectorGenerations lives;
-    for (const auto& one : stored) {
-        const auto added_at = birth_in(one).value_or(0);
+    VectorGenerations generations;
+    for (const auto& name : stored) {
+        const auto added_at = parse_generation(name).value_or(0);
         if (added_at == 0) continue;
-        auto& latest = lives.added_at[std::string(configured_name(one))];
+        auto& latest = generations.added_at[std::string(configured_name(name))];
         latest = std::max(latest, added_at);
-        lives.changes = std::max(lives.changes, added_at);
+        generations.changes = std::max(generations.changes, added_at);
     }
-    return lives;
+    return generations;
 }
 
 VectorState vector_state(const CollectionParams& params, std::string_view stored) {
-    const auto added_at = birth_in(stored);
+    const auto added_at = parse_generation(stored);
     if (!added_at) return VectorState::kUnknown;
     const auto changes = params.vector_generations.changes;
     if (*added_at > changes) return VectorState::kNewerThanConfig;
     const auto name = configured_name(stored);
-    if (has_vector(params, std::string(name)) && birth_of(params, name) == *added_at)
+    if (has_vector(params, std::string(name)) && current_generation(params, name) == *added_at)
         return VectorState::kConfigured;
     return changes > 0 ? VectorState::kRemoved : VectorState::kUnknown;
 }

@@ -6,23 +6,23 @@
 namespace qdrantd::model {
 namespace {
 
-CollectionParams made_with(const std::string& name) {
+CollectionParams params_with_vector(const std::string& name) {
     CollectionParams params;
     params.vectors.single = name.empty();
     params.vectors.by_name[name].size = 4;
     return params;
 }
 
-TEST(VectorGenerations, NamesOfTheBeginningAreStoredAsTheyAre) {
-    const auto params = made_with("image");
+TEST(VectorGenerations, InitialNamesAreStoredUnchanged) {
+    const auto params = params_with_vector("image");
     EXPECT_EQ(stored_name(params, "image"), "image");
     EXPECT_EQ(configured_name("image"), "image");
     EXPECT_EQ(vector_state(params, "image"), VectorState::kConfigured);
     EXPECT_EQ(vector_state(params, "text"), VectorState::kUnknown);
 }
 
-TEST(VectorGenerations, ANameThatIsCreatedAgainIsAnotherOne) {
-    auto params = made_with("");
+TEST(VectorGenerations, ARecreatedNameGetsANewStoredName) {
+    auto params = params_with_vector("");
     const auto before = params;
     add_vector(params, "text", SparseVectorParams());
     EXPECT_TRUE(params.vectors.single);
@@ -49,8 +49,8 @@ TEST(VectorGenerations, ANameThatIsCreatedAgainIsAnotherOne) {
     EXPECT_EQ(vector_state(params, ""), VectorState::kRemoved);
 }
 
-TEST(VectorGenerations, WhatNobodyStoredIsUnknown) {
-    auto params = made_with("a");
+TEST(VectorGenerations, MalformedStoredNamesAreUnknown) {
+    auto params = params_with_vector("a");
     add_vector(params, "b", SparseVectorParams());
     EXPECT_EQ(vector_state(params, "b\x1F"), VectorState::kUnknown);
     EXPECT_EQ(vector_state(params, "b\x1Fx"), VectorState::kUnknown);

@@ -14,53 +14,53 @@ constexpr std::int64_t kMicrosPerSec = 1'000'000;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-/// Takes pieces off the front of the text. A piece that is not there leaves the text as it was.
+/// Consumes tokens from the front of the text. A token that does not match is not consumed.
 class Scanner {
   public:
-    explicit Scanner(std::string_view text) : left_(text) {}
+    explicit Scanner(std::string_view text) : remaining_(text) {}
 
-    [[nodiscard]] bool at_end() const { return left_.empty(); }
+    [[nodiscard]] bool at_end() const { return remaining_.empty(); }
 
-    bool take(char wanted) {
-        if (!left_.starts_with(wanted)) return false;
-        left_.remove_prefix(1);
+    bool take(char expected) {
+        if (!remaining_.starts_with(expected)) return false;
+        remaining_.remove_prefix(1);
         return true;
     }
-    bool take(std::string_view wanted) {
-        if (!left_.starts_with(wanted)) return false;
-        left_.remove_prefix(wanted.size());
+    bool take(std::string_view expected) {
+        if (!remaining_.starts_with(expected)) return false;
+        remaining_.remove_prefix(expected.size());
         return true;
     }
-    /// Between `least` and `most` digits.
-    std::optional<int> number(std::size_t least, std::size_t most) {
+    /// Reads between `digits_min` and `digits_max` digits.
+    std::optional<int> number(std::size_t digits_min, std::size_t digits_max) {
         int value = 0;
         std::size_t count = 0;
-        while (count < std::min(most, left_.size()) && is_digit(left_[count]))
-            value = value * 10 + (left_[count++] - '0');
-        if (count < least) return std::nullopt;
-        left_.remove_prefix(count);
+        while (count < std::min(digits_max, remaining_.size()) && is_digit(remaining_[count]))
+            value = value * 10 + (remaining_[count++] - '0');
+        if (count < digits_min) return std::nullopt;
+        remaining_.remove_prefix(count);
         return value;
     }
-    /// One part of a date or time: a zero in front may be missing, or be a space.
+    /// Reads one component of a date or time, whose leading zero may be missing or be a space.
     std::optional<int> part() {
         take(' ');
         return number(1, 2);
     }
-    /// The digits after a decimal point, as microseconds. At least one is needed.
+    /// Reads one or more digits after a decimal point, as microseconds.
     std::optional<std::int64_t> fraction() {
-        if (left_.empty() || !is_digit(left_.front())) return std::nullopt;
+        if (remaining_.empty() || !is_digit(remaining_.front())) return std::nullopt;
         std::int64_t micros = 0;
         std::int64_t scale = kMicrosPerSec / 10;
-        while (!left_.empty() && is_digit(left_.front())) {
-            micros += scale * (left_.front() - '0');
+        while (!remaining_.empty() && is_digit(remaining_.front())) {
+            micros += scale * (remaining_.front() - '0');
             scale /= 10;
-            left_.remove_prefix(1);
+            remaining_.remove_prefix(1);
         }
         return micros;
     }
 
   private:
-    std::string_view left_;
+    std::string_view remaining_;
 };
 
 std::optional<std::int64_t> read_day(Scanner& in) {
@@ -77,7 +77,8 @@ std::optional<std::int64_t> read_day(Scanner& in) {
     return sys_days{date}.time_since_epoch().count() * std::int64_t{86400} * kMicrosPerSec;
 }
 
-/// Seconds east of Greenwich. Forms: Z, +02:00, +0200, +02, UTC, each with or without a space.
+/// Returns the offset in seconds east of UTC. Accepts Z, +02:00, +0200, +02 and UTC, each with an
+/// optional leading space.
 std::optional<std::int64_t> read_offset(Scanner& in) {
     in.take(' ');
     if (in.take('Z') || in.take('z') || in.take(std::string_view("UTC"))) return 0;

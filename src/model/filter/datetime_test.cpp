@@ -43,7 +43,7 @@ TEST(Datetime, ReadsEveryForm) {
         EXPECT_EQ(parse_datetime(c.text), c.micros) << c.text;
 }
 
-TEST(Datetime, RefusesTheRest) {
+TEST(Datetime, RejectsInvalidForms) {
     for (const auto* text : {"",
                              "2024",
                              "2024-01",
@@ -74,11 +74,11 @@ TEST(Datetime, RefusesTheRest) {
                              "now"}) {
         EXPECT_EQ(parse_datetime(text), std::nullopt) << text;
     }
-    const auto refused = parse_filter_datetime("soon");
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kFormat);
+    const auto rejected = parse_filter_datetime("soon");
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kFormat);
     EXPECT_EQ(
-        refused.error().message,
+        rejected.error().message,
         "'soon' does not match accepted datetime format (RFC3339). Example: 2014-01-01T00:00:00Z");
     EXPECT_EQ(*parse_filter_datetime("2024-01-02T03:04:05"), kMoment);
 }

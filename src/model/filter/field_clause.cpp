@@ -16,7 +16,7 @@ namespace {
 using simdjson::dom::element;
 using simdjson::dom::element_type;
 
-/// Calls `fn` with the value, or with each element where it is an array, until it answers true.
+/// Calls `fn` with the value, or with each element if it is an array, until `fn` returns true.
 template <typename Fn>
 bool any_element(const element& value, Fn&& fn) {
     if (!value.is_array()) return fn(value);
@@ -26,10 +26,10 @@ bool any_element(const element& value, Fn&& fn) {
     return false;
 }
 
-/// Number of values in a value: an array's length, 0 of null, else 1.
+/// Returns the length of a value: the size of an array, 0 for null, and otherwise 1.
 std::uint64_t count_of(const element& value) {
     if (!value.is_array()) return value.is_null() ? 0 : 1;
-    // size() is capped at 0xFFFFFF by the tape; longer arrays are counted by walking.
+    // simdjson caps size() at 0xFFFFFF, so longer arrays are counted by iteration.
     const auto array = unwrap(value.get_array());
     if (array.size() < 0xFFFFFF) return array.size();
     return static_cast<std::uint64_t>(std::distance(array.begin(), array.end()));
@@ -48,7 +48,7 @@ bool is_empty_at(const element& root, PathSteps steps) {
     return !any_value_at(root, steps, [](const element& value) { return count_of(value) > 0; });
 }
 
-/// Is a value there null, or an element of one?
+/// Whether a value at the path is null, or is an array that contains null.
 bool is_null_at(const element& root, PathSteps steps) {
     return any_value_at(root, steps, [](const element& value) {
         return any_element(value, [](const element& item) { return item.is_null(); });
@@ -62,14 +62,14 @@ const IndexedField* find_field(const IndexedFields* indexed, const JsonPath& key
     return found == indexed->end() ? nullptr : &found->second;
 }
 
-/// The one way to write a UUID; other texts as they are.
+/// Returns the canonical form of a UUID. Other texts are returned unchanged.
 std::string as_uuid(std::string_view text) {
     const auto uuid = PointId::parse_uuid(text);
     return uuid.ok() ? uuid->to_string() : std::string(text);
 }
 
-/// Whether one value, no array, satisfies a clause.
-struct ClauseOf {
+/// Tests whether a single value satisfies a clause. Arrays are not expanded.
+struct ValueMatcher {
     const element& item;
     const std::optional<ValueList>& list;
 
@@ -88,7 +88,7 @@ struct ClauseOf {
     bool operator()(const GeoRadius& circle) const { return is_inside(circle); }
     bool operator()(const GeoBoundingBox& box) const { return is_inside(box); }
     bool operator()(const GeoPolygon& polygon) const { return is_inside(polygon); }
-    // These ask all values at once; see FieldClause::holds().
+    // These clauses apply to all values at once; see FieldClause::holds().
     bool operator()(const ValuesCount& /*clause*/) const { return false; }
     bool operator()(const FieldIsEmpty& /*clause*/) const { return false; }
     bool operator()(const FieldIsNull& /*clause*/) const { return false; }
@@ -205,8 +205,8 @@ FieldClause::FieldClause(const FieldCondition& field, const IndexedFields* index
         presence_.emplace(field.key, Predicate::kNull, null->wanted, indexed, outer);
     const auto* match = std::get_if<Match>(&field.clause);
     if (match == nullptr) return;
-    const auto* known = find_field(indexed, field.key, outer);
-    const bool uuids = known != nullptr && known->uuids;
+    const auto* index = find_field(indexed, field.key, outer);
+    const bool uuids = index != nullptr && index->uuids;
     if (const auto* any = std::get_if<MatchAny>(match)) list_.emplace(any->values, uuids);
     if (const auto* except = std::get_if<MatchExcept>(match)) list_.emplace(except->values, uuids);
     if (const auto* text = std::get_if<MatchText>(match))
@@ -225,14 +225,14 @@ bool FieldClause::holds(const element& root) {
     }
     return any_value_at(root, field_->key.steps(), [&](const element& value) {
         return any_element(value, [&](const element& item) {
-            return std::visit(ClauseOf{item, list_}, clause);
+            return std::visit(ValueMatcher{item, list_}, clause);
         });
     });
 }
 
-PresenceClause::PresenceClause(const JsonPath& key, Predicate asks, bool wanted,
+PresenceClause::PresenceClause(const JsonPath& key, Predicate predicate, bool wanted,
                                const IndexedFields* indexed, const JsonPath* outer)
-    : steps_(key.steps()), predicate_(asks), wanted_(wanted) {
+    : steps_(key.steps()), predicate_(predicate), wanted_(wanted) {
     const auto* field = outer == nullptr ? find_field(indexed, key, outer) : nullptr;
     if (field && field->nested) array_steps_ = field->nested->steps().size();
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One field condition made ready to be asked of many payloads (spec data.md §5.2-5.6). How to use:
-// make it once, then holds() for each object. Thread safety: none (it has scratch memory).
-// Ownership: borrows the condition, which must outlive it.
+// A field condition that is compiled once and then evaluated on many payloads.
+// How to use: construct it, then call holds() for each object.
+// Thread safety: none. Ownership: borrows the condition, which must outlive it.
 #pragma once
 
 #include <cstdint>
@@ -20,12 +20,12 @@
 
 namespace qdrantd::model {
 
-/// A list of strings or integers that can be asked quickly.
+/// A sorted list of strings or integers for fast membership tests.
 class ValueList {
   public:
     using Values = std::variant<std::vector<std::string>, std::vector<std::int64_t>>;
     ValueList() = default;
-    /// `uuids`: strings that are UUIDs are equal however they are written.
+    /// If `uuids` is set, UUIDs are equal regardless of how they are written.
     ValueList(const Values& values, bool uuids);
     [[nodiscard]] bool contains(const simdjson::dom::element& value) const;
 
@@ -35,26 +35,26 @@ class ValueList {
     bool uuids_ = false;
 };
 
-/// Whether values are missing, or null.
+/// Tests whether a field is empty or null.
 class PresenceClause {
   public:
     enum class Predicate : std::uint8_t { kEmpty, kNull };
-    /// As FieldClause.
-    PresenceClause(const JsonPath& key, Predicate asks, bool wanted, const IndexedFields* indexed,
-                   const JsonPath* outer);
+    /// For `indexed` and `outer`, see FieldClause.
+    PresenceClause(const JsonPath& key, Predicate predicate, bool wanted,
+                   const IndexedFields* indexed, const JsonPath* outer);
     [[nodiscard]] bool holds(const simdjson::dom::element& root) const;
 
   private:
     [[nodiscard]] bool holds_for(const simdjson::dom::element& object, PathSteps steps) const;
 
     PathSteps steps_;
-    /// Where more than 0: an element of the array that they lead to has to satisfy it.
+    /// If non-zero, this many steps lead to an array, one element of which must satisfy the clause.
     std::size_t array_steps_ = 0;
     Predicate predicate_;
     bool wanted_;
 };
 
-/// A text clause on one field, by its text index where it has one.
+/// A text clause on one field, which follows the rules of the field's text index if it has one.
 class TextClause {
   public:
     TextClause(const JsonPath& key, const MatchText& match, const IndexedFields* indexed,
@@ -65,27 +65,27 @@ class TextClause {
     [[nodiscard]] bool matches_combined(const simdjson::dom::element& root, PathSteps steps);
 
     PathSteps steps_;
-    /// What has to satisfy the clause: a string, or all strings of the object that is asked, or
-    /// those of an element of the array that the first `array_steps_` steps lead to.
+    /// What must satisfy the clause: one string, all strings of the evaluated object together, or
+    /// all strings of one element of the array that the first `array_steps_` steps lead to.
     enum class Unit { kString, kObject, kElement };
     Unit unit_ = Unit::kString;
     std::size_t array_steps_ = 0;
-    std::optional<TextMatcher> matcher_;  // nothing: the clause never holds
+    std::optional<TextMatcher> matcher_;  // If empty, the clause never holds.
 };
 
 class FieldClause {
   public:
-    /// `indexed` may be null. `outer`: whole path of the array whose elements are asked, null where
-    /// points are.
+    /// `indexed` may be null. `outer` is the full path of the enclosing nested array, or null if
+    /// the condition applies to points.
     FieldClause(const FieldCondition& field, const IndexedFields* indexed, const JsonPath* outer);
 
-    /// `root`: an object that the condition's key begins in.
+    /// `root` is the object to which the condition's key is relative.
     [[nodiscard]] bool holds(const simdjson::dom::element& root);
 
   private:
     const FieldCondition* field_;
-    std::optional<ValueList> list_;   // of match any and except, and of values that are UUIDs
-    std::optional<TextClause> text_;  // of text, prefixes and substrings
+    std::optional<ValueList> list_;   // For `any` and `except`, and for matches on a UUID field.
+    std::optional<TextClause> text_;  // For text, prefix and substring matches.
     std::optional<PresenceClause> presence_;
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The filter is compiled once: lists are sorted for quick membership, and conditions that need no
-// payload come first, so that a payload is parsed only when they leave the answer open.
+// The filter is compiled once. Lists are sorted for fast membership tests, and conditions that need
+// no payload come first, so that a payload is parsed only if those do not decide the result.
 #include <qdrantd/model/filter/filter_eval.hpp>
 
 #include <algorithm>
@@ -27,33 +27,33 @@ constexpr std::size_t kWorkPerDeadlineCheck = std::size_t{64} << 10;
 
 struct CompiledFilter;
 
-/// What conditions are asked of: elements of the array at `outer` (its whole path), or points where
-/// that is null. `indexed`: their fields with a text index.
-struct AskedOf {
+/// The scope of a condition: the elements of the array at the full path `outer`, or points if that
+/// is null. `indexed` lists the fields whose index affects the meaning of conditions.
+struct ConditionScope {
     const IndexedFields* indexed = nullptr;
     const JsonPath* outer = nullptr;
 };
 
 struct CompiledCondition {
-    CompiledCondition(const Condition& condition, const AskedOf& asked);
+    CompiledCondition(const Condition& condition, const ConditionScope& scope);
     CompiledCondition(CompiledCondition&&) noexcept = default;
     CompiledCondition& operator=(CompiledCondition&&) noexcept = default;
 
     const Condition* source;
     std::optional<FieldClause> field;
-    std::optional<PresenceClause> presence;  // of is_empty and is_null
-    std::unique_ptr<CompiledFilter> sub;     // of nested and sub-filters
+    std::optional<PresenceClause> presence;  // For is_empty and is_null.
+    std::unique_ptr<CompiledFilter> sub;     // For nested conditions and sub-filters.
     bool reads_payload = true;
-    std::size_t work = kConditionWork;  // in addition to the payload that it reads
+    std::size_t work = kConditionWork;  // In addition to the payload that it reads.
 };
 
 struct CompiledFilter {
-    CompiledFilter(const Filter& filter, const AskedOf& asked)
-        : must(compile(filter.must, asked)),
-          should(compile(filter.should, asked)),
-          must_not(compile(filter.must_not, asked)) {
+    CompiledFilter(const Filter& filter, const ConditionScope& scope)
+        : must(compile(filter.must, scope)),
+          should(compile(filter.should, scope)),
+          must_not(compile(filter.must_not, scope)) {
         if (filter.min_should) {
-            min_should = compile(filter.min_should->conditions, asked);
+            min_should = compile(filter.min_should->conditions, scope);
             min_count = filter.min_should->min_count;
             has_min_should = true;
         }
@@ -76,37 +76,39 @@ struct CompiledFilter {
 
   private:
     static std::vector<CompiledCondition> compile(const std::vector<Condition>& conditions,
-                                                  const AskedOf& asked) {
+                                                  const ConditionScope& scope) {
         std::vector<CompiledCondition> compiled;
         compiled.reserve(conditions.size());
         for (const auto& condition : conditions)
-            compiled.emplace_back(condition, asked);
+            compiled.emplace_back(condition, scope);
         std::stable_partition(compiled.begin(), compiled.end(),
                               [](const CompiledCondition& c) { return !c.reads_payload; });
         return compiled;
     }
 };
 
-CompiledCondition::CompiledCondition(const Condition& condition, const AskedOf& asked)
+CompiledCondition::CompiledCondition(const Condition& condition, const ConditionScope& scope)
     : source(&condition) {
     if (const auto* on = std::get_if<FieldCondition>(&condition)) {
-        field.emplace(*on, asked.indexed, asked.outer);
+        field.emplace(*on, scope.indexed, scope.outer);
         if (const auto* polygon = std::get_if<GeoPolygon>(&on->clause)) {
             work += kVertexWork * polygon->exterior.size();
             for (const auto& ring : polygon->interiors)
                 work += kVertexWork * ring.size();
         }
     } else if (const auto* nested = std::get_if<NestedCondition>(&condition)) {
-        const auto array = asked.outer ? asked.outer->join(nested->key) : nested->key;
-        sub = std::make_unique<CompiledFilter>(*nested->filter, AskedOf{asked.indexed, &array});
+        const auto array = scope.outer ? scope.outer->join(nested->key) : nested->key;
+        sub = std::make_unique<CompiledFilter>(*nested->filter,
+                                               ConditionScope{scope.indexed, &array});
     } else if (const auto* inner = std::get_if<SubFilter>(&condition)) {
-        sub = std::make_unique<CompiledFilter>(*inner->filter, asked);
+        sub = std::make_unique<CompiledFilter>(*inner->filter, scope);
         reads_payload = sub->reads_payload();
     } else if (const auto* empty = std::get_if<IsEmptyCondition>(&condition)) {
-        presence.emplace(empty->key, PresenceClause::Predicate::kEmpty, true, asked.indexed,
-                         asked.outer);
+        presence.emplace(empty->key, PresenceClause::Predicate::kEmpty, true, scope.indexed,
+                         scope.outer);
     } else if (const auto* null = std::get_if<IsNullCondition>(&condition)) {
-        presence.emplace(null->key, PresenceClause::Predicate::kNull, true, asked.indexed, asked.outer);
+        presence.emplace(null->key, PresenceClause::Predicate::kNull, true, scope.indexed,
+                         scope.outer);
     } else {
         reads_payload = false;
     }
@@ -116,25 +118,31 @@ CompiledCondition::CompiledCondition(const Condition& condition, const AskedOf& 
 
 struct FilterEvaluator::Impl {
     Impl(const Filter& filter, Deadline given, const IndexedFields* indexed)
-        : compiled(filter, AskedOf{indexed}), reads(compiled.reads_payload()), deadline(given) {}
+        : compiled(filter, ConditionScope{indexed}),
+          reads(compiled.reads_payload()),
+          deadline(given) {}
 
-    /// What a filter is judged on: a point, or an element inside nested (then `point` is null and
-    /// conditions on the point never hold).
+    /// What a filter is evaluated on: a point, or an array element inside a nested condition. For
+    /// an element, `point` is null and conditions on the point never hold.
     struct Subject {
         const PointView* point = nullptr;
         const element* root = nullptr;
     };
 
     bool holds(CompiledFilter& filter, const Subject& subject) {
-        const auto true_of = [&](CompiledCondition& c) { return holds(c, subject); };
-        const auto all = [&](auto& list) { return std::all_of(list.begin(), list.end(), true_of); };
-        const auto any = [&](auto& list) { return std::any_of(list.begin(), list.end(), true_of); };
+        const auto satisfies = [&](CompiledCondition& c) { return holds(c, subject); };
+        const auto all = [&](auto& list) {
+            return std::all_of(list.begin(), list.end(), satisfies);
+        };
+        const auto any = [&](auto& list) {
+            return std::any_of(list.begin(), list.end(), satisfies);
+        };
         if (!all(filter.must) || any(filter.must_not)) return false;
         if (!filter.should.empty() && !any(filter.should)) return false;
-        return !filter.has_min_should || enough(filter, subject);
+        return !filter.has_min_should || satisfies_min_should(filter, subject);
     }
 
-    bool enough(CompiledFilter& filter, const Subject& subject) {
+    bool satisfies_min_should(CompiledFilter& filter, const Subject& subject) {
         std::uint64_t found = 0;
         for (auto& condition : filter.min_should) {
             if (found >= filter.min_count) break;
@@ -143,8 +151,8 @@ struct FilterEvaluator::Impl {
         return found >= filter.min_count;
     }
 
-    /// Counts the work of one condition; false once the deadline has passed. A single point can
-    /// take seconds, so checking between points would not be enough.
+    /// Counts the work of one condition, and returns false once the deadline has passed. A single
+    /// point can take seconds, so checking between points would not be enough.
     bool in_time(const CompiledCondition& condition) {
         work += condition.work + (condition.reads_payload ? payload_bytes : 0);
         if (work < kWorkPerDeadlineCheck) return true;
@@ -175,8 +183,8 @@ struct FilterEvaluator::Impl {
         if (const auto* vector = std::get_if<HasVectorCondition>(&condition)) {
             return point.has_vector && (*point.has_vector)(vector->name);
         }
-        if (const auto* arcs = std::get_if<HashRangesCondition>(&condition)) {
-            const auto& bounds = arcs->bounds;
+        if (const auto* ranges = std::get_if<HashRangesCondition>(&condition)) {
+            const auto& bounds = ranges->bounds;
             const auto above =
                 std::upper_bound(bounds.begin(), bounds.end(), point.id.stable_hash());
             return (above - bounds.begin()) % 2 == 1;
@@ -185,17 +193,18 @@ struct FilterEvaluator::Impl {
         return slice.total != 0 && slice_hash(point.id) % slice.total == slice.index;
     }
 
-    /// The object to look into; parses the point's payload when it is first asked for. Null when it
-    /// is no JSON, or when there was no room for it in time.
+    /// Returns the object to evaluate, parsing the point's payload on first use. Returns null if
+    /// the payload is invalid JSON, or if the wait for parse memory timed out.
     const element* root_of(const Subject& subject) {
         if (subject.root) return subject.root;
         if (!parsed) {
             parsed = true;
             const auto json = subject.point->payload_json;
-            readable = json.size() < TopLevelKeys::kPayloadBytesMin ? parse(json) : parse_part(json);
+            readable =
+                json.size() < TopLevelKeys::kPayloadBytesMin ? parse(json) : parse_part(json);
             root = document.root();
             if (!readable && !timed_out && !reported) {
-                // Once is enough: a damaged store has more than one such payload.
+                // Log only once, because a corrupt store usually has many such payloads.
                 reported = true;
                 log_error("filter", "payload_unreadable", "id={}", subject.point->id.to_string());
             }
@@ -206,14 +215,14 @@ struct FilterEvaluator::Impl {
     bool parse(std::string_view json) { return document.parse(json) == simdjson::SUCCESS; }
 
     bool parse_part(std::string_view json) {
-        if (!keys) note_keys(keys.emplace(), compiled);
+        if (!keys) collect_keys(keys.emplace(), compiled);
         const auto part = keys->extract(json);
-        room = reserve_parse_memory(part.size(), deadline);
-        timed_out = !room;
-        return room && parse(part);
+        reservation = reserve_parse_memory(part.size(), deadline);
+        timed_out = !reservation;
+        return reservation && parse(part);
     }
 
-    static void note_keys(TopLevelKeys& keys, const CompiledFilter& filter) {
+    static void collect_keys(TopLevelKeys& keys, const CompiledFilter& filter) {
         for (const auto* list :
              {&filter.must, &filter.should, &filter.must_not, &filter.min_should}) {
             for (const auto& condition : *list) {
@@ -225,18 +234,18 @@ struct FilterEvaluator::Impl {
                 } else if (const auto* null = std::get_if<IsNullCondition>(&source)) {
                     keys.add(null->key);
                 } else if (const auto* nested = std::get_if<NestedCondition>(&source)) {
-                    keys.add(nested->key);  // its own filter asks the elements there
+                    keys.add(nested->key);  // Its inner filter reads only below this key.
                 } else if (condition.sub) {
-                    note_keys(keys, *condition.sub);
+                    collect_keys(keys, *condition.sub);
                 }
             }
         }
     }
 
-    /// The document goes with it, which keeps its memory for the next one otherwise.
-    void give_back_room() {
-        if (room->bytes() > 0) document = JsonDocument();
-        room.reset();
+    /// Also frees the document, which would otherwise keep its memory for the next payload.
+    void release_parse_memory() {
+        if (reservation->bytes() > 0) document = JsonDocument();
+        reservation.reset();
     }
 
     CompiledFilter compiled;
@@ -248,10 +257,10 @@ struct FilterEvaluator::Impl {
     bool reported = false;
     const Deadline deadline;
     bool timed_out = false;
-    std::size_t work = 0;                  // since the deadline was last checked
-    std::size_t payload_bytes = 0;         // of the current point
-    std::optional<TopLevelKeys> keys;           // of the filter, once there was a large payload
-    std::optional<ByteBudget::Reservation> room;  // of the document, when that is large
+    std::size_t work = 0;              // Since the deadline was last checked.
+    std::size_t payload_bytes = 0;     // The size of the current point's payload.
+    std::optional<TopLevelKeys> keys;  // The filter's keys, collected at the first large payload.
+    std::optional<ByteBudget::Reservation> reservation;  // Held while a large document is parsed.
 };
 
 FilterEvaluator::FilterEvaluator(const Filter& filter, Deadline deadline,
@@ -265,8 +274,8 @@ bool FilterEvaluator::matches(const PointView& point) {
     impl_->timed_out = false;
     impl_->payload_bytes = point.payload_json.size();
     const bool holds = impl_->holds(impl_->compiled, Impl::Subject{&point, nullptr});
-    if (impl_->room) impl_->give_back_room();
-    // What cannot be read matches nothing, not even a filter of negations.
+    if (impl_->reservation) impl_->release_parse_memory();
+    // An unreadable payload matches nothing, not even a filter of negations.
     return holds && !impl_->timed_out && (!impl_->parsed || impl_->readable);
 }
 

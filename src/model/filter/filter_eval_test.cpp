@@ -7,14 +7,13 @@
 #include <qdrantd/model/point/payload.hpp>
 
 #include "model/point/parse_budget.hpp"
+#include "model/testing/test_path.hpp"
 
 namespace qdrantd::model {
 namespace {
 
 using Strings = std::vector<std::string>;
 using Integers = std::vector<std::int64_t>;
-
-JsonPath path(std::string_view text) { return JsonPath::parse(text).value(); }
 
 template <typename Clause>
 Condition on(std::string_view key, Clause clause) {
@@ -37,19 +36,19 @@ Condition sub(Filter filter) {
     return SubFilter{std::make_shared<const Filter>(std::move(filter))};
 }
 
-/// The payload with so much beside it that the evaluator cuts out what the filter reads.
-std::string made_large(std::string_view json) {
+/// Pads the payload so much that the evaluator extracts only the keys that the filter reads.
+std::string padded_payload(std::string_view json) {
     const std::string pad = R"("~":[")" + std::string(1 << 15, '}') + R"(",{"a":["\\"]}]})";
     return std::string(json.substr(0, json.size() - 1)) + (json.size() > 2 ? "," : "") + pad;
 }
 
 bool holds(const Filter& filter, std::string_view json) {
     FilterEvaluator evaluator(filter);
-    const bool answer = evaluator.matches({PointId(1), json, nullptr});
+    const bool result = evaluator.matches({PointId(1), json, nullptr});
     if (json.starts_with('{')) {
-        EXPECT_EQ(evaluator.matches({PointId(1), made_large(json), nullptr}), answer) << json;
+        EXPECT_EQ(evaluator.matches({PointId(1), padded_payload(json), nullptr}), result) << json;
     }
-    return answer;
+    return result;
 }
 
 constexpr std::string_view kExamples[] = {
@@ -57,21 +56,21 @@ constexpr std::string_view kExamples[] = {
     R"({"a":[]})",  R"({"a":null})", R"({})",        R"({"a":[{"b":1},{"b":[1,2]}]})",
     R"({"a":true})"};
 
-/// Numbers of the example payloads that match, from 1.
+/// Returns the numbers, counted from 1, of the example payloads that match.
 std::vector<int> matching(const Filter& filter) {
     FilterEvaluator evaluator(filter);
     std::vector<int> numbers;
     for (int i = 0; i < static_cast<int>(std::size(kExamples)); ++i) {
-        const bool answer = evaluator.matches({PointId(1), kExamples[i], nullptr});
-        EXPECT_EQ(evaluator.matches({PointId(1), made_large(kExamples[i]), nullptr}), answer);
-        if (answer) numbers.push_back(i + 1);
+        const bool result = evaluator.matches({PointId(1), kExamples[i], nullptr});
+        EXPECT_EQ(evaluator.matches({PointId(1), padded_payload(kExamples[i]), nullptr}), result);
+        if (result) numbers.push_back(i + 1);
     }
     return numbers;
 }
 
 using Numbers = std::vector<int>;
 
-TEST(FilterEvaluator, AgreesWithTheTableOfEquivalences) {
+TEST(FilterEvaluator, MatchesValuesOfMixedTypes) {
     EXPECT_EQ(matching(must(value("a", std::int64_t{1}))), (Numbers{1, 4}));
     EXPECT_EQ(matching(must(value("a", "1"))), (Numbers{3}));
     EXPECT_EQ(matching(must(value("a", true))), (Numbers{9}));
@@ -93,7 +92,7 @@ TEST(FilterEvaluator, AgreesWithTheTableOfEquivalences) {
     EXPECT_EQ(matching({}), (Numbers{1, 2, 3, 4, 5, 6, 7, 8, 9}));
 }
 
-TEST(FilterEvaluator, TellsEmptyFromNull) {
+TEST(FilterEvaluator, DistinguishesEmptyFromNull) {
     const struct {
         const char* json;
         bool empty, null;
@@ -123,7 +122,7 @@ TEST(FilterEvaluator, TellsEmptyFromNull) {
     EXPECT_TRUE(holds(must(IsEmptyCondition{path("a[].b")}), R"({"a":[{"b":null},{"b":[]}]})"));
 }
 
-TEST(FilterEvaluator, ExceptAsksForAValueOutsideTheList) {
+TEST(FilterEvaluator, ExceptRequiresAValueOutsideTheList) {
     const auto except = [](Strings list) { return must(match("k", MatchExcept{std::move(list)})); };
     EXPECT_TRUE(holds(except({"a"}), R"({"k":["a","b"]})"));
     EXPECT_FALSE(holds(except({"a"}), R"({"k":["a"]})"));
@@ -159,7 +158,7 @@ TEST(FilterEvaluator, MatchesText) {
     EXPECT_FALSE(holds(must(text("k", Kind::kSubstring, "")), R"({"k":[5,{}]})"));
 }
 
-/// Points of spec new-in-1.20.md §4, by their numbers from 1; all values are under `o`.
+/// The values of the field `o` in points that are numbered from 1.
 constexpr std::string_view kOffers[] = {R"([{"s":"a","t":"red bag"},{"s":"b","t":"blue shoes"}])",
                                         R"([{"s":"a","t":"red running shoes"},{"s":"a"}])",
                                         R"([{"s":"c"},5,{"s":"b"}])",
@@ -170,7 +169,7 @@ constexpr std::string_view kOffers[] = {R"([{"s":"a","t":"red bag"},{"s":"b","t"
 
 class IndexedText : public ::testing::Test {
   protected:
-    /// Of the offers, as `o[].t` is indexed; without an index where there is no analyzer.
+    /// Returns the matching offers, given the index on `o[].t`, if any.
     Numbers matching(const Condition& condition, const std::optional<IndexedField>& index) const {
         auto fields = std::make_shared<IndexedFields>();
         if (index) fields->emplace(path("o[].t"), *index);
@@ -216,7 +215,7 @@ TEST_F(IndexedText, PhrasesNeedAnIndexThatHasThem) {
     auto with_phrases = index();
     with_phrases.phrases = true;
     EXPECT_EQ(matching(phrase, with_phrases), (Numbers{2}));
-    // One string has to have all of it.
+    // A phrase must lie within one string.
     EXPECT_EQ(matching(text("o[].t", MatchText::Kind::kPhrase, "red shoes"), with_phrases),
               (Numbers{}));
 }
@@ -229,8 +228,8 @@ TEST_F(IndexedText, WordsAreThoseOfTheIndex) {
     EXPECT_EQ(matching(substring, index({.lowercase = false})), (Numbers{1}));
 }
 
-TEST(FilterEvaluator, OfElementsWithTheirOwnEntriesOneHasToLackAValue) {
-    // By number, as in the table of new-in-1.20.md §4.
+TEST(FilterEvaluator, NestedIndexTestsPresencePerElement) {
+    // The values of the field `o`, by point number.
     const std::map<int, const char*> payloads{{1, R"([{"s":"a"},{"s":"b"}])"},
                                               {2, R"([{"s":"a"},{"s":"a"}])"},
                                               {3, R"([{"s":"c"},5,{"s":"b"}])"},
@@ -264,7 +263,7 @@ TEST(FilterEvaluator, OfElementsWithTheirOwnEntriesOneHasToLackAValue) {
     EXPECT_EQ(matching(nested("o", must(IsEmptyCondition{path("s")}))), (Numbers{8, 9, 11}));
 }
 
-TEST(FilterEvaluator, ComparesUuidsHoweverTheyAreWrittenWhereTheyAreIndexed) {
+TEST(FilterEvaluator, NormalizesUuidsInIndexedFields) {
     constexpr const char* kJson = R"({"k":"550E8400E29B41D4A716446655440000"})";
     const auto written = value("k", "550e8400-e29b-41d4-a716-446655440000");
     const auto fields = std::make_shared<IndexedFields>();
@@ -296,7 +295,7 @@ TEST(FilterEvaluator, ComparesNumbersAndTimes) {
     EXPECT_FALSE(holds(must(value("k", false)), R"({"k":0})"));
 }
 
-TEST(FilterEvaluator, FindsPlaces) {
+TEST(FilterEvaluator, MatchesGeoConditions) {
     const GeoRadius circle{{5, 5}, 1000};
     const GeoBoundingBox box{{0, 10}, {10, 0}};
     const GeoPolygon polygon{{{0, 0}, {10, 0}, {10, 10}, {0, 0}}, {}};
@@ -354,7 +353,7 @@ TEST(FilterEvaluator, NestedHoldsForOneElement) {
                       R"({"a":[{"b":[{"c":"y"}]},{"b":[{"c":"z"}]}]})"));
 }
 
-TEST(FilterEvaluator, AsksForIdsVectorsAndSlices) {
+TEST(FilterEvaluator, MatchesIdsVectorsAndSlices) {
     const std::function<bool(std::string_view)> has = [](std::string_view name) {
         return name == "v";
     };
@@ -398,7 +397,7 @@ TEST(SliceHash, IsThePublishedFunction) {
     EXPECT_EQ(slice_hash(*uuid), 0xf5d0ca21ba34d504ULL);
 }
 
-TEST(FilterEvaluator, LargeValuesAreParsedInTurn) {
+TEST(FilterEvaluator, WaitsForMemoryToParseLargeValues) {
     const auto payload = [](std::size_t values) {
         std::string json = R"({"k":"v","big":[7)";
         for (std::size_t i = 1; i < values; ++i)
@@ -411,7 +410,7 @@ TEST(FilterEvaluator, LargeValuesAreParsedInTurn) {
     EXPECT_TRUE(holds(large, json));
     {
         FilterEvaluator reads_large(large, Deadline::after(std::chrono::milliseconds(20)));
-        const auto others = reserve_parse_memory(kParseBudgetBytes, Deadline::never());
+        const auto whole_budget = reserve_parse_memory(kParseBudgetBytes, Deadline::never());
         EXPECT_FALSE(reads_large.matches({PointId(1), json, nullptr}));
         EXPECT_TRUE(reads_large.timed_out());
         EXPECT_TRUE(holds(named, json));
@@ -420,7 +419,7 @@ TEST(FilterEvaluator, LargeValuesAreParsedInTurn) {
     EXPECT_TRUE(holds(large, json));
 }
 
-TEST(FilterEvaluator, GivesUpWithinOnePointWhenCancelled) {
+TEST(FilterEvaluator, StopsWithinOnePointWhenCancelled) {
     Filter filter;
     filter.must_not.assign(10'000, value("k", "other"));
     std::stop_source client;

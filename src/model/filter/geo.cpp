@@ -11,19 +11,18 @@ namespace {
 
 double radians(double degrees) { return degrees * std::numbers::pi / 180.0; }
 
-enum class RingPlace { kInside, kBorder, kOutside };
+enum class RingPosition { kInside, kBorder, kOutside };
 
-/// Above 0: `point` lies left of the way from `a` to `b`; 0: on its line. Products of degrees fit
-/// into the longer type nearly always, so that points on a border are found there.
+/// Positive if `point` lies left of the line from `a` to `b`, and zero if it lies on that line.
+/// Products of coordinates are nearly always exact in long double, so border points are detected.
 long double side_of(const GeoPoint& a, const GeoPoint& b, const GeoPoint& point) {
     const auto lon = [](const GeoPoint& p) { return static_cast<long double>(p.lon); };
     const auto lat = [](const GeoPoint& p) { return static_cast<long double>(p.lat); };
     return (lon(b) - lon(a)) * (lat(point) - lat(a)) - (lon(point) - lon(a)) * (lat(b) - lat(a));
 }
 
-/// Counts how often the ring winds around the point: each line that passes it east or west adds or
-/// takes one.
-RingPlace place_in(const std::vector<GeoPoint>& ring, const GeoPoint& point) {
+/// Computes the winding number: each edge that passes the point adds or subtracts one.
+RingPosition position_in_ring(const std::vector<GeoPoint>& ring, const GeoPoint& point) {
     int turns = 0;
     for (std::size_t i = 1; i < ring.size(); ++i) {
         const auto& from = ring[i - 1];
@@ -32,12 +31,12 @@ RingPlace place_in(const std::vector<GeoPoint>& ring, const GeoPoint& point) {
         if (point.lat < south || point.lat > north) continue;
         const auto side = side_of(from, to, point);
         const auto [west, east] = std::minmax(from.lon, to.lon);
-        if (side == 0 && point.lon >= west && point.lon <= east) return RingPlace::kBorder;
-        // A line has its southern end and lacks its northern one, so that a corner counts once.
+        if (side == 0 && point.lon >= west && point.lon <= east) return RingPosition::kBorder;
+        // An edge includes its southern end but not its northern one, so that a vertex counts once.
         if (from.lat <= point.lat && to.lat > point.lat && side > 0) ++turns;
         if (to.lat <= point.lat && from.lat > point.lat && side < 0) --turns;
     }
-    return turns == 0 ? RingPlace::kOutside : RingPlace::kInside;
+    return turns == 0 ? RingPosition::kOutside : RingPosition::kInside;
 }
 
 }  // namespace
@@ -52,7 +51,7 @@ double geo_distance(const GeoPoint& a, const GeoPoint& b) {
     const auto half_lon = std::sin(radians(b.lon - a.lon) / 2);
     const auto chord = half_lat * half_lat +
                        std::cos(radians(a.lat)) * std::cos(radians(b.lat)) * half_lon * half_lon;
-    // Rounding may carry opposite points beyond 1.
+    // For antipodal points, rounding may push the value above 1.
     return 2 * kEarthRadius * std::asin(std::sqrt(std::min(chord, 1.0)));
 }
 
@@ -69,9 +68,9 @@ bool inside(const GeoBoundingBox& box, const GeoPoint& point) {
 }
 
 bool inside(const GeoPolygon& polygon, const GeoPoint& point) {
-    return place_in(polygon.exterior, point) == RingPlace::kInside &&
+    return position_in_ring(polygon.exterior, point) == RingPosition::kInside &&
            std::all_of(polygon.interiors.begin(), polygon.interiors.end(), [&](const auto& hole) {
-               return place_in(hole, point) == RingPlace::kOutside;
+               return position_in_ring(hole, point) == RingPosition::kOutside;
            });
 }
 

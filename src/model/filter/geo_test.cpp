@@ -21,14 +21,14 @@ TEST(Geo, MeasuresAlongTheSurface) {
     EXPECT_EQ(geo_distance(kBerlin, kBerlin), 0);
 }
 
-TEST(Geo, KnowsWhatIsOnEarth) {
+TEST(Geo, RejectsCoordinatesOutOfRange) {
     EXPECT_TRUE(geo_point(-180, 90));
     EXPECT_FALSE(geo_point(180.1, 0));
     EXPECT_FALSE(geo_point(0, -90.1));
     EXPECT_FALSE(geo_point(std::nan(""), 0));
 }
 
-TEST(Geo, CirclesLackTheirBorder) {
+TEST(Geo, CirclesExcludeTheirBorder) {
     EXPECT_FALSE(inside(GeoRadius{kBerlin, 0}, kBerlin));
     EXPECT_TRUE(inside(GeoRadius{kBerlin, 0.001}, kBerlin));
     EXPECT_TRUE(inside(GeoRadius{kBerlin, 878'000}, kParis));
@@ -36,7 +36,7 @@ TEST(Geo, CirclesLackTheirBorder) {
     EXPECT_FALSE(inside(GeoRadius{kBerlin, -1}, kBerlin));
 }
 
-TEST(Geo, BoxesLackTheirBorderAndMayCrossTheAntimeridian) {
+TEST(Geo, BoxesExcludeTheirBorderAndMayCrossTheAntimeridian) {
     const GeoBoundingBox box{{0, 10}, {10, 0}};
     EXPECT_TRUE(inside(box, {5, 5}));
     for (const GeoPoint border : {GeoPoint{0, 5}, {10, 5}, {5, 0}, {5, 10}, {0, 0}})
@@ -46,10 +46,11 @@ TEST(Geo, BoxesLackTheirBorderAndMayCrossTheAntimeridian) {
     EXPECT_TRUE(inside(pacific, {-175, 0}));
     EXPECT_FALSE(inside(pacific, {0, 0}));
     EXPECT_FALSE(inside(pacific, {170, 0}));
-    EXPECT_FALSE(inside(GeoBoundingBox{{0, 0}, {10, 10}}, {5, 5}));  // south above north
+    // Its south is above its north.
+    EXPECT_FALSE(inside(GeoBoundingBox{{0, 0}, {10, 10}}, {5, 5}));
 }
 
-TEST(Geo, PolygonsLackTheirBordersAndHoles) {
+TEST(Geo, PolygonsExcludeTheirBordersAndHoles) {
     const Ring square{{0, 0}, {10, 0}, {10, 10}, {0, 10}, {0, 0}};
     const Ring hole{{4, 4}, {6, 4}, {6, 6}, {4, 6}, {4, 4}};
     const GeoPolygon polygon{square, {hole}};
@@ -67,7 +68,7 @@ TEST(Geo, PolygonsLackTheirBordersAndHoles) {
                                {5, 11}}) {
         EXPECT_FALSE(inside(polygon, out)) << out.lon << ' ' << out.lat;
     }
-    // The other way round it is the same area.
+    // The orientation of a ring does not matter.
     EXPECT_TRUE(inside(GeoPolygon{{square.rbegin(), square.rend()}, {}}, {5, 5}));
 }
 
@@ -76,7 +77,7 @@ TEST(Geo, PolygonsMayBeConcaveOrCrossThemselves) {
     EXPECT_TRUE(inside(GeoPolygon{arrow, {}}, {5, 5}));
     EXPECT_FALSE(inside(GeoPolygon{arrow, {}}, {2, 5}));
     EXPECT_FALSE(inside(GeoPolygon{arrow, {}}, {4, 5}));
-    // The middle of a star drawn in one line is wound around twice, and inside.
+    // The centre of a pentagram has winding number 2, and is inside.
     Ring star;
     for (int i = 0; i <= 5; ++i) {
         const double angle = 4 * M_PI * (i % 5) / 5;

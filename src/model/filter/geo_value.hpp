@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a point on the earth from a payload value (spec data.md §5.5). Thread safety: pure
-// function.
+// Reads a geo point from a payload value. Thread safety: pure function.
 #pragma once
 
 #include <optional>
@@ -11,8 +10,8 @@
 
 namespace qdrantd::model {
 
-/// Of `{"lon": number, "lat": number}`; nothing for other values, and for places that are not on
-/// earth.
+/// Accepts `{"lon": number, "lat": number}`. Returns nullopt for other values and for coordinates
+/// that are out of range.
 inline std::optional<GeoPoint> geo_value(const simdjson::dom::element& value) {
     double lon = 0;
     double lat = 0;

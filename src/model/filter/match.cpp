@@ -7,16 +7,16 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Of fields without a text index.
-const std::shared_ptr<const text::Analyzer>& plain_words() {
+/// Returns the analyzer for fields without a text index.
+const std::shared_ptr<const text::Analyzer>& default_analyzer() {
     static const auto analyzer =
         std::make_shared<const text::Analyzer>(text::Analyzer::make({}).value());
     return analyzer;
 }
 
-/// For each front part of the phrase the length of its longest end that the phrase begins with:
-/// where a search that fails goes on without looking back (Knuth, Morris and Pratt, 1977).
-std::vector<std::size_t> borders_of(const std::vector<std::string>& phrase) {
+/// Builds the failure table of Knuth, Morris and Pratt (1977): for each prefix of the phrase, the
+/// length of its longest proper suffix that is also a prefix.
+std::vector<std::size_t> failure_table_of(const std::vector<std::string>& phrase) {
     std::vector<std::size_t> borders(phrase.size(), 0);
     for (std::size_t end = 1, length = 0; end < phrase.size(); ++end) {
         while (length > 0 && phrase[end] != phrase[length])
@@ -36,12 +36,13 @@ TextMatcher::TextMatcher(const MatchText& match, std::shared_ptr<const text::Ana
         return;
     }
     analyzer_ = std::move(analyzer);
-    if (!analyzer_) analyzer_ = plain_words();
+    if (!analyzer_) analyzer_ = default_analyzer();
     const bool phrase = kind_ == MatchText::Kind::kPhrase;
-    const auto use = kind_ == MatchText::Kind::kText ? text::AnalysisMode::kFilter : text::AnalysisMode::kAnyWord;
-    words_ = analyzer_->tokens(match.text, phrase ? text::AnalysisMode::kPhrase : use);
+    const auto mode = kind_ == MatchText::Kind::kText ? text::AnalysisMode::kFilter
+                                                      : text::AnalysisMode::kAnyWord;
+    words_ = analyzer_->tokens(match.text, phrase ? text::AnalysisMode::kPhrase : mode);
     if (phrase) {
-        failure_table_ = borders_of(words_);
+        failure_table_ = failure_table_of(words_);
     } else {
         std::sort(words_.begin(), words_.end());
         words_.erase(std::unique(words_.begin(), words_.end()), words_.end());
@@ -69,35 +70,37 @@ bool TextMatcher::add(std::string_view value) {
 
 bool TextMatcher::add_words(std::string_view value) {
     bool holds = false;
-    analyzer_->for_each_token(value, text::AnalysisMode::kDocument, [&](std::string_view token, std::uint32_t) {
-        if (holds) return;
-        const auto word = std::lower_bound(words_.begin(), words_.end(), token);
-        if (word == words_.end() || *word != token) return;
-        const auto place = static_cast<std::size_t>(word - words_.begin());
-        if (kind_ == MatchText::Kind::kText) {
-            if (found_[place]) return;
-            found_[place] = true;
-            --missing_;
-        }
-        holds = missing_ == 0;
-    });
+    analyzer_->for_each_token(
+        value, text::AnalysisMode::kDocument, [&](std::string_view token, std::uint32_t) {
+            if (holds) return;
+            const auto word = std::lower_bound(words_.begin(), words_.end(), token);
+            if (word == words_.end() || *word != token) return;
+            const auto position = static_cast<std::size_t>(word - words_.begin());
+            if (kind_ == MatchText::Kind::kText) {
+                if (found_[position]) return;
+                found_[position] = true;
+                --missing_;
+            }
+            holds = missing_ == 0;
+        });
     return holds;
 }
 
 bool TextMatcher::has_phrase(std::string_view value) const {
     bool holds = false;
-    std::size_t length = 0;  // of the phrase's front part that ends at the token
-    analyzer_->for_each_token(value, text::AnalysisMode::kDocument, [&](std::string_view token, std::uint32_t place) {
-        if (holds) return;
-        if (place == text::Analyzer::Token::kNoPosition) {
-            holds = words_.size() == 1 && words_.front() == token;
-            return;
-        }
-        while (length > 0 && token != words_[length])
-            length = failure_table_[length - 1];
-        if (token == words_[length]) ++length;
-        holds = length == words_.size();
-    });
+    std::size_t length = 0;  // The length of the phrase prefix that ends at the current token.
+    analyzer_->for_each_token(value, text::AnalysisMode::kDocument,
+                              [&](std::string_view token, std::uint32_t position) {
+                                  if (holds) return;
+                                  if (position == text::Analyzer::Token::kNoPosition) {
+                                      holds = words_.size() == 1 && words_.front() == token;
+                                      return;
+                                  }
+                                  while (length > 0 && token != words_[length])
+                                      length = failure_table_[length - 1];
+                                  if (token == words_[length]) ++length;
+                                  holds = length == words_.size();
+                              });
     return holds;
 }
 

@@ -9,7 +9,7 @@ namespace qdrantd::model {
 namespace {
 
 TEST(Numbers, CompareWithoutRounding) {
-    constexpr std::int64_t kBig = (std::int64_t{1} << 53) + 1;  // no double is equal to it
+    constexpr std::int64_t kBig = (std::int64_t{1} << 53) + 1;  // No double equals this value.
     const auto big = static_cast<double>(kBig - 1);
     EXPECT_TRUE(compare_numbers(kBig, big) > 0);
     EXPECT_TRUE(compare_numbers(big, kBig) < 0);

@@ -41,7 +41,7 @@ class SipHash24 {
         v2_ = std::rotl(v2_, 32);
     }
 
-    // The constants of the paper: "somepseudorandomlygeneratedbytes", XORed with the key, zero.
+    // The paper's constants, "somepseudorandomlygeneratedbytes", XORed with the zero key.
     std::uint64_t v0_ = 0x736f6d6570736575ULL;
     std::uint64_t v1_ = 0x646f72616e646f6dULL;
     std::uint64_t v2_ = 0x6c7967656e657261ULL;
@@ -70,7 +70,7 @@ std::uint64_t slice_hash(const PointId& id) {
 }
 
 std::uint64_t sample_hash(std::uint64_t seed, const PointId& id) {
-    // The finalizer of splitmix64 (Steele, Lea and Flood, 2014).
+    // This is the finalizer of splitmix64 (Steele, Lea and Flood, 2014).
     std::uint64_t z = slice_hash(id) + seed * 0x9e3779b97f4a7c15ULL;
     z = (z ^ (z >> 30U)) * 0xbf58476d1ce4e5b9ULL;
     z = (z ^ (z >> 27U)) * 0x94d049bb133111ebULL;

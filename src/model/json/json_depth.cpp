@@ -3,7 +3,7 @@
 
 namespace qdrantd::model {
 
-bool is_depth_within(std::string_view json, std::size_t most) {
+bool is_depth_within(std::string_view json, std::size_t depth_max) {
     std::size_t depth = 0;
     bool in_string = false;
     for (std::size_t at = 0; at < json.size(); ++at) {
@@ -13,7 +13,7 @@ bool is_depth_within(std::string_view json, std::size_t most) {
         } else if (in_string) {
             if (c == '\\') ++at;
         } else if (c == '[' || c == '{') {
-            if (++depth > most) return false;
+            if (++depth > depth_max) return false;
         } else if ((c == ']' || c == '}') && depth > 0) {
             --depth;
         }

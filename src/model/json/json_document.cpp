@@ -8,13 +8,14 @@ namespace qdrantd::model {
 
 namespace {
 
-// One huge document must not make its thread hold its memory (about 12 times the text) for good.
-constexpr std::size_t kKeptBytes = std::size_t{1} << 20;
+// A thread must not keep the memory of one huge document, about 12 times its text, forever.
+constexpr std::size_t kRetainedDocumentBytesMax = std::size_t{1} << 20;
 
 }  // namespace
 
 simdjson::error_code JsonDocument::parse(std::string_view json) {
-    const bool too_big = capacity_ > kKeptBytes && json.size() <= kKeptBytes;
+    const bool too_big =
+        capacity_ > kRetainedDocumentBytesMax && json.size() <= kRetainedDocumentBytesMax;
     if (!parser_ || too_big) {
         parser_ = std::make_unique<simdjson::dom::parser>();
         padded_.reset();

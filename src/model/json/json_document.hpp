@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A parsed JSON text whose parser and buffers are used again for the next one. How to use: one per
-// thread or owner; parse(), then walk root(). Thread safety: none. Ownership: root() and its
-// strings live until the next parse().
+// A parsed JSON text whose parser and buffers are reused for the next text.
+// How to use: keep one per thread or owner. Call parse(), then read root().
+// Thread safety: none. Ownership: root() and its strings are valid until the next parse().
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace qdrantd::model {
 
 class JsonDocument {
   public:
-    /// Copies the text, so it may go away. After a failure root() must not be used.
+    /// Copies the text, so the caller need not keep it. After a failure, root() must not be used.
     simdjson::error_code parse(std::string_view json);
     [[nodiscard]] simdjson::dom::element root() const { return root_; }
 
@@ -25,7 +25,7 @@ class JsonDocument {
     simdjson::dom::element root_;
 };
 
-/// The value of a getter whose type was asked for before.
+/// Returns the value of a simdjson getter. REQUIRES: the element's type has been checked.
 template <typename T>
 T unwrap(simdjson::simdjson_result<T>&& result) {
     return std::move(result).value_unsafe();

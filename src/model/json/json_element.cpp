@@ -25,24 +25,24 @@ void write_scalar(JsonWriter& out, const simdjson::dom::element& value) {
 
 void write_element(JsonWriter& out, const simdjson::dom::element& value) {
     if (value.is_object()) {
-        char before = '{';
+        char separator = '{';
         for (const auto field : unwrap(value.get_object())) {
-            out.character(before);
-            before = ',';
+            out.character(separator);
+            separator = ',';
             out.string(field.key);
             out.character(':');
             write_element(out, field.value);
         }
-        return out.text(before == '{' ? "{}" : "}");
+        return out.text(separator == '{' ? "{}" : "}");
     }
     if (value.is_array()) {
-        char before = '[';
+        char separator = '[';
         for (const auto item : unwrap(value.get_array())) {
-            out.character(before);
-            before = ',';
+            out.character(separator);
+            separator = ',';
             write_element(out, item);
         }
-        return out.text(before == '[' ? "[]" : "]");
+        return out.text(separator == '[' ? "[]" : "]");
     }
     write_scalar(out, value);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Parsed JSON written out again in the form in which payloads are kept. Thread safety: free
-// functions; the writer has one user.
+// Writes parsed JSON in the canonical form in which payloads are stored.
+// Thread safety: free functions without shared state.
 #pragma once
 
 #include <simdjson.h>
@@ -9,9 +9,9 @@
 
 namespace qdrantd::model {
 
-/// A whole value with all below it, keys as they come.
+/// Writes a value recursively, keeping the order of keys.
 void write_element(JsonWriter& out, const simdjson::dom::element& value);
-/// REQUIRES: neither an array nor an object.
+/// REQUIRES: the value is neither an array nor an object.
 void write_scalar(JsonWriter& out, const simdjson::dom::element& value);
 
 }  // namespace qdrantd::model

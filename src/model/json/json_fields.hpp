@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the JSON forms of configurations and payload indexes share: words of enums, optional fields.
-// Thread safety: values. Errors: thrown inside one source only; decode_guarded() turns them into an
-// Error.
+// Shared by the JSON forms of configurations and payload indexes: enum names and optional fields.
+// Thread safety: value types.
+// Errors: decoders throw, and decode_guarded() converts the exceptions into an Error.
 #pragma once
 
 #include <array>
@@ -34,24 +34,24 @@ struct DecodeError {
 };
 
 template <typename E, std::size_t N>
-std::string_view enum_name(const EnumNames<E, N>& words, E value) {
-    for (const auto& [candidate, word] : words) {
-        if (candidate == value) return word;
+std::string_view enum_name(const EnumNames<E, N>& names, E value) {
+    for (const auto& [candidate, name] : names) {
+        if (candidate == value) return name;
     }
     QD_ASSERT(false);
     return {};
 }
 
 template <typename E, std::size_t N>
-E enum_value(const EnumNames<E, N>& words, const Json& json) {
+E enum_value(const EnumNames<E, N>& names, const Json& json) {
     const auto text = json.get<std::string>();
-    for (const auto& [candidate, word] : words) {
-        if (word == text) return candidate;
+    for (const auto& [candidate, name] : names) {
+        if (name == text) return candidate;
     }
-    throw DecodeError{fmt::format("unknown word '{}'", text)};
+    throw DecodeError{fmt::format("unknown value '{}'", text)};
 }
 
-/// Writes fields under their keys; absent ones are left out, or written as null.
+/// Writes fields under their keys. Absent fields are omitted, or written as null if `nulls` is set.
 struct FieldWriter {
     Json& json;
     bool nulls = false;
@@ -73,25 +73,27 @@ struct FieldWriter {
     }
     template <typename E, std::size_t N>
     void operator()(const char* key, const std::optional<E>& value,
-                    const EnumNames<E, N>& words) const {
-        if (value) json[key] = enum_name(words, *value);
+                    const EnumNames<E, N>& names) const {
+        if (value) json[key] = enum_name(names, *value);
     }
 };
 
-/// Throws where T cannot hold it: a conversion would make another number of it, or none.
+/// Throws if an integer type T cannot hold the value, which a plain conversion would change.
 template <typename T>
 T value_as(const Json& json) {
     if constexpr (std::is_integral_v<T> && !std::is_same_v<T, bool>) {
-        const bool held =
+        const bool fits =
             json.is_number_unsigned()
                 ? std::in_range<T>(json.get<std::uint64_t>())
                 : json.is_number_integer() && std::in_range<T>(json.get<std::int64_t>());
-        if (!held) throw DecodeError{fmt::format("a number cannot be {}", json.dump())};
+        if (!fits)
+            throw DecodeError{
+                fmt::format("{} is not an integer within the allowed range", json.dump())};
     }
     return json.get<T>();
 }
 
-/// Reads what FieldWriter wrote; what is absent or null stays as it is.
+/// Reads what FieldWriter wrote. An absent or null field leaves its target unchanged.
 struct FieldReader {
     const Json& json;
 
@@ -107,8 +109,8 @@ struct FieldReader {
         (*this)(key, out, kMemoryNames);
     }
     template <typename E, std::size_t N>
-    void operator()(const char* key, std::optional<E>& out, const EnumNames<E, N>& words) const {
-        if (const auto* value = given(key)) out = enum_value(words, *value);
+    void operator()(const char* key, std::optional<E>& out, const EnumNames<E, N>& names) const {
+        if (const auto* value = given(key)) out = enum_value(names, *value);
     }
     [[nodiscard]] const Json* given(const char* key) const {
         const auto found = json.find(key);

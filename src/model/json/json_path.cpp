@@ -20,8 +20,8 @@ struct CodeRange {
     std::uint32_t last = 0;
 };
 
-// Code points beyond ASCII that are neither letters nor numbers: controls, punctuation, symbols,
-// spaces. Whole blocks, so that a key in any script can be written without quotes.
+// The non-ASCII code points that are neither letters nor digits: controls, punctuation, symbols and
+// spaces. Only whole blocks are listed, so that keys in any script need no quotes.
 constexpr CodeRange kNotAlphanumeric[] = {
     {0x0080, 0x00A9},   {0x00AB, 0x00B1},   {0x00B4, 0x00B4},   {0x00B6, 0x00B8},
     {0x00BB, 0x00BB},   {0x00BF, 0x00BF},   {0x00D7, 0x00D7},   {0x00F7, 0x00F7},
@@ -43,7 +43,7 @@ bool is_raw(std::uint32_t c) {
     return true;
 }
 
-/// Length of the raw key at the front of `text`.
+/// Returns the length of the unquoted key at the front of `text`.
 std::size_t raw_prefix(std::string_view text) {
     std::size_t size = 0;
     while (const auto c = first_code_point(text.substr(size))) {
@@ -53,47 +53,47 @@ std::size_t raw_prefix(std::string_view text) {
     return size;
 }
 
-/// Reads a path from the front of its text; each function takes off what it understood.
+/// Parses a path. Each method consumes the part of the text that it recognizes.
 class PathReader {
   public:
-    explicit PathReader(std::string_view text) : left_(text) {}
+    explicit PathReader(std::string_view text) : remaining_(text) {}
 
     std::optional<std::vector<JsonPath::Step>> read() {
         std::vector<JsonPath::Step> steps;
         if (!read_key(steps)) return std::nullopt;
-        while (!left_.empty()) {
+        while (!remaining_.empty()) {
             if (steps.size() >= JsonPath::kMaxSteps) return std::nullopt;
-            const char sign = left_.front();
-            left_.remove_prefix(1);
-            const bool understood = sign == '.'   ? read_key(steps)
-                                    : sign == '[' ? read_bracket(steps)
-                                                  : false;
-            if (!understood) return std::nullopt;
+            const char separator = remaining_.front();
+            remaining_.remove_prefix(1);
+            const bool parsed = separator == '.'   ? read_key(steps)
+                                : separator == '[' ? read_bracket(steps)
+                                                   : false;
+            if (!parsed) return std::nullopt;
         }
         return steps;
     }
 
   private:
     bool read_key(std::vector<JsonPath::Step>& steps) {
-        if (left_.starts_with('"')) {
-            const auto end = left_.find_first_of("\"\\", 1);
-            if (end == std::string_view::npos || left_[end] != '"') return false;
-            steps.emplace_back(JsonPath::Key{std::string(left_.substr(1, end - 1))});
-            left_.remove_prefix(end + 1);
+        if (remaining_.starts_with('"')) {
+            const auto end = remaining_.find_first_of("\"\\", 1);
+            if (end == std::string_view::npos || remaining_[end] != '"') return false;
+            steps.emplace_back(JsonPath::Key{std::string(remaining_.substr(1, end - 1))});
+            remaining_.remove_prefix(end + 1);
             return true;
         }
-        const auto size = raw_prefix(left_);
+        const auto size = raw_prefix(remaining_);
         if (size == 0) return false;
-        steps.emplace_back(JsonPath::Key{std::string(left_.substr(0, size))});
-        left_.remove_prefix(size);
+        steps.emplace_back(JsonPath::Key{std::string(remaining_.substr(0, size))});
+        remaining_.remove_prefix(size);
         return true;
     }
 
     bool read_bracket(std::vector<JsonPath::Step>& steps) {
-        const auto end = left_.find(']');
+        const auto end = remaining_.find(']');
         if (end == std::string_view::npos) return false;
-        const auto digits = left_.substr(0, end);
-        left_.remove_prefix(end + 1);
+        const auto digits = remaining_.substr(0, end);
+        remaining_.remove_prefix(end + 1);
         if (digits.empty()) {
             steps.emplace_back(JsonPath::AllElements{});
             return true;
@@ -105,7 +105,7 @@ class PathReader {
         return true;
     }
 
-    std::string_view left_;
+    std::string_view remaining_;
 };
 
 }  // namespace

@@ -3,14 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include "model/testing/test_path.hpp"
+
 namespace qdrantd::model {
 namespace {
-
-JsonPath path(std::string_view text) {
-    auto parsed = JsonPath::parse(text);
-    EXPECT_TRUE(parsed.ok()) << text;
-    return parsed.ok() ? *parsed : JsonPath::key("?");
-}
 
 TEST(JsonPath, ReadsKeysIndexesAndAllElements) {
     const auto p = path("a-1.b_2[0][].\"x.y [z]\"");
@@ -31,7 +27,7 @@ TEST(JsonPath, PrintsTheTextThatItReads) {
     EXPECT_EQ(path("a[007]").to_string(), "a[7]");
 }
 
-TEST(JsonPath, RefusesWhatIsNoPath) {
+TEST(JsonPath, RejectsInvalidPaths) {
     for (const auto* text : {"",
                              ".",
                              "a.",
@@ -63,7 +59,7 @@ TEST(JsonPath, RefusesWhatIsNoPath) {
     }
 }
 
-TEST(JsonPath, RefusesEndlessPaths) {
+TEST(JsonPath, RejectsPathsWithTooManySteps) {
     std::string text = "a";
     for (std::size_t i = 1; i < JsonPath::kMaxSteps; ++i)
         text += ".a";

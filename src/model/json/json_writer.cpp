@@ -11,14 +11,14 @@ namespace qdrantd::model {
 namespace {
 
 constexpr std::size_t kFirstCapacity = 4096;
-constexpr std::size_t kKeptCapacity = std::size_t{1} << 20;
-constexpr std::size_t kNumberChars = 32;  // the longest double has 24
-constexpr std::size_t kEscapeChars = 6;   // \u001f
+constexpr std::size_t kRetainedCapacityMax = std::size_t{1} << 20;
+constexpr std::size_t kNumberChars = 32;  // The longest double has 24 characters.
+constexpr std::size_t kEscapeChars = 6;   // The length of an escape such as \u001f.
 
 bool needs_escape(unsigned char c) { return c < 0x20 || c == '"' || c == '\\'; }
 
-/// Is there a byte in the word that must be escaped? (Bit tricks after Mycroft; false alarms only
-/// cost time.)
+/// Whether any byte of the word must be escaped (bit tricks after Mycroft). A false positive only
+/// costs time.
 bool word_needs_escape(std::uint64_t word) {
     constexpr std::uint64_t kOnes = 0x0101010101010101ULL;
     constexpr std::uint64_t kHighs = 0x8080808080808080ULL;
@@ -31,18 +31,18 @@ bool word_needs_escape(std::uint64_t word) {
 
 void JsonWriter::reset() {
     size_ = 0;
-    if (capacity_ > kKeptCapacity) {
+    if (capacity_ > kRetainedCapacityMax) {
         buffer_.reset();
         capacity_ = 0;
     }
 }
 
-void JsonWriter::grow(std::size_t more) {
-    const auto wanted = std::max({kFirstCapacity, size_ + more, capacity_ * 2});
-    auto bigger = std::make_unique_for_overwrite<char[]>(wanted);
+void JsonWriter::grow(std::size_t bytes) {
+    const auto capacity = std::max({kFirstCapacity, size_ + bytes, capacity_ * 2});
+    auto bigger = std::make_unique_for_overwrite<char[]>(capacity);
     if (size_ != 0) std::memcpy(bigger.get(), buffer_.get(), size_);
     buffer_ = std::move(bigger);
-    capacity_ = wanted;
+    capacity_ = capacity;
 }
 
 void JsonWriter::text(std::string_view plain) {
@@ -132,7 +132,7 @@ void JsonWriter::integer(std::uint64_t value) {
 void JsonWriter::real(double value) {
     ensure(kNumberChars + 2);
     char* const at = buffer_.get() + size_;
-    // Without an exponent where people write none.
+    // Use fixed notation for ordinary magnitudes.
     const auto magnitude = std::fabs(value);
     const bool plain = value == 0 || (magnitude >= 1e-5 && magnitude < 1e16);
     const auto* end =

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the values that a path names (spec data.md §3.9). Thread safety: pure function.
+// Finds the values at a JSON path. Thread safety: pure function.
 #pragma once
 
 #include <span>
@@ -12,8 +12,8 @@ namespace qdrantd::model {
 
 using PathSteps = std::span<const JsonPath::Step>;
 
-/// Calls `fn(value)` for each value that `steps` lead to from `from`, until it answers true. True
-/// when it did.
+/// Calls `fn(value)` for each value that `steps` lead to from `from`, until it returns true.
+/// Returns whether it did.
 template <typename Fn>
 bool any_value_at(const simdjson::dom::element& from, PathSteps steps, Fn&& fn) {
     if (steps.empty()) return fn(from);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stored JSON that nobody here wrote, such as that of an uploaded snapshot.
+// Tests stored JSON from untrusted sources, such as an uploaded snapshot.
 #include <gtest/gtest.h>
 
 #include <qdrantd/model/config/collection_config_json.hpp>
@@ -8,10 +8,10 @@
 namespace qdrantd::model {
 namespace {
 
-std::string stored_with(const std::string& size, const std::string& more) {
+std::string stored_with(const std::string& size, const std::string& extra_fields) {
     return R"({"params":{"vectors":{"size":)" + size +
-           R"(,"distance":"Dot"}},"hnsw_config":{},"optimizer_config":{},"wal_config":{})" + more +
-           "}";
+           R"(,"distance":"Dot"}},"hnsw_config":{},"optimizer_config":{},"wal_config":{})" +
+           extra_fields + "}";
 }
 
 std::string brackets(std::size_t depth) {
@@ -25,7 +25,7 @@ TEST(StoredJson, DepthCountsBracketsOutsideOfStrings) {
     EXPECT_TRUE(is_depth_within("]]]\"\\", 0));
 }
 
-TEST(StoredJson, RefusesADocumentThatWouldTakeTheWholeStack) {
+TEST(StoredJson, RejectsADocumentThatWouldOverflowTheStack) {
     ASSERT_TRUE(decode_collection_config(stored_with("4", R"(,"metadata":[[]])")).ok());
     const auto deep =
         decode_collection_config(stored_with("4", R"(,"metadata":)" + brackets(10'000'000)));
@@ -33,7 +33,7 @@ TEST(StoredJson, RefusesADocumentThatWouldTakeTheWholeStack) {
     EXPECT_EQ(deep.error().code, ErrorCode::kFormat);
 }
 
-TEST(StoredJson, RefusesNumbersThatTheirFieldsCannotHold) {
+TEST(StoredJson, RejectsNumbersThatTheirFieldsCannotHold) {
     for (const auto* size : {"4294967300", "-1", "1e300", "4.5", "\"4\""})
         EXPECT_FALSE(decode_collection_config(stored_with(size, "")).ok()) << size;
     EXPECT_EQ(

@@ -14,8 +14,8 @@ struct CodePoint {
     std::size_t bytes = 0;
 };
 
-/// The code point at the front of `text`; nothing when the bytes are not UTF-8 (overlong forms and
-/// surrogates included) or there are none.
+/// Returns the first code point of `text`. Returns nullopt if the text is empty or starts with
+/// invalid UTF-8, which includes overlong forms and surrogates.
 inline std::optional<CodePoint> first_code_point(std::string_view text) {
     if (text.empty()) return std::nullopt;
     const auto byte = [&](std::size_t i) { return static_cast<std::uint8_t>(text[i]); };
@@ -23,13 +23,13 @@ inline std::optional<CodePoint> first_code_point(std::string_view text) {
     if (head < 0x80) return CodePoint{head, 1};
     std::size_t size = 0;
     std::uint32_t value = 0;
-    std::uint32_t least = 0;
+    std::uint32_t smallest = 0;
     if (head >= 0xC2 && head <= 0xDF) {
-        size = 2, value = head & 0x1F, least = 0x80;
+        size = 2, value = head & 0x1F, smallest = 0x80;
     } else if (head >= 0xE0 && head <= 0xEF) {
-        size = 3, value = head & 0x0F, least = 0x800;
+        size = 3, value = head & 0x0F, smallest = 0x800;
     } else if (head >= 0xF0 && head <= 0xF4) {
-        size = 4, value = head & 0x07, least = 0x10000;
+        size = 4, value = head & 0x07, smallest = 0x10000;
     } else {
         return std::nullopt;
     }
@@ -39,11 +39,11 @@ inline std::optional<CodePoint> first_code_point(std::string_view text) {
         value = value << 6 | (byte(i) & 0x3FU);
     }
     const bool surrogate = value >= 0xD800 && value <= 0xDFFF;
-    if (value < least || value > 0x10FFFF || surrogate) return std::nullopt;
+    if (value < smallest || value > 0x10FFFF || surrogate) return std::nullopt;
     return CodePoint{value, size};
 }
 
-/// REQUIRES: UTF-8.
+/// REQUIRES: `text` is valid UTF-8.
 inline std::size_t count_characters(std::string_view text) {
     std::size_t count = 0;
     for (const char c : text)

@@ -5,12 +5,14 @@ namespace qdrantd::model {
 
 namespace {
 
-/// For each byte of text: 8 of tape, 4 of marks, up to 2 of strings, and two copies.
+/// Each byte of text takes 8 bytes of tape, 4 of structural indexes, up to 2 of strings, and two
+/// copies.
 constexpr std::size_t kParsedFactor = 16;
 
 }  // namespace
 
-std::optional<ByteBudget::Reservation> reserve_parse_memory(std::size_t text_bytes, Deadline deadline) {
+std::optional<ByteBudget::Reservation> reserve_parse_memory(std::size_t text_bytes,
+                                                            Deadline deadline) {
     static const auto budget = ByteBudget::make(kParseBudgetBytes);
     if (text_bytes < kUnbudgetedParseBytesMax) return ByteBudget::Reservation();
     return budget->take_until(kParsedFactor * text_bytes, deadline);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading a payload is on the path of every upload. The common case is one pass of simdjson and one
-// walk over its tape that writes the text out again. Repeated keys are only suspected there, by a
-// hash for each key; a suspicion is settled by a second, slower walk.
+// Every upload parses payloads, so the common case is fast: one simdjson pass, and one traversal of
+// its tape that writes the canonical text. That traversal detects possible duplicate keys by their
+// hashes, and only then falls back to a second, slower traversal.
 #include <qdrantd/model/point/parsed_payload.hpp>
 #include <qdrantd/model/point/payload.hpp>
 
@@ -29,38 +29,39 @@ std::uint64_t load(const char* at, std::size_t bytes) {
     return word;
 }
 
-/// A quick hash of a key. Equal keys have equal hashes; the rest is luck, and an attacker's luck
-/// only leads to the slower walk.
+/// A fast hash of a key. A collision, even one that an attacker constructs, only causes the slower
+/// traversal.
 std::uint64_t key_hash(std::string_view key) {
     constexpr std::uint64_t kOdd = 0x9E3779B97F4A7C15ULL;
     std::uint64_t hash = key.size() * kOdd;
     const char* at = key.data();
-    std::size_t left = key.size();
-    for (; left >= 8; at += 8, left -= 8) {
+    std::size_t remaining = key.size();
+    for (; remaining >= 8; at += 8, remaining -= 8) {
         hash = (hash ^ load(at, 8)) * kOdd;
         hash ^= hash >> 29;
     }
-    if (left >= 4) {
-        hash = (hash ^ load(at, 4) ^ load(at + left - 4, 4) << 32) * kOdd;
-    } else if (left > 0) {
-        // First, middle and last byte: every byte, for one to three of them.
+    if (remaining >= 4) {
+        hash = (hash ^ load(at, 4) ^ load(at + remaining - 4, 4) << 32) * kOdd;
+    } else if (remaining > 0) {
+        // The first, middle and last byte cover every byte of a tail of one to three.
         const auto byte = [&](std::size_t i) {
             return std::uint64_t{static_cast<unsigned char>(at[i])};
         };
-        hash = (hash ^ byte(0) ^ byte(left / 2) << 8 ^ byte(left - 1) << 16) * kOdd;
+        hash = (hash ^ byte(0) ^ byte(remaining / 2) << 8 ^ byte(remaining - 1) << 16) * kOdd;
     }
     return hash ^ hash >> 32;
 }
 
-/// Writes an element out and watches for what a plain copy would get wrong.
-class WatchfulWriter {
+/// Writes an element in one pass, and detects the cases that a plain copy would get wrong.
+class FastPathWriter {
   public:
-    WatchfulWriter(JsonWriter& out, std::vector<std::uint64_t>& hashes)
+    FastPathWriter(JsonWriter& out, std::vector<std::uint64_t>& hashes)
         : out_(out), hashes_(hashes) {
         hashes_.clear();
     }
 
-    /// False: too deep, or a key may be repeated; the output is then of no use.
+    /// Returns false, leaving unusable output, if the value is too deep or may have a duplicate
+    /// key.
     bool write(const element& value, std::size_t depth) {
         if (value.is_object()) return object(value, depth + 1);
         if (value.is_array()) return array(value, depth + 1);
@@ -71,39 +72,39 @@ class WatchfulWriter {
 
   private:
     bool object(const element& value, std::size_t depth) {
-        if (!depth_is_fine(depth)) return false;
+        if (!check_depth(depth)) return false;
         const auto base = hashes_.size();
-        char before = '{';
+        char separator = '{';
         for (const auto field : unwrap(value.get_object())) {
             const auto hash = key_hash(field.key);
             const auto seen = hashes_.size() - base;
             if (seen < kLinearKeys && repeated(base, hash)) return false;
             hashes_.push_back(hash);
-            out_.character(before);
-            before = ',';
+            out_.character(separator);
+            separator = ',';
             out_.string(field.key);
             out_.character(':');
             if (!write(field.value, depth)) return false;
         }
         if (hashes_.size() - base > kLinearKeys && repeated_sorted(base)) return false;
         hashes_.resize(base);
-        out_.text(before == '{' ? "{}" : "}");
+        out_.text(separator == '{' ? "{}" : "}");
         return true;
     }
 
     bool array(const element& value, std::size_t depth) {
-        if (!depth_is_fine(depth)) return false;
-        char before = '[';
+        if (!check_depth(depth)) return false;
+        char separator = '[';
         for (const auto item : unwrap(value.get_array())) {
-            out_.character(before);
-            before = ',';
+            out_.character(separator);
+            separator = ',';
             if (!write(item, depth)) return false;
         }
-        out_.text(before == '[' ? "[]" : "]");
+        out_.text(separator == '[' ? "[]" : "]");
         return true;
     }
 
-    bool depth_is_fine(std::size_t depth) {
+    bool check_depth(std::size_t depth) {
         too_deep_ = depth > Payload::kMaxDepth;
         return !too_deep_;
     }
@@ -124,12 +125,12 @@ class WatchfulWriter {
     bool too_deep_ = false;
 };
 
-/// Writes an element out with the last value of each repeated key, at the place of the first.
-class NormalisingWriter {
+/// Writes an element, keeping the last value of each duplicate key at the position of the first.
+class DeduplicatingWriter {
   public:
-    explicit NormalisingWriter(JsonWriter& out) : out_(out) {}
+    explicit DeduplicatingWriter(JsonWriter& out) : out_(out) {}
 
-    /// False: too deep.
+    /// Returns false if the value is too deep.
     bool write(const element& value, std::size_t depth) {
         if (value.is_object()) return object(value, depth + 1);
         if (!value.is_array()) {
@@ -137,20 +138,20 @@ class NormalisingWriter {
             return true;
         }
         if (depth + 1 > Payload::kMaxDepth) return false;
-        char before = '[';
+        char separator = '[';
         for (const auto item : unwrap(value.get_array())) {
-            out_.character(before);
-            before = ',';
+            out_.character(separator);
+            separator = ',';
             if (!write(item, depth + 1)) return false;
         }
-        out_.text(before == '[' ? "[]" : "]");
+        out_.text(separator == '[' ? "[]" : "]");
         return true;
     }
 
   private:
     struct Field {
         std::string_view key;
-        std::size_t place;
+        std::size_t order;
         element value;
     };
 
@@ -160,7 +161,7 @@ class NormalisingWriter {
         for (const auto field : unwrap(value.get_object()))
             fields.push_back({field.key, fields.size(), field.value});
         std::sort(fields.begin(), fields.end(), [](const Field& a, const Field& b) {
-            return a.key != b.key ? a.key < b.key : a.place < b.place;
+            return a.key != b.key ? a.key < b.key : a.order < b.order;
         });
         std::size_t kept = 0;
         for (std::size_t i = 0; i < fields.size(); ++i) {
@@ -172,23 +173,23 @@ class NormalisingWriter {
         }
         fields.resize(kept);
         std::sort(fields.begin(), fields.end(),
-                  [](const Field& a, const Field& b) { return a.place < b.place; });
-        char before = '{';
+                  [](const Field& a, const Field& b) { return a.order < b.order; });
+        char separator = '{';
         for (const auto& field : fields) {
-            out_.character(before);
-            before = ',';
+            out_.character(separator);
+            separator = ',';
             out_.string(field.key);
             out_.character(':');
             if (!write(field.value, depth)) return false;
         }
-        out_.text(before == '{' ? "{}" : "}");
+        out_.text(separator == '{' ? "{}" : "}");
         return true;
     }
 
     JsonWriter& out_;
 };
 
-/// The code unit of a `\uXXXX` whose backslash is at `at`; nothing for another escape.
+/// Returns the code unit of the `\uXXXX` escape at `at`, or nullopt for any other escape.
 std::optional<unsigned> unit_escape(std::string_view json, std::size_t at) {
     if (json.size() < at + 6 || json[at + 1] != 'u') return std::nullopt;
     unsigned unit = 0;
@@ -198,8 +199,8 @@ std::optional<unsigned> unit_escape(std::string_view json, std::size_t at) {
     return unit;
 }
 
-/// Offset of an escaped surrogate without its other half. Backslashes are in strings only, or the
-/// parser has refused the text already.
+/// Returns the offset of an unpaired escaped surrogate. The parser has accepted the text, so
+/// backslashes occur only in strings.
 std::optional<std::size_t> lone_surrogate(std::string_view json) {
     std::size_t at = json.find('\\');
     while (at != std::string_view::npos) {
@@ -230,7 +231,7 @@ bool is_huge_integer(std::string_view token) {
     return !fits;
 }
 
-/// The same text with integers that 64 bits cannot hold written as floats.
+/// Returns the text with the integers that do not fit into 64 bits rewritten as floats.
 std::string with_huge_integers_as_floats(std::string_view json) {
     std::string out;
     out.reserve(json.size() + 16);
@@ -256,7 +257,7 @@ std::string with_huge_integers_as_floats(std::string_view json) {
     return out;
 }
 
-/// Finds where a text stops being JSON; everything else is ignored.
+/// Finds the offset of the first syntax error, and ignores all other events.
 class OffsetFinder : public nlohmann::json_sax<nlohmann::json> {
   public:
     bool null() override { return true; }
@@ -280,7 +281,7 @@ class OffsetFinder : public nlohmann::json_sax<nlohmann::json> {
     std::optional<std::size_t> offset;
 };
 
-Error unreadable(std::string_view json, simdjson::error_code code) {
+Error syntax_error(std::string_view json, simdjson::error_code code) {
     OffsetFinder finder;
     nlohmann::json::sax_parse(json, &finder);
     auto message = fmt::format("payload: {}", simdjson::error_message(code));
@@ -299,7 +300,7 @@ struct Scratch {
     std::vector<std::uint64_t> hashes;
 };
 
-constexpr std::size_t kKeptTextBytes = std::size_t{1} << 20;
+constexpr std::size_t kRetainedTextBytesMax = std::size_t{1} << 20;
 
 Scratch& scratch_of_thread() {
     thread_local Scratch scratch;
@@ -311,15 +312,15 @@ Result<Payload> write_out(const element& root, Scratch& scratch) {
         return Error{ErrorCode::kFormat, "payload: expected a JSON object at offset 0"};
     }
     scratch.writer.reset();
-    WatchfulWriter quick(scratch.writer, scratch.hashes);
-    if (!quick.write(root, 0)) {
-        if (quick.too_deep()) return too_deep();
+    FastPathWriter fast_path(scratch.writer, scratch.hashes);
+    if (!fast_path.write(root, 0)) {
+        if (fast_path.too_deep()) return too_deep();
         scratch.writer.reset();
-        if (!NormalisingWriter(scratch.writer).write(root, 0)) return too_deep();
+        if (!DeduplicatingWriter(scratch.writer).write(root, 0)) return too_deep();
     }
     auto payload = Payload::trusted(std::string(scratch.writer.text()));
-    // A thread keeps room for the next payload, but not for another huge one.
-    if (payload.json().size() > kKeptTextBytes) scratch = Scratch{};
+    // The thread keeps its buffers for the next payload, unless they have grown huge.
+    if (payload.json().size() > kRetainedTextBytesMax) scratch = Scratch{};
     return payload;
 }
 
@@ -332,14 +333,14 @@ Result<Payload> Payload::parse(std::string_view json) {
         code = scratch.document.parse(with_huge_integers_as_floats(json));
     }
     if (code == simdjson::DEPTH_ERROR) return too_deep();
-    if (code != simdjson::SUCCESS) return unreadable(json, code);
+    if (code != simdjson::SUCCESS) return syntax_error(json, code);
     const auto root = scratch.document.root();
     if (const auto at = root.is_object() ? lone_surrogate(json) : std::nullopt) {
         return Error{ErrorCode::kFormat,
                      fmt::format("payload: lone surrogate in hex escape at offset {}", *at)};
     }
     auto payload = write_out(root, scratch);
-    if (json.size() > kKeptTextBytes) scratch = Scratch{};
+    if (json.size() > kRetainedTextBytesMax) scratch = Scratch{};
     return payload;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Costs on the path of an upload and of a filter, on a payload of about 700 bytes.
+// Measures payload operations of uploads and filters, on a payload of about 700 bytes.
 #include <benchmark/benchmark.h>
 
 #include <qdrantd/model/filter/filter_eval.hpp>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes and views of payloads (spec data.md §3.4, §3.8). Each is one walk over the parsed payload
-// that writes the result; no tree is built.
+// Edits and projections of payloads. Each is a single traversal of the parsed payload that writes
+// the result directly, without building a tree.
 #include <map>
 
 #include <qdrantd/base/assert.hpp>
@@ -23,32 +23,32 @@ class ObjectWriter {
   public:
     explicit ObjectWriter(JsonWriter& out) : out_(out) {}
     JsonWriter& field(std::string_view key) {
-        out_.character(before_);
-        before_ = ',';
+        out_.character(separator_);
+        separator_ = ',';
         out_.string(key);
         out_.character(':');
         return out_;
     }
-    void finish() { out_.text(before_ == '{' ? "{}" : "}"); }
+    void finish() { out_.text(separator_ == '{' ? "{}" : "}"); }
 
   private:
     JsonWriter& out_;
-    char before_ = '{';
+    char separator_ = '{';
 };
 
 class ArrayWriter {
   public:
     explicit ArrayWriter(JsonWriter& out) : out_(out) {}
     JsonWriter& item() {
-        out_.character(before_);
-        before_ = ',';
+        out_.character(separator_);
+        separator_ = ',';
         return out_;
     }
-    void finish() { out_.text(before_ == '[' ? "[]" : "]"); }
+    void finish() { out_.text(separator_ == '[' ? "[]" : "]"); }
 
   private:
     JsonWriter& out_;
-    char before_ = '[';
+    char separator_ = '[';
 };
 
 const std::string* key_of(const JsonPath::Step& step) {
@@ -59,7 +59,7 @@ bool is_all(const JsonPath::Step& step) {
     return std::holds_alternative<JsonPath::AllElements>(step);
 }
 
-/// Merges a patch into what is found at a path, on the way making what is missing.
+/// Merges a patch into the value at a path, creating missing objects on the way.
 class Merger {
   public:
     Merger(JsonWriter& out, const element& patch) : out_(out) {
@@ -69,7 +69,7 @@ class Merger {
         }
     }
 
-    /// Writes `old` (null pointer: nothing is there) with the patch merged in at `steps`.
+    /// Writes `old`, which is null if absent, with the patch merged in at `steps`.
     void write(const element* old, Steps steps) {
         if (steps.empty()) return merge(old);
         if (const auto* key = key_of(steps.front())) return into_key(old, *key, steps.subspan(1));
@@ -79,13 +79,13 @@ class Merger {
   private:
     struct Patch {
         element value;
-        bool was_there = false;
+        bool existed = false;
     };
 
     void merge(const element* old) {
         ObjectWriter object(out_);
         for (auto& [key, patch] : patch_)
-            patch.was_there = false;
+            patch.existed = false;
         if (old && old->is_object()) {
             for (const auto field : unwrap(old->get_object())) {
                 const auto patched = patch_.find(field.key);
@@ -93,14 +93,14 @@ class Merger {
                     write_element(object.field(field.key), field.value);
                     continue;
                 }
-                patched->second.was_there = true;
+                patched->second.existed = true;
                 const auto& value = patched->second.value;
                 if (!value.is_null()) write_element(object.field(field.key), value);
             }
         }
         for (const auto key : order_) {
             const auto& patch = patch_.at(key);
-            if (!patch.was_there && !patch.value.is_null())
+            if (!patch.existed && !patch.value.is_null())
                 write_element(object.field(key), patch.value);
         }
         object.finish();
@@ -108,19 +108,19 @@ class Merger {
 
     void into_key(const element* old, const std::string& key, Steps rest) {
         ObjectWriter object(out_);
-        bool was_there = false;
+        bool existed = false;
         if (old && old->is_object()) {
             for (const auto field : unwrap(old->get_object())) {
                 object.field(field.key);
                 if (field.key == key) {
-                    was_there = true;
+                    existed = true;
                     write(&field.value, rest);
                 } else {
                     write_element(out_, field.value);
                 }
             }
         }
-        if (!was_there) {
+        if (!existed) {
             object.field(key);
             write(nullptr, rest);
         }
@@ -150,8 +150,8 @@ class Merger {
     std::map<std::string_view, Patch> patch_;
 };
 
-/// Walks a tree with the set of paths that still agree with the way taken. The live paths of each
-/// level lie on one stack; a level sees its own part of it.
+/// Traverses a document with the set of paths that still match the current position. The live paths
+/// of all levels share one stack, and each level uses its own range of it.
 class PathFilter {
   public:
     PathFilter(JsonWriter& out, std::span<const JsonPath> paths) : out_(out) {
@@ -159,15 +159,15 @@ class PathFilter {
             live_.emplace_back(path.steps());
     }
 
-    enum class Way { kRemove, kInclude, kExclude };
-    void write(const element& root, Way way) {
-        way_ = way;
+    enum class Mode { kRemove, kInclude, kExclude };
+    void write(const element& root, Mode mode) {
+        mode_ = mode;
         level(root, 0, live_.size());
     }
 
   private:
     void level(const element& value, std::size_t begin, std::size_t end) {
-        if (begin == end && way_ != Way::kInclude) return write_element(out_, value);
+        if (begin == end && mode_ != Mode::kInclude) return write_element(out_, value);
         if (value.is_object()) return object(value, begin, end);
         if (value.is_array()) return array(value, begin, end);
         write_scalar(out_, value);
@@ -176,12 +176,12 @@ class PathFilter {
     void object(const element& value, std::size_t begin, std::size_t end) {
         ObjectWriter object(out_);
         for (const auto field : unwrap(value.get_object())) {
-            const auto verdict = descend(begin, end, [&](const JsonPath::Step& step) {
+            const auto matched = descend(begin, end, [&](const JsonPath::Step& step) {
                 const auto* key = key_of(step);
                 return key && *key == field.key;
             });
-            if (keeps(verdict)) below(field.value, verdict, object.field(field.key));
-            live_.resize(verdict.base);
+            if (keeps(matched)) write_child(field.value, matched, object.field(field.key));
+            live_.resize(matched.base);
         }
         object.finish();
     }
@@ -190,60 +190,60 @@ class PathFilter {
         ArrayWriter array(out_);
         std::uint64_t at = 0;
         for (const auto item : unwrap(value.get_array())) {
-            const auto verdict = descend(begin, end, [&](const JsonPath::Step& step) {
+            const auto matched = descend(begin, end, [&](const JsonPath::Step& step) {
                 if (is_all(step)) return true;
                 const auto* index = std::get_if<JsonPath::Index>(&step);
-                return way_ == Way::kRemove && index && index->at == at;
+                return mode_ == Mode::kRemove && index && index->at == at;
             });
-            // An element named by its number is not removed: those behind it would change theirs.
-            const bool kept = keeps(verdict) || (way_ == Way::kRemove && !verdict.ends_all);
-            if (kept) below(item, verdict, array.item());
-            live_.resize(verdict.base);
+            // An element addressed by index is not removed, because that would renumber later ones.
+            const bool kept = keeps(matched) || (mode_ == Mode::kRemove && !matched.ends_all);
+            if (kept) write_child(item, matched, array.item());
+            live_.resize(matched.base);
             ++at;
         }
         array.finish();
     }
 
-    struct Verdict {
-        std::size_t base = 0;   // live paths of the level below start here on the stack
-        bool ends = false;      // a path ends here
-        bool ends_all = false;  // a path ends here with []
+    struct StepMatch {
+        std::size_t base = 0;   // The start of the next level's live paths on the stack.
+        bool ends = false;      // A path ends here.
+        bool ends_all = false;  // A path ends here with [].
     };
 
-    template <typename Agrees>
-    Verdict descend(std::size_t begin, std::size_t end, Agrees agrees) {
-        Verdict verdict{.base = live_.size()};
+    template <typename Predicate>
+    StepMatch descend(std::size_t begin, std::size_t end, Predicate predicate) {
+        StepMatch matched{.base = live_.size()};
         for (std::size_t i = begin; i < end; ++i) {
             const auto steps = live_[i];
-            if (!agrees(steps.front())) continue;
+            if (!predicate(steps.front())) continue;
             if (steps.size() == 1) {
-                verdict.ends = true;
-                verdict.ends_all = verdict.ends_all || is_all(steps.front());
+                matched.ends = true;
+                matched.ends_all = matched.ends_all || is_all(steps.front());
             } else {
                 live_.push_back(steps.subspan(1));
             }
         }
-        return verdict;
+        return matched;
     }
 
-    [[nodiscard]] bool keeps(const Verdict& verdict) const {
-        if (way_ != Way::kInclude) return !verdict.ends;
-        return verdict.ends || live_.size() > verdict.base;
+    [[nodiscard]] bool keeps(const StepMatch& matched) const {
+        if (mode_ != Mode::kInclude) return !matched.ends;
+        return matched.ends || live_.size() > matched.base;
     }
 
-    void below(const element& value, const Verdict& verdict, JsonWriter& out) {
-        if (way_ == Way::kInclude && verdict.ends) return write_element(out, value);
-        level(value, verdict.base, live_.size());
+    void write_child(const element& value, const StepMatch& matched, JsonWriter& out) {
+        if (mode_ == Mode::kInclude && matched.ends) return write_element(out, value);
+        level(value, matched.base, live_.size());
     }
 
     JsonWriter& out_;
     std::vector<Steps> live_;
-    Way way_ = Way::kRemove;
+    Mode mode_ = Mode::kRemove;
 };
 
 constexpr std::size_t kScratchBytesMax = std::size_t{1} << 20;
 
-/// What the functions of this file need; theirs alone, so it is never in use twice.
+/// The buffers of the functions in this file. These are not reentrant, so one per thread suffices.
 struct EditScratch {
     JsonDocument old;
     JsonDocument patch;
@@ -251,49 +251,49 @@ struct EditScratch {
 };
 
 EditScratch& scratch() {
-    thread_local EditScratch mine;
-    mine.writer.reset();
-    return mine;
+    thread_local EditScratch buffers;
+    buffers.writer.reset();
+    return buffers;
 }
 
-/// What was written. The thread keeps its buffers for the next payload, but not those of huge ones.
-std::string take_text(EditScratch& use, std::size_t read_bytes) {
-    std::string text(use.writer.text());
-    if (read_bytes > kScratchBytesMax) use = EditScratch{};
+/// Returns the written text. The thread keeps its buffers unless the input was huge.
+std::string take_text(EditScratch& buffers, std::size_t read_bytes) {
+    std::string text(buffers.writer.text());
+    if (read_bytes > kScratchBytesMax) buffers = EditScratch{};
     return text;
 }
 
 void parse_trusted(JsonDocument& document, std::string_view json) {
     const auto code = document.parse(json);
-    // A Payload's bytes are valid by its invariant, and stored ones are checked by the store.
+    // A Payload is valid JSON by its invariant, and the store verifies the payloads that it reads.
     QD_ASSERT(code == simdjson::SUCCESS);
 }
 
 }  // namespace
 
 Payload merge_payload(const Payload& old, const Payload& patch) {
-    auto& use = scratch();
-    parse_trusted(use.old, old.json());
-    parse_trusted(use.patch, patch.json());
-    const auto root = use.old.root();
-    Merger(use.writer, use.patch.root()).write(&root, {});
-    return Payload::trusted(take_text(use, old.json().size() + patch.json().size()));
+    auto& buffers = scratch();
+    parse_trusted(buffers.old, old.json());
+    parse_trusted(buffers.patch, patch.json());
+    const auto root = buffers.old.root();
+    Merger(buffers.writer, buffers.patch.root()).write(&root, {});
+    return Payload::trusted(take_text(buffers, old.json().size() + patch.json().size()));
 }
 
 Payload merge_payload_at(const Payload& old, const JsonPath& path, const Payload& patch) {
-    auto& use = scratch();
-    parse_trusted(use.old, old.json());
-    parse_trusted(use.patch, patch.json());
-    const auto root = use.old.root();
-    Merger(use.writer, use.patch.root()).write(&root, path.steps());
-    return Payload::trusted(take_text(use, old.json().size() + patch.json().size()));
+    auto& buffers = scratch();
+    parse_trusted(buffers.old, old.json());
+    parse_trusted(buffers.patch, patch.json());
+    const auto root = buffers.old.root();
+    Merger(buffers.writer, buffers.patch.root()).write(&root, path.steps());
+    return Payload::trusted(take_text(buffers, old.json().size() + patch.json().size()));
 }
 
 Payload remove_from_payload(const Payload& old, std::span<const JsonPath> paths) {
-    auto& use = scratch();
-    parse_trusted(use.old, old.json());
-    PathFilter(use.writer, paths).write(use.old.root(), PathFilter::Way::kRemove);
-    return Payload::trusted(take_text(use, old.json().size()));
+    auto& buffers = scratch();
+    parse_trusted(buffers.old, old.json());
+    PathFilter(buffers.writer, paths).write(buffers.old.root(), PathFilter::Mode::kRemove);
+    return Payload::trusted(take_text(buffers, old.json().size()));
 }
 
 std::string select_payload(std::string_view payload_json, const PayloadSelector& selector) {
@@ -308,13 +308,14 @@ std::string select_payload(std::string_view payload_json, const PayloadSelector&
         part = keys.extract(payload_json);
         payload_json = part;
     }
-    // Others that have room are parsing, too: it comes free.
-    const auto room = reserve_parse_memory(payload_json.size(), Deadline::never());
-    auto& use = scratch();
-    parse_trusted(use.old, payload_json);
-    PathFilter(use.writer, selector.paths)
-        .write(use.old.root(), include ? PathFilter::Way::kInclude : PathFilter::Way::kExclude);
-    return take_text(use, payload_json.size());
+    // The wait ends, because other holders of the budget release it as soon as they have parsed.
+    const auto reservation = reserve_parse_memory(payload_json.size(), Deadline::never());
+    auto& buffers = scratch();
+    parse_trusted(buffers.old, payload_json);
+    PathFilter(buffers.writer, selector.paths)
+        .write(buffers.old.root(),
+               include ? PathFilter::Mode::kInclude : PathFilter::Mode::kExclude);
+    return take_text(buffers, payload_json.size());
 }
 
 }  // namespace qdrantd::model

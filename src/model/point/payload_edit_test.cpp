@@ -3,6 +3,8 @@
 
 #include <qdrantd/model/point/payload.hpp>
 
+#include "model/testing/test_path.hpp"
+
 namespace qdrantd::model {
 namespace {
 
@@ -11,7 +13,7 @@ Payload payload(std::string_view json) {
     EXPECT_TRUE(parsed.ok()) << json;
     return parsed.ok() ? *parsed : Payload();
 }
-JsonPath path(std::string_view text) { return JsonPath::parse(text).value(); }
+
 std::vector<JsonPath> paths(std::initializer_list<std::string_view> texts) {
     std::vector<JsonPath> all;
     for (const auto text : texts)
@@ -30,12 +32,12 @@ std::string removed(std::string_view old, std::initializer_list<std::string_view
 }
 std::string included(std::string_view json, std::initializer_list<std::string_view> keys) {
     const PayloadSelector selector{PayloadSelector::Kind::kInclude, paths(keys)};
-    auto shown = select_payload(json, selector);
-    // Of a large payload only the keys that are asked for are parsed.
+    auto selected = select_payload(json, selector);
+    // In a large payload, only the selected keys are parsed.
     const auto large = std::string(json.substr(0, json.size() - 1)) + R"(,"~":")" +
                        std::string(1 << 15, '{') + "\"}";
-    EXPECT_EQ(select_payload(large, selector), shown) << json;
-    return shown;
+    EXPECT_EQ(select_payload(large, selector), selected) << json;
+    return selected;
 }
 std::string excluded(std::string_view json, std::initializer_list<std::string_view> keys) {
     return select_payload(json, {PayloadSelector::Kind::kExclude, paths(keys)});
@@ -51,7 +53,7 @@ TEST(MergePayload, IsShallowAndNullRemoves) {
     EXPECT_EQ(merged(R"({"a":1})", R"({"a":null})"), "{}");
 }
 
-TEST(MergePayload, AtAPathMakesWhatIsMissing) {
+TEST(MergePayload, CreatesMissingObjectsOnThePath) {
     EXPECT_EQ(merged_at("{}", "a.b", R"({"x":1})"), R"({"a":{"b":{"x":1}}})");
     EXPECT_EQ(merged_at(R"({"a":{"b":{"x":1,"y":2},"c":3}})", "a.b", R"({"x":null,"z":4})"),
               R"({"a":{"b":{"y":2,"z":4},"c":3}})");
@@ -60,7 +62,7 @@ TEST(MergePayload, AtAPathMakesWhatIsMissing) {
     EXPECT_EQ(merged_at(R"({"a":"s"})", "a", "{}"), R"({"a":{}})");
 }
 
-TEST(MergePayload, AtArrayElements) {
+TEST(MergePayload, MergesIntoArrayElements) {
     EXPECT_EQ(merged_at(R"({"a":[{"x":1},{"x":2}]})", "a[1]", R"({"y":3})"),
               R"({"a":[{"x":1},{"x":2,"y":3}]})");
     EXPECT_EQ(merged_at(R"({"a":[{"x":1}]})", "a[3]", R"({"y":3})"), R"({"a":[{"x":1}]})");
@@ -102,7 +104,7 @@ TEST(SelectPayload, IncludesPatternsAndTheirParents) {
     EXPECT_EQ(included(json, {"a.x"}), R"({"a":{}})");
     EXPECT_EQ(included(json, {"a.b", "a"}), R"({"a":{"b":{"c":1},"d":2}})");
     EXPECT_EQ(included(json, {"x", "A"}), "{}");
-    // A value on the way to a pattern is kept even where the pattern ends in nothing.
+    // A scalar on the way to a pattern is kept, although the rest of the pattern matches nothing.
     EXPECT_EQ(included(R"({"a":5,"b":6})", {"a.b"}), R"({"a":5})");
 }
 

@@ -15,7 +15,7 @@
 namespace qdrantd::model {
 namespace {
 
-std::string kept(std::string_view json) {
+std::string canonical(std::string_view json) {
     const auto payload = Payload::parse(json);
     EXPECT_TRUE(payload.ok()) << json << ": " << (payload.ok() ? "" : payload.error().message);
     return payload.ok() ? payload->json() : "";
@@ -35,56 +35,59 @@ std::uint64_t test_seed() {
 }
 
 TEST(Payload, MinifiesAndKeepsTheOrderOfKeys) {
-    EXPECT_EQ(kept(" { \"z\" : 1 , \"a\" : [ 1 , { } , [ ] , null , true , false ] } "),
+    EXPECT_EQ(canonical(" { \"z\" : 1 , \"a\" : [ 1 , { } , [ ] , null , true , false ] } "),
               R"({"z":1,"a":[1,{},[],null,true,false]})");
-    EXPECT_EQ(kept("{}"), "{}");
+    EXPECT_EQ(canonical("{}"), "{}");
     EXPECT_TRUE(Payload::parse("{ }")->empty());
     EXPECT_FALSE(Payload::parse("{\"a\":null}")->empty());
 }
 
 TEST(Payload, KeepsNumbers) {
     EXPECT_EQ(
-        kept(R"({"a":9223372036854775807,"b":-9223372036854775808,"c":18446744073709551615})"),
+        canonical(R"({"a":9223372036854775807,"b":-9223372036854775808,"c":18446744073709551615})"),
         R"({"a":9223372036854775807,"b":-9223372036854775808,"c":18446744073709551615})");
     EXPECT_EQ(
-        kept(R"({"a":1.0,"b":0.1,"c":-0.0,"d":1e2,"e":1E+2,"f":2.50,"g":0.10000000000000001})"),
+        canonical(
+            R"({"a":1.0,"b":0.1,"c":-0.0,"d":1e2,"e":1E+2,"f":2.50,"g":0.10000000000000001})"),
         R"({"a":1.0,"b":0.1,"c":-0.0,"d":100.0,"e":100.0,"f":2.5,"g":0.1})");
-    EXPECT_EQ(kept(R"({"a":1.7976931348623157e308,"b":5e-324,"c":-1e22})"),
+    EXPECT_EQ(canonical(R"({"a":1.7976931348623157e308,"b":5e-324,"c":-1e22})"),
               R"({"a":1.7976931348623157e+308,"b":5e-324,"c":-1e+22})");
 }
 
 TEST(Payload, TurnsHugeIntegersIntoFloats) {
     EXPECT_EQ(
-        kept(R"({"a":18446744073709551616,"s":"9999999999999999999999","b":-9223372036854775809})"),
+        canonical(
+            R"({"a":18446744073709551616,"s":"9999999999999999999999","b":-9223372036854775809})"),
         R"({"a":18446744073709551616.0,"s":"9999999999999999999999","b":-9223372036854775808.0})");
-    EXPECT_EQ(kept(R"({"a":[12,123456789012345678901234567890]})"),
+    EXPECT_EQ(canonical(R"({"a":[12,123456789012345678901234567890]})"),
               R"({"a":[12,1.2345678901234568e+29]})");
     EXPECT_NE(rejection("{\"a\":1e400}"), "");
     EXPECT_NE(rejection("{\"a\":" + std::string(400, '9') + "}"), "");
 }
 
 TEST(Payload, WritesStringsInOneForm) {
-    EXPECT_EQ(kept(R"({"a":"\u0041\/\u00e9\ud83d\ude00"})"), "{\"a\":\"A/é😀\"}");
-    EXPECT_EQ(kept(R"({"a":"\"\\\b\f\n\r\t\u0000\u001f\u007f"})"),
+    EXPECT_EQ(canonical(R"({"a":"\u0041\/\u00e9\ud83d\ude00"})"), "{\"a\":\"A/é😀\"}");
+    EXPECT_EQ(canonical(R"({"a":"\"\\\b\f\n\r\t\u0000\u001f\u007f"})"),
               "{\"a\":\"\\\"\\\\\\b\\f\\n\\r\\t\\u0000\\u001f\x7f\"}");
-    EXPECT_EQ(kept(R"({"key \"with\" \n and more than eight bytes":"0123456789\\abcdef"})"),
+    EXPECT_EQ(canonical(R"({"key \"with\" \n and more than eight bytes":"0123456789\\abcdef"})"),
               R"({"key \"with\" \n and more than eight bytes":"0123456789\\abcdef"})");
 }
 
-TEST(Payload, LastOfRepeatedKeysStaysAtTheFirstPlace) {
-    EXPECT_EQ(kept(R"({"a":1,"b":2,"a":3})"), R"({"a":3,"b":2})");
-    EXPECT_EQ(kept(R"({"a":1,"\u0061":[{"x":1,"x":2}]})"), R"({"a":[{"x":2}]})");
-    EXPECT_EQ(kept(R"({"o":{"k":1,"k":null},"p":{"k":1}})"), R"({"o":{"k":null},"p":{"k":1}})");
+TEST(Payload, KeepsTheLastValueOfADuplicateKeyAtItsFirstPosition) {
+    EXPECT_EQ(canonical(R"({"a":1,"b":2,"a":3})"), R"({"a":3,"b":2})");
+    EXPECT_EQ(canonical(R"({"a":1,"\u0061":[{"x":1,"x":2}]})"), R"({"a":[{"x":2}]})");
+    EXPECT_EQ(canonical(R"({"o":{"k":1,"k":null},"p":{"k":1}})"),
+              R"({"o":{"k":null},"p":{"k":1}})");
     std::string many = "{";
     for (int i = 0; i < 100; ++i)
         many += fmt::format("\"k{}\":{},", i, i);
-    EXPECT_EQ(kept(many + "\"k50\":-1}").find("\"k50\":50"), std::string::npos);
-    EXPECT_NE(kept(many + "\"k50\":-1}").find("\"k49\":49,\"k50\":-1,\"k51\":51"),
+    EXPECT_EQ(canonical(many + "\"k50\":-1}").find("\"k50\":50"), std::string::npos);
+    EXPECT_NE(canonical(many + "\"k50\":-1}").find("\"k49\":49,\"k50\":-1,\"k51\":51"),
               std::string::npos);
-    EXPECT_NE(kept(many + "\"other\":-1}").find("\"k50\":50"), std::string::npos);
+    EXPECT_NE(canonical(many + "\"other\":-1}").find("\"k50\":50"), std::string::npos);
 }
 
-TEST(Payload, RefusesWhatIsNoObject) {
+TEST(Payload, RejectsAnythingButAnObject) {
     for (const auto* json : {"",
                              " ",
                              "null",
@@ -113,23 +116,27 @@ TEST(Payload, RefusesWhatIsNoObject) {
                              "{\"a\":tru}"}) {
         EXPECT_NE(rejection(json), "") << json;
     }
-    EXPECT_NE(rejection("{\"a\":1,}").find("offset 8"), std::string::npos) << rejection("{\"a\":1,}");
+    EXPECT_NE(rejection("{\"a\":1,}").find("offset 8"), std::string::npos)
+        << rejection("{\"a\":1,}");
 }
 
-std::string nested(std::size_t arrays) {
+std::string nested_arrays(std::size_t arrays) {
     return "{\"a\":" + std::string(arrays, '[') + std::string(arrays, ']') + "}";
 }
 
 TEST(Payload, LimitsDepth) {
-    EXPECT_EQ(kept(nested(Payload::kMaxDepth - 1)), nested(Payload::kMaxDepth - 1));
-    EXPECT_NE(rejection(nested(Payload::kMaxDepth)).find("recursion limit"), std::string::npos);
-    EXPECT_NE(rejection(nested(5000)).find("recursion limit"), std::string::npos);
-    EXPECT_NE(rejection("{\"a\":1,\"a\":" + nested(Payload::kMaxDepth) + "}").find("recursion limit"),
+    EXPECT_EQ(canonical(nested_arrays(Payload::kMaxDepth - 1)),
+              nested_arrays(Payload::kMaxDepth - 1));
+    EXPECT_NE(rejection(nested_arrays(Payload::kMaxDepth)).find("recursion limit"),
+              std::string::npos);
+    EXPECT_NE(rejection(nested_arrays(5000)).find("recursion limit"), std::string::npos);
+    EXPECT_NE(rejection("{\"a\":1,\"a\":" + nested_arrays(Payload::kMaxDepth) + "}")
+                  .find("recursion limit"),
               std::string::npos);
     rejection(std::string(1'000'000, '['));
 }
 
-/// A random JSON value; `budget` bounds its size.
+/// Returns a random JSON value whose size is bounded by `budget`.
 nlohmann::ordered_json random_value(Random& random, int& budget) {
     --budget;
     switch (random.below(budget > 0 ? 9 : 6)) {
@@ -174,7 +181,7 @@ nlohmann::ordered_json random_object(Random& random) {
     return object;
 }
 
-TEST(Payload, ReadsWhatAnotherParserReads) {
+TEST(Payload, AgreesWithAnotherParser) {
     const auto seed = test_seed();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={} model_test --gtest_filter=Payload.*", seed));
     Random random(seed);
@@ -182,13 +189,13 @@ TEST(Payload, ReadsWhatAnotherParserReads) {
         const auto value = random_object(random);
         const auto text =
             value.dump(static_cast<int>(random.below(4)) - 1, ' ', random.chance(0.5));
-        const auto once = kept(text);
+        const auto once = canonical(text);
         ASSERT_EQ(nlohmann::ordered_json::parse(once), value) << text;
-        ASSERT_EQ(kept(once), once);
+        ASSERT_EQ(canonical(once), once);
     }
 }
 
-/// Bytes of `text` changed, dropped, doubled or cut off.
+/// Randomly changes, drops, duplicates or truncates bytes of `text`.
 std::string corrupt(std::string text, Random& random) {
     for (auto n = 1 + random.below(4); n > 0 && !text.empty(); --n) {
         const auto at = random.below(text.size());
@@ -212,7 +219,7 @@ std::string corrupt(std::string text, Random& random) {
     return text;
 }
 
-TEST(Payload, DamagedTextNeitherCrashesNorPassesInvalid) {
+TEST(Payload, SurvivesCorruptTextAndAcceptsOnlyValidJson) {
     set_log_level(LogLevel::kOff);
     const auto seed = test_seed();
     SCOPED_TRACE(fmt::format("replay: QDRANTD_SEED={} model_test --gtest_filter=Payload.*", seed));
@@ -231,10 +238,10 @@ TEST(Payload, DamagedTextNeitherCrashesNorPassesInvalid) {
             ++accepted;
             ASSERT_TRUE(nlohmann::json::accept(payload->json())) << text;
             const auto touched = merge_payload_at(*payload, path, *payload);
-            ASSERT_EQ(kept(touched.json()), touched.json());
+            ASSERT_EQ(canonical(touched.json()), touched.json());
             EXPECT_TRUE(reader.read(payload->json()));
         }
-        // Bytes that were never checked: an answer of either kind will do, a crash will not.
+        // For unvalidated bytes, either result is acceptable, but a crash is not.
         const bool readable = reader.read(text);
         reader.values_at(path, values);
         EXPECT_TRUE(readable || values.elements.empty());

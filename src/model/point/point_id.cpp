@@ -23,9 +23,9 @@ int hex_value(char c) {
     return -1;
 }
 
-bool is_hyphen_place(std::size_t at) { return at == 8 || at == 13 || at == 18 || at == 23; }
+bool is_hyphen_position(std::size_t at) { return at == 8 || at == 13 || at == 18 || at == 23; }
 
-/// The digits of one of the accepted forms, or nothing.
+/// Returns the digits of a UUID in any accepted form, or nullopt.
 std::optional<std::string> uuid_digits(std::string_view text) {
     constexpr std::string_view kUrn = "urn:uuid:";
     if (text.starts_with(kUrn)) {
@@ -39,7 +39,7 @@ std::optional<std::string> uuid_digits(std::string_view text) {
     std::string digits;
     digits.reserve(kUuidDigits);
     for (std::size_t i = 0; i < text.size(); ++i) {
-        if (!is_hyphen_place(i)) {
+        if (!is_hyphen_position(i)) {
             digits.push_back(text[i]);
         } else if (text[i] != '-') {
             return std::nullopt;
@@ -134,7 +134,7 @@ Result<PointId> PointId::take_key(std::string_view& key) {
     if (id.is_uuid_) id.high_ = reader.u64_be();
     id.low_ = reader.u64_be();
     if (!reader.ok() || kind > 1)
-        return Error{ErrorCode::kChecksum, "a stored point id is damaged"};
+        return Error{ErrorCode::kChecksum, "a stored point id is corrupt"};
     key.remove_prefix(key.size() - reader.left());
     return id;
 }

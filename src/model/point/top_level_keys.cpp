@@ -9,12 +9,12 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Walks over the text of one payload. A position behind the end means that it is no payload.
-class Walker {
+/// Skips over the tokens of a payload. A result past the end means that the text is malformed.
+class TokenSkipper {
   public:
-    explicit Walker(std::string_view text) : text_(text) {}
+    explicit TokenSkipper(std::string_view text) : text_(text) {}
 
-    /// Behind the string that begins at `begin`.
+    /// Returns the position after the string that starts at `begin`.
     [[nodiscard]] std::size_t after_string(std::size_t begin) const {
         for (auto end = begin;;) {
             end = text_.find('"', end + 1);
@@ -26,14 +26,14 @@ class Walker {
         }
     }
 
-    /// Behind the value that begins at `begin`.
+    /// Returns the position after the value that starts at `begin`.
     [[nodiscard]] std::size_t after_value(std::size_t begin) const {
         std::size_t depth = 0;
-        for (auto place = begin; place < text_.size();) {
-            switch (text_[place]) {
+        for (auto position = begin; position < text_.size();) {
+            switch (text_[position]) {
                 case '"':
-                    place = after_string(place);
-                    if (depth == 0) return place;
+                    position = after_string(position);
+                    if (depth == 0) return position;
                     continue;
                 case '[':
                 case '{':
@@ -41,16 +41,16 @@ class Walker {
                     break;
                 case ']':
                 case '}':
-                    if (depth == 0) return place;
-                    if (--depth == 0) return place + 1;
+                    if (depth == 0) return position;
+                    if (--depth == 0) return position + 1;
                     break;
                 case ',':
-                    if (depth == 0) return place;
+                    if (depth == 0) return position;
                     break;
                 default:
                     break;
             }
-            ++place;
+            ++position;
         }
         return text_.size() + 1;
     }
@@ -70,16 +70,16 @@ void TopLevelKeys::add(const JsonPath& path) {
 }
 
 std::string TopLevelKeys::extract(std::string_view payload_json) const {
-    const Walker walker(payload_json);
+    const TokenSkipper skipper(payload_json);
     std::string out = "{";
     const auto size = payload_json.size();
-    char behind = '}';
+    char terminator = '}';
     for (std::size_t at = 1; size > 2 && at < size;) {
         const bool is_key = payload_json.front() == '{' && payload_json[at] == '"';
-        const auto colon = is_key ? walker.after_string(at) : size;
-        const auto end = walker.after_value(colon + 1);
+        const auto colon = is_key ? skipper.after_string(at) : size;
+        const auto end = skipper.after_value(colon + 1);
         if (end >= size) return std::string(payload_json);
-        behind = payload_json[end];
+        terminator = payload_json[end];
         const auto key = payload_json.substr(at, colon - at);
         if (std::find(keys_.begin(), keys_.end(), key) != keys_.end()) {
             if (out.size() > 1) out.push_back(',');
@@ -87,7 +87,7 @@ std::string TopLevelKeys::extract(std::string_view payload_json) const {
         }
         at = end + 1;
     }
-    if (behind != '}') return std::string(payload_json);
+    if (terminator != '}') return std::string(payload_json);
     out.push_back('}');
     return out;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of a payload below some of its keys, cut out of its text without parsing the rest, which
-// would take a dozen times the text in memory. How to use: make it of the paths to be read once,
-// then extract() large payloads. Thread safety: const methods. Errors: none; see extract().
+// Extracts some top-level keys from the text of a payload without parsing the rest, which would
+// take a dozen times the size of the text in memory.
+// How to use: add() the paths to be read once, then extract() each large payload.
+// Thread safety: const methods may be called concurrently.
 #pragma once
 
 #include <span>
@@ -15,7 +16,7 @@ namespace qdrantd::model {
 
 class TopLevelKeys {
   public:
-    /// From this size on, cutting costs no more than parsing.
+    /// From this size on, extracting costs no more than parsing.
     static constexpr std::size_t kPayloadBytesMin = std::size_t{16} << 10;
 
     void add(const JsonPath& path);
@@ -24,12 +25,12 @@ class TopLevelKeys {
             add(path);
     }
 
-    /// A JSON object of these keys, as far as the payload has them. A text that is cut off, or
-    /// otherwise no object, comes back as it is; damage inside other values is not seen.
+    /// Returns a JSON object with those of the keys that the payload has. A text that is truncated
+    /// or is not an object is returned unchanged. Corruption inside other values is not detected.
     [[nodiscard]] std::string extract(std::string_view payload_json) const;
 
   private:
-    std::vector<std::string> keys_;  // as JSON strings, in the form in which payloads are kept
+    std::vector<std::string> keys_;  // As JSON strings, in the canonical form of payloads.
 };
 
 }  // namespace qdrantd::model

@@ -15,7 +15,7 @@ std::string extract(std::string_view json, std::initializer_list<const char*> pa
     return keys.extract(json);
 }
 
-TEST(TopLevelKeys, CutsWholeValuesInTheirOrder) {
+TEST(TopLevelKeys, ExtractsCompleteValuesInPayloadOrder) {
     constexpr std::string_view kJson =
         R"({"a":1,"b":"x,\"}]{\\","c":{"a":[1,{"b":"]"}]},"d":[],"e":{},"f":null,"g":[[1],"}"],"h":-1.5})";
     EXPECT_EQ(extract(kJson, {"a"}), R"({"a":1})");
@@ -33,19 +33,20 @@ TEST(TopLevelKeys, FindsKeysThatAreWrittenWithEscapes) {
     keys.add(JsonPath::key("A\"\\\n"));
     EXPECT_EQ(keys.extract(payload.json()), R"({"A\"\\\n":1})");
     keys.add(JsonPath::key("\xc3\xa4"));
-    EXPECT_EQ(keys.extract(payload.json()), payload.json().substr(0, payload.json().size() - 7) + "}");
+    EXPECT_EQ(keys.extract(payload.json()),
+              payload.json().substr(0, payload.json().size() - 7) + "}");
 }
 
-TEST(TopLevelKeys, LeavesAloneWhatIsNoPayload) {
-    constexpr std::string_view kWhole = R"({"a":{"b":[1,"x"]},"c":"yy"})";
-    for (std::size_t size = 3; size < kWhole.size(); ++size) {
-        const auto part = kWhole.substr(0, size);
+TEST(TopLevelKeys, ReturnsMalformedTextUnchanged) {
+    constexpr std::string_view kComplete = R"({"a":{"b":[1,"x"]},"c":"yy"})";
+    for (std::size_t size = 3; size < kComplete.size(); ++size) {
+        const auto part = kComplete.substr(0, size);
         EXPECT_EQ(extract(part, {"a"}), part);
     }
     for (const std::string_view text :
          {"", "x", "[1,2,3]", "\"a\":1}", "{1:2}", "{\"a\"", "{{}}"}) {
-        const auto kept = extract(text, {"a"});
-        EXPECT_TRUE(kept == text || text.size() < 3) << text;
+        const auto extracted = extract(text, {"a"});
+        EXPECT_TRUE(extracted == text || text.size() < 3) << text;
     }
 }
 

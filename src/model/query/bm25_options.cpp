@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads the options of the built-in model.
+// Parses the options of the built-in BM25 model.
 #include <array>
 #include <utility>
 
@@ -15,12 +15,12 @@ namespace {
 
 using simdjson::dom::element;
 
-Error bad_option(std::string_view name, std::string_view wanted) {
+Error bad_option(std::string_view name, std::string_view expected) {
     return {ErrorCode::kBadInput,
-            fmt::format("Invalid BM25 config: `{}` must be {}", name, wanted)};
+            fmt::format("Invalid BM25 config: `{}` must be {}", name, expected)};
 }
 
-/// The options that are given, null being none.
+/// Reads the options of one JSON object. A null value counts as absent.
 class Options {
   public:
     explicit Options(element root) : root_(root) {}
@@ -42,7 +42,7 @@ class Options {
         element value;
         std::string_view text;
         if (!find(name, value)) return {};
-        if (value.get_string().get(text)) return bad_option(name, "a text");
+        if (value.get_string().get(text)) return bad_option(name, "a string");
         to = text;
         return {};
     }
@@ -58,10 +58,10 @@ class Options {
         element value;
         if (!find(name, value)) return {};
         simdjson::dom::array array;
-        if (value.get(array)) return bad_option(name, "a list of texts");
-        for (const auto one : array) {
+        if (value.get(array)) return bad_option(name, "a list of strings");
+        for (const auto item : array) {
             std::string_view text;
-            if (one.get_string().get(text)) return bad_option(name, "a list of texts");
+            if (item.get_string().get(text)) return bad_option(name, "a list of strings");
             to.emplace_back(text);
         }
         return {};
@@ -90,7 +90,7 @@ Status read_tokenizer(const Options& options, text::Tokenizer& tokenizer) {
     return bad_option("tokenizer", "one of word, whitespace, prefix, multilingual, code");
 }
 
-/// Without the option those of the language, if there are any.
+/// Without the option, the stop words of `language` are used, if it has any.
 Status read_stopwords(const Options& options, const std::string& language,
                       text::Stopwords& stopwords) {
     constexpr std::string_view kName = "stopwords";
@@ -111,7 +111,7 @@ Status read_stopwords(const Options& options, const std::string& language,
     }
     for (auto& name : stopwords.languages) {
         const auto known = text::stopwords_language(name);
-        if (!known) return bad_option(kName, "of a language that has them, not " + name);
+        if (!known) return bad_option(kName, "a language with a stop word list, not " + name);
         name = *known;
     }
     return {};
@@ -133,7 +133,7 @@ Status read_stemmer(const Options& options, const std::string& language, std::st
     if (type == "none") return {};
     const auto known = text::stemmer_language(name);
     if (type != "snowball" || !known)
-        return bad_option(kName, "of the type `snowball` with its language, or `none`");
+        return bad_option(kName, "of type `snowball` with a supported language, or `none`");
     stemmer = *known;
     return {};
 }
@@ -155,7 +155,7 @@ Result<text::Bm25Options> parse_bm25_options(std::string_view json) {
     QD_TRY(given.read("ascii_folding", analyzer.ascii_folding));
     QD_TRY(given.read("min_token_len", analyzer.min_token_len));
     QD_TRY(given.read("max_token_len", analyzer.max_token_len));
-    // A language without either, such as "none", switches both off.
+    // A language without stop words or a stemmer, such as "none", disables both.
     std::string language = "english";
     QD_TRY(given.read("language", language));
     QD_TRY(read_stopwords(given, language, analyzer.stopwords));

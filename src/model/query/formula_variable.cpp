@@ -21,26 +21,26 @@ bool is_json_number(std::string_view json) {
 }  // namespace
 
 Result<FormulaVariable> parse_formula_variable(std::string_view text) {
-    const auto refused = [&](std::string_view why) {
+    const auto invalid = [&](std::string_view reason) {
         return Error{
             ErrorCode::kBadInput,
-            fmt::format("Validation failed: failed to parse variable ID {}: {}", text, why)};
+            fmt::format("Validation failed: failed to parse variable ID {}: {}", text, reason)};
     };
     const bool reserved = text.starts_with('$');
     auto path = JsonPath::parse(reserved ? text.substr(1) : text);
     if (!reserved) {
-        if (!path.ok()) return refused(path.error().message);
+        if (!path.ok()) return invalid(path.error().message);
         return FormulaVariable(PayloadVariable{*std::move(path)});
     }
     const auto* word = path.ok() ? std::get_if<JsonPath::Key>(&path->steps().front()) : nullptr;
     if (word == nullptr || word->name != "score") {
-        return refused(fmt::format("Invalid reserved word: {}", text));
+        return invalid(fmt::format("Invalid reserved word: {}", text));
     }
     const auto& steps = path->steps();
     if (steps.size() == 1) return FormulaVariable(ScoreVariable{});
     const auto* index = std::get_if<JsonPath::Index>(&steps[1]);
     if (index == nullptr || steps.size() > 2) {
-        return refused("a score has no more than one index, as in `$score[1]`");
+        return invalid("a score takes at most one index, as in `$score[1]`");
     }
     return FormulaVariable(ScoreVariable{index->at});
 }

@@ -25,16 +25,17 @@ std::string_view name_of(InferenceObject::Kind kind) {
     return "object";
 }
 
-Error bad_answer(std::string_view what) {
-    return {ErrorCode::kInternal, fmt::format("the inference service answered {}", what)};
+Error bad_response(std::string_view problem) {
+    return {ErrorCode::kInternal, fmt::format("the inference service returned {}", problem)};
 }
 
 Status read_floats(const element& from, std::vector<float>& to) {
     simdjson::dom::array array;
-    if (from.get(array)) return bad_answer("a vector that is no list");
+    if (from.get(array)) return bad_response("a vector that is not a list");
     for (const auto value : array) {
         double number = 0;
-        if (value.get_double().get(number)) return bad_answer("a vector with a value that is none");
+        if (value.get_double().get(number))
+            return bad_response("a vector with a non-numeric value");
         to.push_back(static_cast<float>(number));
     }
     return {};
@@ -45,16 +46,17 @@ Result<VectorValue> read_sparse(const simdjson::dom::object& object) {
     element values;
     simdjson::dom::array indices;
     if (object.at_key("values").get(values) || object.at_key("indices").get(indices))
-        return bad_answer("an object that is no vector");
+        return bad_response("a sparse vector without `indices` or `values`");
     QD_TRY(read_floats(values, weights));
-    if (indices.size() != weights.size()) return bad_answer("a sparse vector of unequal lists");
+    if (indices.size() != weights.size())
+        return bad_response("a sparse vector with different numbers of indices and values");
     std::map<std::uint32_t, float> by_index;
     for (const auto value : indices) {
         std::uint64_t index = 0;
         const float weight = weights[by_index.size()];
         if (value.get_uint64().get(index) || index > UINT32_MAX ||
             !by_index.emplace(static_cast<std::uint32_t>(index), weight).second)
-            return bad_answer("a sparse vector with an index that is none, or twice");
+            return bad_response("a sparse vector with an invalid or duplicate index");
     }
     SparseVector sparse;
     for (const auto& [index, weight] : by_index) {
@@ -68,7 +70,7 @@ Result<VectorValue> read_embedding(const element& value) {
     simdjson::dom::object object;
     if (!value.get(object)) return read_sparse(object);
     simdjson::dom::array rows;
-    if (value.get(rows)) return bad_answer("something that is no vector");
+    if (value.get(rows)) return bad_response("an embedding that is not a vector");
     if (rows.size() == 0 || !rows.at(0).is_array()) {
         DenseVector dense;
         QD_TRY(read_floats(value, dense));
@@ -81,15 +83,15 @@ Result<VectorValue> read_embedding(const element& value) {
         const auto dimension = multi.values.size() - before;
         if (before == 0) multi.dimension = static_cast<std::uint32_t>(dimension);
         if (dimension == 0 || dimension != multi.dimension)
-            return bad_answer("a multivector of unequal rows");
+            return bad_response("a multivector with empty rows or rows of different lengths");
     }
     return VectorValue(std::move(multi));
 }
 
 }  // namespace
 
-std::string inference_request_json(const std::vector<PendingVector>& objects, InferencePurpose use,
-                                   std::string_view token) {
+std::string inference_request_json(const std::vector<PendingVector>& objects,
+                                   InferencePurpose purpose, std::string_view token) {
     JsonWriter out;
     out.text(R"({"inputs":[)");
     for (std::size_t i = 0; i < objects.size(); ++i) {
@@ -108,7 +110,7 @@ std::string inference_request_json(const std::vector<PendingVector>& objects, In
         out.character('}');
     }
     out.text(R"(],"inference":)");
-    out.string(use == InferencePurpose::kSearch ? "search" : "update");
+    out.string(purpose == InferencePurpose::kSearch ? "search" : "update");
     if (!token.empty()) {
         out.text(R"(,"token":)");
         out.string(token);
@@ -119,23 +121,23 @@ std::string inference_request_json(const std::vector<PendingVector>& objects, In
 
 Result<InferenceResponse> parse_inference_response(std::string_view json) {
     JsonDocument document;
-    if (document.parse(json)) return bad_answer("no JSON");
-    InferenceResponse answer;
+    if (document.parse(json)) return bad_response("invalid JSON");
+    InferenceResponse response;
     simdjson::dom::array embeddings;
     if (document.root().at_key("embeddings").get(embeddings))
-        return bad_answer("without `embeddings`");
+        return bad_response("a response without `embeddings`");
     for (const auto embedding : embeddings) {
         QD_ASSIGN(auto vector, read_embedding(embedding));
-        answer.vectors.push_back(std::move(vector));
+        response.vectors.push_back(std::move(vector));
     }
     simdjson::dom::object models;
-    if (document.root().at_pointer("/usage/models").get(models)) return answer;
+    if (document.root().at_pointer("/usage/models").get(models)) return response;
     for (const auto& [name, model] : models) {
         std::uint64_t tokens = 0;
         if (!model.at_key("tokens").get_uint64().get(tokens))
-            answer.tokens.emplace(std::string(name), tokens);
+            response.tokens.emplace(std::string(name), tokens);
     }
-    return answer;
+    return response;
 }
 
 }  // namespace qdrantd::model

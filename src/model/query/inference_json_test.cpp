@@ -7,15 +7,15 @@ namespace qdrantd::model {
 namespace {
 
 PendingVector object(InferenceObject::Kind kind, std::string input, std::string options = "") {
-    InferenceObject made;
-    made.kind = kind;
-    made.model = R"(a "b")";
-    made.input_json = std::move(input);
-    made.options_json = std::move(options);
-    return std::make_shared<const InferenceObject>(made);
+    InferenceObject inference;
+    inference.kind = kind;
+    inference.model = R"(a "b")";
+    inference.input_json = std::move(input);
+    inference.options_json = std::move(options);
+    return std::make_shared<const InferenceObject>(inference);
 }
 
-TEST(InferenceJson, ObjectsAreSentAsTheyCame) {
+TEST(InferenceJson, SendsObjectsUnchanged) {
     using Kind = InferenceObject::Kind;
     EXPECT_EQ(inference_request_json({object(Kind::kText, R"("hi")", R"({"x":1})"),
                                       object(Kind::kObject, R"({"y":[2]})")},
@@ -27,30 +27,30 @@ TEST(InferenceJson, ObjectsAreSentAsTheyCame) {
               R"({"inputs":[],"inference":"update"})");
 }
 
-TEST(InferenceJson, AnswersHaveVectorsOfEveryKind) {
-    const auto answer = parse_inference_response(
+TEST(InferenceJson, ParsesVectorsOfEveryKind) {
+    const auto response = parse_inference_response(
         R"({"embeddings":[[1,2.5],{"indices":[3,1],"values":[1,2]},[[1,2],[3,4]]],)"
         R"("usage":{"models":{"m":{"tokens":7}}}})");
-    ASSERT_TRUE(answer.ok());
-    ASSERT_EQ(answer->vectors.size(), 3U);
-    EXPECT_EQ(answer->vectors[0], VectorValue(DenseVector{1, 2.5F}));
-    EXPECT_EQ(answer->vectors[1], VectorValue(SparseVector{{1, 3}, {2, 1}}));
-    EXPECT_EQ(answer->vectors[2], VectorValue(MultiVector{2, {1, 2, 3, 4}}));
-    EXPECT_EQ(answer->tokens, (std::map<std::string, std::uint64_t>{{"m", 7}}));
+    ASSERT_TRUE(response.ok());
+    ASSERT_EQ(response->vectors.size(), 3U);
+    EXPECT_EQ(response->vectors[0], VectorValue(DenseVector{1, 2.5F}));
+    EXPECT_EQ(response->vectors[1], VectorValue(SparseVector{{1, 3}, {2, 1}}));
+    EXPECT_EQ(response->vectors[2], VectorValue(MultiVector{2, {1, 2, 3, 4}}));
+    EXPECT_EQ(response->tokens, (std::map<std::string, std::uint64_t>{{"m", 7}}));
 }
 
-TEST(InferenceJson, OtherAnswersAreErrorsOfTheService) {
+TEST(InferenceJson, MalformedResponsesAreInternalErrors) {
     for (const auto* json :
          {"", "{}", R"({"embeddings":[5]})", R"({"embeddings":[["x"]]})",
           R"({"embeddings":[[[1],[1,2]]]})", R"({"embeddings":[{"indices":[1],"values":[]}]})",
           R"({"embeddings":[{"indices":[1,1],"values":[1,2]}]})"}) {
-        const auto answer = parse_inference_response(json);
-        ASSERT_FALSE(answer.ok()) << json;
-        EXPECT_EQ(answer.error().code, ErrorCode::kInternal);
+        const auto response = parse_inference_response(json);
+        ASSERT_FALSE(response.ok()) << json;
+        EXPECT_EQ(response.error().code, ErrorCode::kInternal);
     }
 }
 
-TEST(Bm25Options, LanguageBringsStemmerAndStopwords) {
+TEST(Bm25Options, LanguageSelectsStemmerAndStopwords) {
     const auto defaults = parse_bm25_options("");
     ASSERT_TRUE(defaults.ok());
     EXPECT_EQ(defaults->k, 1.2);
@@ -76,7 +76,7 @@ TEST(Bm25Options, EachPartCanBeChosen) {
     EXPECT_FALSE(options->analyzer.lowercase);
 }
 
-TEST(Bm25Options, MistakesAreNamed) {
+TEST(Bm25Options, RejectsInvalidOptions) {
     for (const auto* json : {"[]", R"({"k":"x"})", R"({"tokenizer":"y"})", R"({"stemmer":"x"})",
                              R"({"stopwords":"klingon"})", R"({"max_token_len":-1})"}) {
         const auto options = parse_bm25_options(json);

@@ -18,8 +18,8 @@ std::size_t depth_of(const std::vector<QueryStage>& prefetches) {
     return depth;
 }
 
-/// As clients wrote it, who may have sent 32 bits.
-std::string text_of(double value) {
+/// Formats a value as the client wrote it, which may have been as a 32-bit float.
+std::string format_client_number(double value) {
     const auto single = static_cast<float>(value);
     return static_cast<double>(single) == value ? fmt::format("{}", single)
                                                 : fmt::format("{}", value);
@@ -38,14 +38,14 @@ std::optional<std::string> validation_issue(std::uint64_t value, const CountBoun
 }
 
 std::optional<std::string> validation_issue(double value, const NumberBounds& bounds) {
-    // What is no number is in no bounds.
+    // NaN fails both comparisons, so it is out of bounds.
     if (value >= bounds.min && value <= bounds.max) return std::nullopt;
     if (std::isinf(bounds.max)) {
-        return fmt::format("value {} invalid, must be {:.1f} or larger", text_of(value),
-                           bounds.min);
+        return fmt::format("value {} invalid, must be {:.1f} or larger",
+                           format_client_number(value), bounds.min);
     }
-    return fmt::format("value {} invalid, must be from {:.1f} to {:.1f}", text_of(value),
-                       bounds.min, bounds.max);
+    return fmt::format("value {} invalid, must be from {:.1f} to {:.1f}",
+                       format_client_number(value), bounds.min, bounds.max);
 }
 
 std::optional<std::string> validation_issue(const std::vector<FeedbackInput::Item>& feedback) {

@@ -5,44 +5,44 @@ namespace qdrantd::model {
 
 namespace {
 
-void add(const std::optional<Filter>& filter, ReferencedFields& asked) {
-    if (filter && !filter->empty()) asked.filters.push_back(&*filter);
+void add(const std::optional<Filter>& filter, ReferencedFields& referenced) {
+    if (filter && !filter->empty()) referenced.filters.push_back(&*filter);
 }
 
 }  // namespace
 
 ReferencedFields referenced_fields(const QueryRequest& request) {
-    ReferencedFields asked;
-    add(request.filter, asked);
-    add(request.params.idf_corpus, asked);
+    ReferencedFields referenced;
+    add(request.filter, referenced);
+    add(request.params.idf_corpus, referenced);
     if (const auto* order = std::get_if<OrderBy>(&request.ranking)) {
-        asked.fields.push_back(order->key);
+        referenced.fields.push_back(order->key);
     } else if (std::holds_alternative<TextScore>(request.ranking)) {
-        // One that does not read is refused later.
+        // An invalid path is rejected later.
         if (auto field = JsonPath::parse(request.using_vector); field.ok())
-            asked.fields.push_back(std::move(*field));
+            referenced.fields.push_back(std::move(*field));
     }
-    return asked;
+    return referenced;
 }
 
 ReferencedFields referenced_fields(const ScrollRequest& request) {
-    ReferencedFields asked;
-    add(request.filter, asked);
-    if (request.order_by) asked.fields.push_back(request.order_by->key);
-    return asked;
+    ReferencedFields referenced;
+    add(request.filter, referenced);
+    if (request.order_by) referenced.fields.push_back(request.order_by->key);
+    return referenced;
 }
 
 ReferencedFields referenced_fields(const CountRequest& request) {
-    ReferencedFields asked;
-    add(request.filter, asked);
-    return asked;
+    ReferencedFields referenced;
+    add(request.filter, referenced);
+    return referenced;
 }
 
 ReferencedFields referenced_fields(const FacetRequest& request) {
-    ReferencedFields asked;
-    add(request.filter, asked);
-    asked.fields.push_back(request.key);
-    return asked;
+    ReferencedFields referenced;
+    add(request.filter, referenced);
+    referenced.fields.push_back(request.key);
+    return referenced;
 }
 
 ReferencedFields referenced_fields(const RetrieveRequest& /*request*/) { return {}; }

@@ -8,9 +8,9 @@ namespace qdrantd::model {
 std::uint64_t TermStatistics::frequency_of(const Term& term) const {
     const auto found = std::lower_bound(
         frequencies.begin(), frequencies.end(), term,
-        [](const Frequency& one, const Term& wanted) { return one.term < wanted; });
+        [](const Frequency& frequency, const Term& wanted) { return frequency.term < wanted; });
     if (found == frequencies.end() || found->term != term) return 0;
-    // A write between the two counts of a shard can make a frequency the larger one.
+    // A write between a shard's two counts can make the frequency exceed the document count.
     return std::min(found->documents, documents);
 }
 
@@ -18,15 +18,15 @@ void TermStatistics::add(const TermStatistics& other) {
     documents += other.documents;
     total_length += other.total_length;
     std::vector<Frequency> sum;
-    auto own = frequencies.begin();
+    auto next = frequencies.begin();
     for (const auto& added : other.frequencies) {
-        while (own != frequencies.end() && own->term < added.term)
-            sum.push_back(*own++);
+        while (next != frequencies.end() && next->term < added.term)
+            sum.push_back(*next++);
         sum.push_back(added);
-        if (own != frequencies.end() && own->term == added.term)
-            sum.back().documents += (own++)->documents;
+        if (next != frequencies.end() && next->term == added.term)
+            sum.back().documents += (next++)->documents;
     }
-    sum.insert(sum.end(), own, frequencies.end());
+    sum.insert(sum.end(), next, frequencies.end());
     frequencies = std::move(sum);
 }
 

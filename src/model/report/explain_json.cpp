@@ -16,13 +16,13 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Below it a scan costs about what a graph does.
+/// Below this number of vectors, a scan costs about as much as a graph search.
 constexpr std::uint64_t kManyVectors = 10'000;
-/// Of what is there in any case: the fields of the object.
+/// The bytes reserved for the fields that the object always has.
 constexpr std::size_t kFrameBytes = 64;
 
-/// With commas between thousands.
-std::string counted(std::uint64_t number) {
+/// Formats a number with thousands separators.
+std::string with_separators(std::uint64_t number) {
     auto text = std::to_string(number);
     for (auto at = text.size(); at > 3;) {
         at -= 3;
@@ -46,9 +46,9 @@ void write_seconds(JsonWriter& out, double seconds) {
 template <typename List, typename Write>
 void write_list(JsonWriter& out, const List& list, Write write) {
     out.character('[');
-    for (bool first = true; const auto& one : list) {
+    for (bool first = true; const auto& item : list) {
         if (!std::exchange(first, false)) out.character(',');
-        write(one);
+        write(item);
     }
     out.character(']');
 }
@@ -99,7 +99,7 @@ std::string shard_json(const ShardReport& shard) {
     return std::string(out.text());
 }
 
-/// Without its shards, which go in front of the last two bytes.
+/// Returns a stage with an empty shard list. The caller inserts shards before the last two bytes.
 std::string stage_json(const StageReport& stage) {
     JsonWriter out;
     out.text(R"({"name":)");
@@ -110,40 +110,40 @@ std::string stage_json(const StageReport& stage) {
     return std::string(out.text());
 }
 
-/// Joins pieces of lists while there is room for them.
-class Pieces {
+/// Appends items to JSON lists within a byte budget.
+class BoundedListWriter {
   public:
-    explicit Pieces(std::size_t bytes) : left_(bytes) {}
+    explicit BoundedListWriter(std::size_t bytes) : remaining_(bytes) {}
 
-    /// Whether it was added.
-    bool add(std::string& list, std::string_view piece) {
-        if (piece.size() + 1 > left_) {
+    /// Returns whether the item was added.
+    bool add(std::string& list, std::string_view item) {
+        if (item.size() + 1 > remaining_) {
             ++left_out_;
             return false;
         }
-        left_ -= piece.size() + 1;
+        remaining_ -= item.size() + 1;
         if (list.back() != '[') list.push_back(',');
-        list += piece;
+        list += item;
         return true;
     }
     [[nodiscard]] std::uint64_t left_out() const { return left_out_; }
 
   private:
-    std::size_t left_;
+    std::size_t remaining_;
     std::uint64_t left_out_ = 0;
 };
 
-/// What the shards of one stage did together.
+/// The combined work of the shards of one stage.
 struct StageSum {
     std::set<std::string> missing;
-    std::uint64_t checked = 0;  // payloads, where a field had no index
+    std::uint64_t checked = 0;  // Payloads read because a field had no index.
     std::uint64_t compared = 0;
-    std::set<std::uint64_t> silent;  // peers
+    std::set<std::uint64_t> unreported;  // Peers that sent no report.
 
     explicit StageSum(const StageReport& stage) {
         for (const auto& shard : stage.shards()) {
             if (!shard.read) {
-                if (shard.peer) silent.insert(shard.peer->value);
+                if (shard.peer) unreported.insert(shard.peer->value);
                 continue;
             }
             const auto& read = *shard.read;
@@ -158,46 +158,46 @@ struct StageSum {
 
 std::vector<std::string> explain_advice(const RequestReport& report) {
     std::vector<std::string> advice;
-    const auto say = [&advice](std::string sentence) {
+    const auto advise = [&advice](std::string sentence) {
         if (std::find(advice.begin(), advice.end(), sentence) == advice.end())
             advice.push_back(std::move(sentence));
     };
     for (const auto& stage : report.stages()) {
         const StageSum sum(*stage);
         if (sum.checked > 0) {
-            say(fmt::format("no index on `{}`: {} payloads were read",
-                            fmt::join(sum.missing, "`, `"), counted(sum.checked)));
+            advise(fmt::format("no index on `{}`: {} payloads were read",
+                               fmt::join(sum.missing, "`, `"), with_separators(sum.checked)));
         }
         if (sum.compared >= kManyVectors) {
-            say(fmt::format("no graph was used: {} vectors were compared one by one",
-                            counted(sum.compared)));
+            advise(fmt::format("no graph was used: {} vectors were compared one by one",
+                               with_separators(sum.compared)));
         }
-        for (const auto peer : sum.silent)
-            say(fmt::format("peer {} runs an older version, which does not tell what it did",
-                            peer));
+        for (const auto peer : sum.unreported)
+            advise(fmt::format(
+                "peer {} runs an older version, which does not report query profiles", peer));
     }
     return advice;
 }
 
 std::string explain_json(const RequestReport& report, std::size_t bytes_max) {
-    Pieces pieces(bytes_max - kFrameBytes);
+    BoundedListWriter writer(bytes_max - kFrameBytes);
     std::string out = R"({"advice":[)";
     for (const auto& sentence : explain_advice(report)) {
         JsonWriter quoted;
         quoted.string(sentence);
-        pieces.add(out, quoted.text());
+        writer.add(out, quoted.text());
     }
     out += R"(],"stages":[)";
     for (const auto& stage : report.stages()) {
-        if (!pieces.add(out, stage_json(*stage))) continue;
+        if (!writer.add(out, stage_json(*stage))) continue;
         const auto end = out.substr(out.size() - 2);
         out.resize(out.size() - end.size());
         for (const auto& shard : stage->shards())
-            pieces.add(out, shard_json(shard));
+            writer.add(out, shard_json(shard));
         out += end;
     }
     out.push_back(']');
-    if (pieces.left_out() > 0) out += fmt::format(R"(,"left_out":{})", pieces.left_out());
+    if (writer.left_out() > 0) out += fmt::format(R"(,"left_out":{})", writer.left_out());
     out.push_back('}');
     return out;
 }

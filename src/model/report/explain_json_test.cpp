@@ -18,7 +18,7 @@ ReadReport unindexed_read(std::uint64_t payloads) {
     return read;
 }
 
-TEST(ExplainJson, SaysWhichIndexIsMissingAndWhatItCost) {
+TEST(ExplainJson, ReportsAMissingIndexAndItsCost) {
     RequestReport report(true);
     const auto stage = report.stage("scroll");
     stage->add({std::nullopt, ShardId(0), unindexed_read(60'000)});
@@ -26,7 +26,7 @@ TEST(ExplainJson, SaysWhichIndexIsMissingAndWhatItCost) {
     EXPECT_EQ(explain_advice(report), Advice{"no index on `city`: 63,666 payloads were read"});
 }
 
-TEST(ExplainJson, SaysWhenVectorsWereComparedOneByOne) {
+TEST(ExplainJson, ReportsLargeScans) {
     RequestReport report(true);
     ReadReport read;
     read.strategy = ReadStrategy::kScan;
@@ -39,11 +39,11 @@ TEST(ExplainJson, SaysWhenVectorsWereComparedOneByOne) {
               Advice{"no graph was used: 1,000,000 vectors were compared one by one"});
 }
 
-TEST(ExplainJson, NamesPeersThatTellNothing) {
+TEST(ExplainJson, NamesPeersThatSendNoReport) {
     RequestReport report(true);
     report.stage("count")->add({PeerId(7), ShardId(0), std::nullopt});
     EXPECT_EQ(explain_advice(report),
-              Advice{"peer 7 runs an older version, which does not tell what it did"});
+              Advice{"peer 7 runs an older version, which does not report query profiles"});
     const auto json = explain_json(report);
     EXPECT_NE(json.find(R"({"peer_id":7,"shard_id":0,"strategy":null})"), std::string::npos)
         << json;
@@ -69,16 +69,16 @@ TEST(ExplainJson, ShowsWhatAShardDid) {
         << json;
 }
 
-TEST(ExplainJson, LeavesOutWhatFindsNoRoom) {
+TEST(ExplainJson, OmitsItemsBeyondTheSizeLimit) {
     RequestReport report(true);
     for (std::uint32_t shard = 0; shard < 100; ++shard)
         report.stage("query", shard)->add({std::nullopt, ShardId(shard), unindexed_read(1)});
-    const auto whole = explain_json(report);
-    EXPECT_EQ(whole.find("left_out"), std::string::npos);
-    EXPECT_EQ(explain_json(report, whole.size() + 1000), whole);
-    for (const std::size_t most : {100U, 1000U, 6000U}) {
-        const auto json = explain_json(report, most);
-        EXPECT_LE(json.size(), most);
+    const auto complete = explain_json(report);
+    EXPECT_EQ(complete.find("left_out"), std::string::npos);
+    EXPECT_EQ(explain_json(report, complete.size() + 1000), complete);
+    for (const std::size_t bytes_max : {100U, 1000U, 6000U}) {
+        const auto json = explain_json(report, bytes_max);
+        EXPECT_LE(json.size(), bytes_max);
         EXPECT_NE(json.find(R"(],"left_out":)"), std::string::npos) << json;
         EXPECT_EQ(std::count(json.begin(), json.end(), '{'),
                   std::count(json.begin(), json.end(), '}'));

@@ -16,9 +16,9 @@ constexpr std::array<std::string_view, 12> kStrategyNames{
     "none",           "by_id",    "scan",        "filtered_scan", "graph",    "filtered_graph",
     "inverted_lists", "id_order", "value_order", "payload_index", "payloads", "estimate"};
 
-Error damaged_report() { return {ErrorCode::kFormat, "a report of another peer cannot be read"}; }
+Error malformed_report() { return {ErrorCode::kFormat, "malformed read report from a peer"}; }
 
-/// The numbers, in their order on the wire.
+/// Returns the counters in wire order.
 auto counts_of(auto& report) {
     return std::array{&report.points_scored,    &report.vectors_read,   &report.payloads_read,
                       &report.payloads_checked, &report.compared_bytes, &report.vector_bytes,
@@ -85,7 +85,7 @@ void append_report(const ReadReport& report, std::string& out) {
 
 Result<ReadReport> read_report(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kReportVersion) return damaged_report();
+    if (in.u8() != kReportVersion) return malformed_report();
     ReadReport report;
     report.strategy = static_cast<ReadStrategy>(in.u8());
     for (auto* count : counts_of(report))
@@ -94,18 +94,18 @@ Result<ReadReport> read_report(std::string_view bytes) {
     const bool is_estimated = in.u8() != 0;
     const auto estimated = in.varint();
     if (is_estimated) report.estimated = estimated;
-    // Ends with the bytes, whatever number is read.
-    for (auto left = in.varint(); left > 0 && in.ok(); --left) {
+    // These loops stop at the end of the input, whatever count was read.
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
         ReadReport::UsedIndex index;
         index.field = in.str();
         index.type = in.str();
         report.indexes.push_back(std::move(index));
     }
-    for (auto left = in.varint(); left > 0 && in.ok(); --left)
+    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining)
         report.missing.emplace_back(in.str());
     // The reports of older peers end here.
     if (in.ok() && !in.at_end()) report.hnsw_ef = in.varint();
-    if (!in.ok()) return damaged_report();
+    if (!in.ok()) return malformed_report();
     return report;
 }
 

@@ -8,7 +8,7 @@
 namespace qdrantd::model {
 namespace {
 
-ReadReport some_report() {
+ReadReport example_report() {
     ReadReport report;
     report.strategy = ReadStrategy::kFilteredGraph;
     report.points_scored = 300;
@@ -27,8 +27,8 @@ ReadReport some_report() {
     return report;
 }
 
-TEST(ReadReport, ComesBackFromTheWire) {
-    const auto report = some_report();
+TEST(ReadReport, SurvivesEncodingAndDecoding) {
+    const auto report = example_report();
     std::string bytes;
     append_report(report, bytes);
     const auto read = read_report(bytes);
@@ -36,16 +36,16 @@ TEST(ReadReport, ComesBackFromTheWire) {
     EXPECT_EQ(*read, report);
 }
 
-TEST(ReadReport, MayGrowAtItsEnd) {
+TEST(ReadReport, IgnoresAppendedFields) {
     std::string bytes;
-    append_report(some_report(), bytes);
-    EXPECT_TRUE(read_report(bytes + "later builds tell more").ok());
+    append_report(example_report(), bytes);
+    EXPECT_TRUE(read_report(bytes + "fields of a later version").ok());
 }
 
-TEST(ReadReport, CutBytesAreRefused) {
+TEST(ReadReport, RejectsTruncatedInput) {
     std::string bytes;
-    append_report(some_report(), bytes);
-    // Without its last byte, `hnsw_ef`, it is the report of an older peer.
+    append_report(example_report(), bytes);
+    // Without its last byte, `hnsw_ef`, this is the report of an older peer.
     bytes.pop_back();
     EXPECT_EQ(read_report(bytes).value().hnsw_ef, 0U);
     for (std::size_t size = 0; size < bytes.size(); ++size)
@@ -53,7 +53,7 @@ TEST(ReadReport, CutBytesAreRefused) {
 }
 
 TEST(ReadReport, NamesEachFieldOnce) {
-    auto report = some_report();
+    auto report = example_report();
     report.add_index({"city", "keyword"});
     report.add_missing("price");
     EXPECT_EQ(report.indexes.size(), 1U);
@@ -63,9 +63,9 @@ TEST(ReadReport, NamesEachFieldOnce) {
 TEST(RequestReport, SumsTheWorkOfAllShards) {
     RequestReport request(false);
     const auto first = request.stage("prefetch");
-    first->add({{}, ShardId(0), some_report()});
-    first->add({PeerId(2), ShardId(1), std::nullopt});  // a peer that tells nothing
-    request.stage("query")->add({{}, ShardId(0), some_report()});
+    first->add({{}, ShardId(0), example_report()});
+    first->add({PeerId(2), ShardId(1), std::nullopt});  // This peer sends no report.
+    request.stage("query")->add({{}, ShardId(0), example_report()});
     HardwareUsage written;
     written.payload_io_write = 5;
     request.add(written);
@@ -81,7 +81,7 @@ TEST(RequestReport, StaysSmallHoweverManyQueriesThereAre) {
     RequestReport details(true);
     for (std::size_t query = 0; query < 5000; ++query) {
         for (auto* request : {&sums, &details})
-            request->stage("query", query)->add({{}, ShardId(0), some_report()});
+            request->stage("query", query)->add({{}, ShardId(0), example_report()});
     }
     EXPECT_EQ(sums.stages().size(), 1U);
     EXPECT_EQ(sums.stages().front()->shards().size(), 1U);

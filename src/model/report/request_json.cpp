@@ -9,23 +9,23 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Filters are no deeper; this ends what no request can have.
+/// No valid filter is deeper. The limit only guards the recursion.
 constexpr std::size_t kFilterDepthMax = 64;
 
 Json id_json(const PointId& id) { return id.is_uuid() ? Json(id.to_string()) : Json(id.number()); }
 
 template <typename List, typename ToJson>
-Json cut_list(const List& list, ToJson to_json) {
+Json truncated_list(const List& list, ToJson to_json) {
     auto out = Json::array();
-    const auto shown = std::min<std::size_t>(list.size(), kListElementsMax);
-    for (std::size_t i = 0; i < shown; ++i)
+    const auto count = std::min<std::size_t>(list.size(), kListElementsMax);
+    for (std::size_t i = 0; i < count; ++i)
         out.push_back(to_json(list[i]));
     return out;
 }
 
 template <typename List>
-Json cut_list(const List& list) {
-    return cut_list(list, [](const auto& value) { return Json(value); });
+Json truncated_list(const List& list) {
+    return truncated_list(list, [](const auto& value) { return Json(value); });
 }
 
 Json bounds_json(const auto& range) {
@@ -45,7 +45,7 @@ Json bounds_json(const auto& range) {
     return out;
 }
 
-Json place_json(const GeoPoint& point) { return {{"lon", point.lon}, {"lat", point.lat}}; }
+Json geo_point_json(const GeoPoint& point) { return {{"lon", point.lon}, {"lat", point.lat}}; }
 
 struct ClauseJson {
     Json operator()(const Match& match) const {
@@ -53,7 +53,7 @@ struct ClauseJson {
     }
     Json operator()(const Range& range) const { return {{"range", bounds_json(range)}}; }
     Json operator()(const ExactRange& range) const { return {{"range", bounds_json(range)}}; }
-    /// In microseconds since the epoch, as it is compared.
+    /// The bounds are shown in microseconds since the epoch, as they are compared.
     Json operator()(const DatetimeRange& range) const {
         return {{"datetime_range", bounds_json(range)}};
     }
@@ -63,16 +63,17 @@ struct ClauseJson {
     Json operator()(const FieldIsEmpty& empty) const { return {{"is_empty", empty.wanted}}; }
     Json operator()(const FieldIsNull& null) const { return {{"is_null", null.wanted}}; }
     Json operator()(const GeoRadius& circle) const {
-        return {{"geo_radius", {{"center", place_json(circle.center)}, {"radius", circle.radius}}}};
+        return {
+            {"geo_radius", {{"center", geo_point_json(circle.center)}, {"radius", circle.radius}}}};
     }
     Json operator()(const GeoBoundingBox& box) const {
         return {{"geo_bounding_box",
-                 {{"top_left", place_json(box.top_left)},
-                  {"bottom_right", place_json(box.bottom_right)}}}};
+                 {{"top_left", geo_point_json(box.top_left)},
+                  {"bottom_right", geo_point_json(box.bottom_right)}}}};
     }
     Json operator()(const GeoPolygon& polygon) const {
-        return {
-            {"geo_polygon", {{"exterior", {{"points", cut_list(polygon.exterior, place_json)}}}}}};
+        return {{"geo_polygon",
+                 {{"exterior", {{"points", truncated_list(polygon.exterior, geo_point_json)}}}}}};
     }
 
   private:
@@ -80,11 +81,12 @@ struct ClauseJson {
         return {{"value", std::visit([](const auto& value) { return Json(value); }, match.value)}};
     }
     [[nodiscard]] Json matched(const MatchAny& match) const {
-        return {{"any", std::visit([](const auto& list) { return cut_list(list); }, match.values)}};
+        return {{"any",
+                 std::visit([](const auto& list) { return truncated_list(list); }, match.values)}};
     }
     [[nodiscard]] Json matched(const MatchExcept& match) const {
-        return {
-            {"except", std::visit([](const auto& list) { return cut_list(list); }, match.values)}};
+        return {{"except",
+                 std::visit([](const auto& list) { return truncated_list(list); }, match.values)}};
     }
     [[nodiscard]] Json matched(const MatchText& match) const {
         switch (match.kind) {
@@ -120,7 +122,7 @@ struct ConditionJson {
         return {{"is_null", {{"key", null.key.to_string()}}}};
     }
     Json operator()(const HasIdCondition& ids) const {
-        return {{"has_id", cut_list(ids.ids, id_json)}};
+        return {{"has_id", truncated_list(ids.ids, id_json)}};
     }
     Json operator()(const HasVectorCondition& vector) const {
         return {{"has_vector", vector.name}};
@@ -128,8 +130,8 @@ struct ConditionJson {
     Json operator()(const SliceCondition& slice) const {
         return {{"slice", {{"total", slice.total}, {"index", slice.index}}}};
     }
-    Json operator()(const HashRangesCondition& /*arcs*/) const {
-        return {{"shard_part", true}};  // put there by the server while points move
+    Json operator()(const HashRangesCondition& /*ranges*/) const {
+        return {{"shard_part", true}};  // The server adds this condition during resharding.
     }
     Json operator()(const NestedCondition& nested) const {
         return {
@@ -143,7 +145,7 @@ Json filter_json(const Filter& filter, std::size_t depth) {
     Json out = Json::object();
     if (depth == 0) return out;
     const auto conditions = [&](const std::vector<Condition>& all) {
-        return cut_list(all, [&](const Condition& condition) {
+        return truncated_list(all, [&](const Condition& condition) {
             return std::visit(ConditionJson{depth - 1}, condition);
         });
     };
@@ -162,12 +164,13 @@ void add_filter(const std::optional<Filter>& filter, Json& out) {
 }
 
 struct VectorJson {
-    Json operator()(const DenseVector& vector) const { return cut_list(vector); }
+    Json operator()(const DenseVector& vector) const { return truncated_list(vector); }
     Json operator()(const SparseVector& vector) const {
-        return {{"indices", cut_list(vector.indices)}, {"values", cut_list(vector.values)}};
+        return {{"indices", truncated_list(vector.indices)},
+                {"values", truncated_list(vector.values)}};
     }
     Json operator()(const MultiVector& vector) const {
-        return {{"dimension", vector.dimension}, {"values", cut_list(vector.values)}};
+        return {{"dimension", vector.dimension}, {"values", truncated_list(vector.values)}};
     }
     Json operator()(const PendingVector& pending) const { return {{"model", pending->model}}; }
 };
@@ -176,7 +179,8 @@ struct RankingJson {
     Json operator()(const std::monostate& /*by id*/) const { return nullptr; }
     Json operator()(const ExampleScore& examples) const {
         const auto list = [](const std::vector<VectorValue>& values) {
-            return cut_list(values, [](const auto& one) { return std::visit(VectorJson{}, one); });
+            return truncated_list(
+                values, [](const auto& example) { return std::visit(VectorJson{}, example); });
         };
         return {{"recommend",
                  {{"positive", list(examples.positive)}, {"negative", list(examples.negative)}}}};
@@ -201,8 +205,8 @@ void add_selectors(const PayloadSelector& payload, const VectorSelector& vectors
     out["with_vector"] = vectors.kind != VectorSelector::Kind::kNone;
 }
 
-/// Texts that came as bytes are no reason to fail.
-std::string text_of(const Json& json) {
+/// Replaces invalid UTF-8 instead of throwing.
+std::string dump_lenient(const Json& json) {
     return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -225,7 +229,7 @@ std::string request_json(const QueryRequest& request) {
     out["limit"] = request.limit;
     if (request.offset > 0) out["offset"] = request.offset;
     add_selectors(request.with_payload, request.with_vector, out);
-    return text_of(out);
+    return dump_lenient(out);
 }
 
 std::string request_json(const ScrollRequest& request) {
@@ -235,27 +239,27 @@ std::string request_json(const ScrollRequest& request) {
     add_filter(request.filter, out);
     if (request.order_by) out.update(RankingJson{}(*request.order_by));
     add_selectors(request.with_payload, request.with_vector, out);
-    return text_of(out);
+    return dump_lenient(out);
 }
 
 std::string request_json(const CountRequest& request) {
     Json out = Json::object();
     add_filter(request.filter, out);
     out["exact"] = request.exact;
-    return text_of(out);
+    return dump_lenient(out);
 }
 
 std::string request_json(const FacetRequest& request) {
     Json out = {{"key", request.key.to_string()}, {"limit", request.limit}};
     add_filter(request.filter, out);
     out["exact"] = request.exact;
-    return text_of(out);
+    return dump_lenient(out);
 }
 
 std::string request_json(const RetrieveRequest& request) {
-    Json out = {{"ids", cut_list(request.ids, id_json)}};
+    Json out = {{"ids", truncated_list(request.ids, id_json)}};
     add_selectors(request.with_payload, request.with_vector, out);
-    return text_of(out);
+    return dump_lenient(out);
 }
 
 }  // namespace qdrantd::model

@@ -3,12 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include "model/testing/test_path.hpp"
+
 namespace qdrantd::model {
 namespace {
 
-JsonPath path(const char* text) { return *JsonPath::parse(text); }
-
-TEST(RequestJson, SaysWhatWasAskedInTheWordsOfTheApi) {
+TEST(RequestJson, UsesTheFieldNamesOfTheApi) {
     QueryRequest query;
     query.nearest = NearestQuery{VectorValue(DenseVector{0.5F, 1.0F})};
     query.limit = 3;
@@ -21,7 +21,7 @@ TEST(RequestJson, SaysWhatWasAskedInTheWordsOfTheApi) {
               R"("with_payload":false,"with_vector":false})");
 }
 
-TEST(RequestJson, CutsLongLists) {
+TEST(RequestJson, TruncatesLongLists) {
     RetrieveRequest request;
     for (std::uint64_t id = 0; id < 1000; ++id)
         request.ids.emplace_back(id);
@@ -30,7 +30,7 @@ TEST(RequestJson, CutsLongLists) {
     EXPECT_EQ(text.find("64"), std::string::npos);
 }
 
-TEST(RequestJson, BytesThatAreNoTextDoNotFail) {
+TEST(RequestJson, ToleratesInvalidUtf8) {
     CountRequest request;
     request.filter.emplace().must.emplace_back(
         FieldCondition{path("a"), Match{MatchValue{std::string("\xff\xfe")}}});

@@ -7,10 +7,10 @@ namespace qdrantd::model {
 
 namespace {
 
-/// Of one request, and shards of one stage. What comes behind them is added to the last: a batch
-/// may have very many queries.
-constexpr std::size_t kStagesMost = 1000;
-constexpr std::size_t kShardsMost = 1000;
+/// The limits on stages per request and shards per stage. Further ones are merged into the last,
+/// because a batch may have very many queries.
+constexpr std::size_t kReportedStagesMax = 1000;
+constexpr std::size_t kReportedShardsMax = 1000;
 
 void add_counts(const ReadReport& from, ReadReport& to) {
     to.points_scored += from.points_scored;
@@ -36,10 +36,10 @@ StageReport::StageReport(std::string name, std::size_t query, bool detailed)
 void StageReport::add(ShardReport report) {
     const std::lock_guard lock(mutex_);
     ended_ = SystemClock::instance().now();
-    // Without details only the sums are of interest.
-    const std::size_t most = detailed_ ? kShardsMost : 1;
-    if (shards_.size() < most || !shards_.back().read) {
-        if (shards_.size() < kShardsMost) shards_.push_back(std::move(report));
+    // Without details, only the sums are needed.
+    const std::size_t shards_max = detailed_ ? kReportedShardsMax : 1;
+    if (shards_.size() < shards_max || !shards_.back().read) {
+        if (shards_.size() < kReportedShardsMax) shards_.push_back(std::move(report));
     } else if (report.read) {
         add_counts(*report.read, *shards_.back().read);
     }
@@ -62,8 +62,8 @@ Duration StageReport::elapsed() const {
 
 std::shared_ptr<StageReport> RequestReport::stage(std::string name, std::size_t query) {
     const std::lock_guard lock(mutex_);
-    // Made here as one that can be changed; others are only shown it.
-    if (stages_.size() >= (detailed_ ? kStagesMost : 1))
+    // The cast is safe because the stage was created non-const below.
+    if (stages_.size() >= (detailed_ ? kReportedStagesMax : 1))
         return std::const_pointer_cast<StageReport>(stages_.back());
     auto stage = std::make_shared<StageReport>(std::move(name), query, detailed_);
     stages_.push_back(stage);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Configuration of a collection: what a create request sets, what is stored, and what the
-// collection info echoes (spec data.md §2.2-2.6). An absent option was not given and is not echoed.
-// Thread safety: values.
+// The configuration of a collection: what a create request sets, what is stored, and what the
+// collection info returns. An absent option was not given and is not echoed.
+// Thread safety: value types.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,10 @@
 #include <vector>
 
 #include <qdrantd/base/ids.hpp>
-#include <qdrantd/model/json/json_path.hpp>
-#include <qdrantd/model/point/shard_key.hpp>
 #include <qdrantd/model/config/vector_config.hpp>
 #include <qdrantd/model/config/vector_generations.hpp>
+#include <qdrantd/model/json/json_path.hpp>
+#include <qdrantd/model/point/shard_key.hpp>
 #include <qdrantd/text/analyzer.hpp>
 
 namespace qdrantd::model {
@@ -25,11 +25,12 @@ struct OptimizersConfig {
     std::uint64_t default_segment_number = 0;
     std::optional<std::uint64_t> max_segment_size;
     std::optional<std::uint64_t> memmap_threshold;
-    std::uint64_t indexing_threshold = 10000;  // KiB of raw vectors; 0 = never index
+    std::uint64_t indexing_threshold = 10000;  // KiB of raw vectors; 0 disables indexing.
     std::uint64_t flush_interval_sec = 5;
-    std::optional<std::uint64_t> max_optimization_threads;  // 0 = no optimization
+    std::optional<std::uint64_t> max_optimization_threads;  // 0 disables optimization.
     std::optional<bool> prevent_unoptimized;
-    /// Neither graphs grow nor are segments rebuilt; what is built already serves on.
+    /// If disabled, no vectors are indexed and no segments are rebuilt. Existing indexes stay in
+    /// use.
     [[nodiscard]] bool is_disabled() const { return max_optimization_threads == 0U; }
     bool operator==(const OptimizersConfig&) const = default;
 };
@@ -38,7 +39,7 @@ struct OptimizersConfigDiff {
     std::optional<double> deleted_threshold;
     std::optional<std::uint64_t> vacuum_min_vector_number, default_segment_number, max_segment_size,
         memmap_threshold, indexing_threshold, flush_interval_sec;
-    /// Outer: given. Inner: a number, or "auto", which unsets it.
+    /// The outer optional says whether the field was given. The inner one is empty for "auto".
     std::optional<std::optional<std::uint64_t>> max_optimization_threads;
     std::optional<bool> prevent_unoptimized;
     void apply_to(OptimizersConfig& config) const;
@@ -51,12 +52,12 @@ struct WalConfig {
     bool operator==(const WalConfig&) const = default;
 };
 
-/// Names of vectors are added and removed by vector_generations.hpp once the collection is there.
+/// Once the collection exists, add and remove vector names only through vector_generations.hpp.
 struct CollectionParams {
     VectorsConfig vectors;
-    std::map<std::string, SparseVectorParams> sparse_vectors;  // no name is also in `vectors`
+    std::map<std::string, SparseVectorParams> sparse_vectors;  // No name is also in `vectors`.
     VectorGenerations vector_generations;
-    /// Users name the shards by keys; `shard_number` counts the shards of each key.
+    /// Clients address shards by shard key, and `shard_number` is the number of shards per key.
     bool custom_sharding = false;
     std::uint32_t shard_number = 1;
     std::uint32_t replication_factor = 1;
@@ -83,28 +84,29 @@ enum class FieldType : std::uint8_t {
     kText
 };
 
-/// Parameters of a text index as they were given (spec data.md §4.3).
+/// The parameters of a text index, as the client gave them.
 struct TextIndexParams {
     std::optional<text::Tokenizer> tokenizer;
-    std::optional<std::uint64_t> min_token_len, max_token_len;  // characters
+    std::optional<std::uint64_t> min_token_len, max_token_len;  // In characters.
     std::optional<bool> lowercase, ascii_folding, phrase_matching;
     std::optional<text::Stopwords> stopwords;
-    /// Language of the Snowball stemmer; "" = explicitly none.
+    /// The language of the Snowball stemmer. An empty string explicitly disables stemming.
     std::optional<std::string> stemmer;
-    bool scoring = false;  // BM25
+    bool scoring = false;  // Enables BM25.
     [[nodiscard]] text::AnalyzerOptions analyzer() const;
     bool operator==(const TextIndexParams&) const = default;
 };
 
-/// Definition of a payload index. `object_form` says how it was given and so how it is echoed.
+/// The definition of a payload index. `object_form` records whether it was given as an object or as
+/// a type name, so that it is echoed in the same form.
 struct FieldSchema {
     FieldType type = FieldType::kKeyword;
     bool object_form = false;
     std::optional<bool> is_tenant, is_principal, on_disk, enable_hnsw, lookup, range, prefix;
     std::optional<Memory> memory;
-    /// The array whose objects are indexed one by one; ends with [].
+    /// The array whose objects are indexed individually. The path ends with [].
     std::optional<JsonPath> nested;
-    TextIndexParams text;  // of kText
+    TextIndexParams text;  // Used by kText only.
     bool operator==(const FieldSchema&) const = default;
 };
 
@@ -114,16 +116,16 @@ struct CollectionConfig {
     OptimizersConfig optimizers;
     WalConfig wal;
     std::optional<QuantizationConfig> quantization;
-    /// Microseconds since the epoch; absent for collections of builds that did not note it.
+    /// Microseconds since the epoch. Absent if the creating version did not record it.
     std::optional<std::int64_t> created_at;
-    /// Strict-mode settings (read by strict_mode.hpp) and metadata as JSON objects, as they are
-    /// echoed; empty = not set.
+    /// The strict mode settings (see strict_mode.hpp) and the metadata, as the JSON objects that
+    /// are echoed. An empty string means that none is set.
     std::string strict_mode_json;
     std::string metadata_json;
     bool operator==(const CollectionConfig&) const = default;
 };
 
-/// What a create request may say (spec data.md §2.2); absent fields take the server's defaults.
+/// The fields of a create request. Absent fields take the server's defaults.
 struct CreateCollection {
     VectorsConfig vectors;
     std::map<std::string, SparseVectorParams> sparse_vectors;
@@ -136,16 +138,16 @@ struct CreateCollection {
     HnswConfigDiff hnsw;
     OptimizersConfigDiff optimizers;
     std::optional<std::uint64_t> wal_capacity_mb, wal_segments_ahead, wal_retain_closed;
-    std::string strict_mode_json, metadata_json;  // JSON objects; empty = not given
-    /// With custom sharding: the shards that it begins with, as a snapshot numbers them.
+    std::string strict_mode_json, metadata_json;  // JSON objects, or empty if not given.
+    /// With custom sharding: the initial shards, numbered as in the snapshot that they come from.
     ShardKeys keys;
-    /// Without it: the numbers of its shards; none: 0 and up.
+    /// Without custom sharding: the shard ids. If empty, they count up from 0.
     std::vector<ShardId> numbers;
 };
 
-/// What a PATCH may change (spec data.md §2.5).
+/// The fields that a PATCH request may change.
 struct CollectionPatch {
-    /// Replaces the codes as a whole; nothing inside: none from now on.
+    /// Replaces the whole quantization config. An empty inner optional disables quantization.
     using Quantization = std::optional<std::optional<QuantizationConfig>>;
     struct VectorPatch {
         std::optional<HnswConfigDiff> hnsw_config;
@@ -154,7 +156,8 @@ struct CollectionPatch {
         std::optional<Memory> memory;
     };
     std::map<std::string, VectorPatch> vectors;
-    std::map<std::string, SparseVectorParams> sparse_vectors;  // what is given replaces
+    // Given fields replace the current ones.
+    std::map<std::string, SparseVectorParams> sparse_vectors;
     Quantization quantization;
     std::optional<Memory> id_tracker_memory;
     std::optional<std::uint32_t> replication_factor, write_consistency_factor, read_fan_out_factor;
@@ -163,8 +166,9 @@ struct CollectionPatch {
     std::optional<Memory> payload_memory;
     HnswConfigDiff hnsw;
     OptimizersConfigDiff optimizers;
-    std::string strict_mode_json;  // merged field by field; empty = not given
-    std::string metadata_json;     // merged at top level, null removes; empty = not given
+    std::string strict_mode_json;  // Merged field by field. Empty if not given.
+    // Merged at the top level, where null removes a key. Empty if not given.
+    std::string metadata_json;
 };
 
 }  // namespace qdrantd::model

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON form of a collection's configuration: as it is stored and agreed on, and as the
-// collection info shows it. Equal configurations give equal texts, and what older builds could
-// express gives the text that they wrote. Thread safety: free functions. Errors: decode gives
-// kFormat for anything that no build wrote.
+// The JSON form of a collection's configuration, as it is stored, replicated and shown in the
+// collection info. Equal configurations give equal texts, and a configuration that an older version
+// can express gives the text that this version wrote.
+// Thread safety: pure functions. Errors: decoding returns kFormat for malformed input.
 #pragma once
 
 #include <set>
@@ -14,18 +14,18 @@
 
 namespace qdrantd::model {
 
-/// The `config` object of GET /collections/{c}: params, hnsw_config, optimizer_config, wal_config,
-/// quantization_config, ….
+/// Returns the `config` object of GET /collections/{name}.
 std::string collection_config_api_json(const CollectionConfig& config);
-/// The `config` of a segment in GET /telemetry. `indexed`: vectors that have a graph.
+/// Returns the `config` of a segment in GET /telemetry. `indexed` names the vectors that have an
+/// HNSW graph.
 std::string segment_config_api_json(const CollectionConfig& config,
-                                const std::set<std::string>& indexed);
-/// The same as collection_config_api_json() with what is not shown there: when the collection was
-/// created, which names of vectors came and went.
+                                    const std::set<std::string>& indexed);
+/// Like collection_config_api_json(), but includes the fields that the API hides: the creation time
+/// and the vector generations.
 std::string encode_collection_config(const CollectionConfig& config);
 Result<CollectionConfig> decode_collection_config(std::string_view json);
 
-/// The echo of a payload index: `"keyword"` or its object form.
+/// Returns a payload index as the API echoes it: a type name such as `"keyword"`, or an object.
 std::string encode_field_schema(const FieldSchema& schema);
 Result<FieldSchema> decode_field_schema(std::string_view json);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of the configuration of a collection that is there (spec data.md §2.5). How to use: apply
-// to the newest configuration, then check the result with validate_config(). Thread safety: pure
-// functions. Errors: kBadInput for names that do not fit.
+// Changes to the configuration of an existing collection.
+// How to use: apply a change to the newest configuration, then check it with validate_config().
+// Thread safety: pure functions. Errors: kBadInput for unknown or conflicting vector names.
 #pragma once
 
 #include <string>
@@ -12,12 +12,12 @@
 
 namespace qdrantd::model {
 
-/// The configuration after `patch`.
+/// Returns the configuration with `patch` applied.
 Result<CollectionConfig> apply_patch(CollectionConfig config, const CollectionPatch& patch);
 
-/// A vector that points may have from now on.
+/// The parameters of a named vector that is being added.
 using NewVector = std::variant<VectorParams, SparseVectorParams>;
-/// False: it was there, with the same settings.
+/// Returns false if the vector already exists with the same settings.
 Result<bool> add_named_vector(CollectionParams& params, const std::string& name,
                               const NewVector& vector);
 

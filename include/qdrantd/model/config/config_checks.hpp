@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the doors check of a request's configuration once they decoded it: ranges that need no
-// collection (spec data.md §2.2-2.4, §4.2-4.3), and what they warn of. How to use: check() tells
-// everything that is wrong at once; the door makes one answer of it. Thread safety: free functions.
+// The checks that the API front ends apply to a decoded configuration: ranges that do not depend on
+// a collection, and warnings.
+// How to use: check() reports all issues, and the front end combines them into one response.
+// Thread safety: pure functions.
 #pragma once
 
 #include <functional>
@@ -14,32 +15,35 @@
 
 namespace qdrantd::model {
 
-/// Takes the path of a field below the checked value, empty for the value itself, and what is wrong
-/// with it.
+/// Receives the path of a field within the checked value (empty for the value itself) and a
+/// description of the issue.
 using IssueSink = std::function<void(std::string_view path, std::string_view detail)>;
 
-void check(const CreateCollection& request, const IssueSink& note);
-void check(const CollectionPatch& patch, const IssueSink& note);
-void check(const NewVector& vector, const IssueSink& note);
-void check(const FieldSchema& schema, const IssueSink& note);
+void check(const CreateCollection& request, const IssueSink& report);
+void check(const CollectionPatch& patch, const IssueSink& report);
+void check(const NewVector& vector, const IssueSink& report);
+void check(const FieldSchema& schema, const IssueSink& report);
 
-/// The full name of a stemmer's language, which may be given by its code. kFormat: it is not known.
+/// Returns the full name of a stemmer language, which may be given by its code. Errors: kFormat for
+/// an unknown language.
 Result<std::string> resolve_stemmer_language(std::string_view language);
-/// Stop words are sets: what is there is not added again. kFormat: the language is not known.
+/// Languages and stop words are sets, so duplicates are ignored. Errors: kFormat for an unknown
+/// language.
 Status add_stopword_language(text::Stopwords& words, std::string_view language);
 void add_stopword(text::Stopwords& words, std::string_view word);
-/// Told where a payload index is asked for without a type.
+/// The error for a request to create a payload index without a type.
 Error missing_field_type_error();
 
-/// kValidation for a name that no collection can have; for a new one see validate.hpp.
+/// Returns kValidation for a name that no collection can have. The stricter rules for a new
+/// collection are in validate.hpp.
 Status check_collection_name(std::string_view name);
-/// kValidation for a name that no vector can have; the rest is said by the collection.
+/// Returns kValidation for a name that is empty or too long. validate_config() checks the rest.
 Status check_vector_name_length(std::string_view name);
 
-/// The size of a vector as its parameters hold it; check() refuses all that do not fit.
+/// Converts a requested vector size to 32 bits with saturation, so that check() still rejects it.
 [[nodiscard]] std::uint32_t vector_size(std::uint64_t given);
 
-/// What is configured and has no effect.
+/// Returns warnings about settings that have no effect in this combination.
 std::vector<std::string> config_warnings(const CollectionConfig& config);
 
 }  // namespace qdrantd::model

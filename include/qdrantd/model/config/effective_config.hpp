@@ -12,7 +12,7 @@
 namespace qdrantd::model {
 
 /// Returns the JSON object of a `strict_mode_config` without the keys that are not enforced. Values
-/// are not validated, and a text that is no JSON object comes back unchanged.
+/// are not validated, and a text that is not a JSON object is returned unchanged.
 [[nodiscard]] std::string strip_unknown_limits(std::string_view strict_mode_json);
 
 /// Returns the paths, as in `config` of a collection's info, of Qdrant's settings that differ from

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON form of quantization alone, as requests and files give it. Thread safety: free function.
-// Errors: kFormat.
+// Decodes a standalone quantization config, as requests and settings files give it.
+// Thread safety: pure function. Errors: kFormat.
 #pragma once
 
 #include <string_view>
@@ -10,7 +10,7 @@
 
 namespace qdrantd::model {
 
-/// `{"scalar"|"product"|"binary"|"turbo": {…}}`
+/// Accepts `{"scalar"|"product"|"binary"|"turbo": {...}}`.
 Result<QuantizationConfig> decode_quantization_config(std::string_view json);
 
 }  // namespace qdrantd::model

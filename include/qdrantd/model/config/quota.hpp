@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Quotas of a whole cluster (spec operations.md §5.3): how much of its memory and its disk each
-// peer may take before writes that take more are refused. A resource trips at its limit and is
-// released below it by a margin, so that writes do not come and go. How to use: evaluate_quotas() with each
-// new reading. Thread safety: values and pure functions. Errors: kFormat for text that does not
-// read; kInsufficientStorage is what refused writes are told. Units: whole percents.
+// Cluster-wide quotas: how much of its memory and disk each peer may use before writes that need
+// more are rejected. A quota trips at its limit and is released a margin below it (hysteresis), so
+// that writes are not accepted and rejected in quick alternation.
+// How to use: call evaluate_quotas() with each new measurement.
+// Thread safety: value types and pure functions. Units: whole percentages.
+// Errors: kFormat for malformed JSON. Rejected writes get kInsufficientStorage.
 #pragma once
 
 #include <cstdint>
@@ -15,27 +16,27 @@
 
 namespace qdrantd::model {
 
-/// An absent limit does not limit.
+/// An absent limit is not enforced.
 struct QuotaConfig {
     bool enabled = false;
-    std::optional<std::uint32_t> max_resident_memory_percent;  // 1 to 100
-    std::optional<std::uint32_t> max_disk_usage_percent;       // 1 to 100
-    std::optional<std::uint32_t> release_margin_percent;       // 0 to 100; none: 5
+    std::optional<std::uint32_t> max_resident_memory_percent;  // 1 to 100.
+    std::optional<std::uint32_t> max_disk_usage_percent;       // 1 to 100.
+    std::optional<std::uint32_t> release_margin_percent;       // 0 to 100; the default is 5.
     bool operator==(const QuotaConfig&) const = default;
 };
 
-/// As the API shows it: what is set.
+/// Returns the JSON form that the API shows, which omits absent fields.
 std::string encode_quotas(const QuotaConfig& config);
 Result<QuotaConfig> decode_quotas(std::string_view json);
 
-/// What a peer takes now; none: the system does not tell.
+/// A peer's current usage. A value is absent if the operating system does not report it.
 struct QuotaUsage {
     std::optional<std::uint32_t> resident_memory_percent;
     std::optional<std::uint32_t> disk_usage_percent;
     bool operator==(const QuotaUsage&) const = default;
 };
 
-/// Which limits were reached and are not released yet.
+/// The limits that have been reached and not yet released.
 struct QuotaState {
     bool memory = false;
     bool disk = false;
@@ -43,11 +44,11 @@ struct QuotaState {
     bool operator==(const QuotaState&) const = default;
 };
 
-/// `before`: of the last reading under the same configuration.
+/// `before` is the state after the previous measurement under the same configuration.
 QuotaState evaluate_quotas(const QuotaConfig& config, const QuotaUsage& usage, QuotaState before);
-/// Whether a limit is passed by half of what lies between it and the whole.
+/// Whether some usage is at least halfway from its limit to 100 percent.
 [[nodiscard]] bool is_far_over_quota(const QuotaConfig& config, const QuotaUsage& usage);
-/// REQUIRES: verdict.any()
-Error quota_exceeded_error(const QuotaConfig& config, const QuotaUsage& usage, QuotaState verdict);
+/// REQUIRES: state.any().
+Error quota_exceeded_error(const QuotaConfig& config, const QuotaUsage& usage, QuotaState state);
 
 }  // namespace qdrantd::model

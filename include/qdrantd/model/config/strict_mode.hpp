@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Limits an operator sets for one collection (spec data.md §1.9, operations.md §5.1): what they are
-// and whether a request keeps to them. How to use: parse once per configuration, then check
-// requests while `enabled`. Pure. Thread safety: pure functions. Errors: parse gives kFormat,
-// kValidation (out of range) and kUnsupported (a limit that this build cannot keep); the checks
-// give kBadRequest with the texts of the spec.
+// Strict mode: the limits that an operator sets for one collection, and the checks of requests
+// against them.
+// How to use: parse the limits once per configuration, then check requests if `enabled` is set.
+// Thread safety: pure functions.
+// Errors: parsing returns kFormat, or kValidation for a value that is out of range. The checks
+// return kBadRequest with Qdrant's texts.
 #pragma once
 
 #include <cstddef>
@@ -16,16 +17,16 @@
 
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
-#include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/query/query.hpp>
 
 namespace qdrantd::model {
 
-/// An absent limit does not limit.
+/// An absent limit is not enforced.
 struct StrictMode {
     bool enabled = false;
     std::optional<std::uint64_t> max_query_limit;
-    std::optional<std::uint64_t> max_timeout;  // seconds
+    std::optional<std::uint64_t> max_timeout;  // In seconds.
     std::optional<std::uint64_t> search_max_hnsw_ef;
     std::optional<double> search_max_oversampling;
     std::optional<std::uint64_t> search_max_batchsize;
@@ -36,71 +37,73 @@ struct StrictMode {
     std::optional<std::uint64_t> filter_max_conditions;
     std::optional<std::uint64_t> condition_max_size;
     std::optional<std::uint64_t> max_payload_index_count;
-    std::optional<std::uint64_t> read_rate_limit, write_rate_limit;  // operations per minute
-    std::optional<std::uint64_t> max_resident_memory_percent;        // of the process
-    std::map<std::string, std::uint64_t> max_rows;     // of multivectors, by their names
-    std::map<std::string, std::uint64_t> max_indices;  // of sparse vectors, by their names
+    std::optional<std::uint64_t> read_rate_limit, write_rate_limit;  // Operations per minute.
+    std::optional<std::uint64_t> max_resident_memory_percent;  // Applies to the whole process.
+    std::map<std::string, std::uint64_t> max_rows;             // Vectors per multivector, by name.
+    std::map<std::string, std::uint64_t> max_indices;  // Indices per sparse vector, by name.
     bool search_allow_exact = true;
     bool unindexed_filtering_retrieve = true;
     bool unindexed_filtering_update = true;
     bool operator==(const StrictMode&) const = default;
 };
 
-/// From the JSON object kept in the configuration; an empty text gives no limits.
+/// Parses the JSON object stored in the configuration. An empty text sets no limits.
 Result<StrictMode> parse_strict_mode(std::string_view json);
-/// Whether it has limits that older builds refuse to read: of single vectors, and of memory.
+/// Whether any limit is one that older versions reject: a per-vector limit or the memory limit.
 [[nodiscard]] bool has_vector_or_memory_limits(const StrictMode& limits);
 
 using FieldSchemas = std::map<JsonPath, FieldSchema>;
 
-/// What the checks look requests up in.
+/// The collection state against which requests are checked.
 struct StrictModeContext {
     const StrictMode& limits;
     const CollectionConfig& config;
     const FieldSchemas& schema;
 };
 
-/// `timeout_sec` as the request gave it.
+/// `timeout_sec` is the timeout that the request gave, if any.
 Status check_timeout(const StrictMode& limits, std::optional<std::uint64_t> timeout_sec);
 Status check_queries(const StrictModeContext& context, const std::vector<QueryRequest>& requests);
 Status check_batch_size(const StrictMode& limits, std::size_t queries);
-/// Of one stage of a query, or of one query of a batch.
+/// Checks one stage of a query, or one query of a batch.
 Status check_query_stage(const StrictModeContext& context, const QueryRequest& request);
-/// What a query reads of payloads beside its filters.
+/// The ways in which a query reads a payload field outside of filters.
 enum class FieldUsage : std::uint8_t { kNumber, kGeoPoint, kDatetime, kGroups };
 Status check_field_use(const StrictModeContext& context, const JsonPath& key, FieldUsage use);
 Status check_scroll(const StrictModeContext& context, const ScrollRequest& request);
 Status check_count(const StrictModeContext& context, const CountRequest& request);
 Status check_update(const StrictModeContext& context, const UpdateOperation& operation);
 
-/// A field that a filter asks about and no index answers for, and the indexes that would.
+/// A filtered field that has no suitable index, and the indexes that would serve it.
 struct MissingIndex {
     JsonPath field;
-    std::vector<FieldSchema> choices;  // the simplest first
+    std::vector<FieldSchema> choices;  // The simplest comes first.
 };
-/// Each field once.
+/// Returns each field once.
 std::vector<MissingIndex> missing_indexes(const FieldSchemas& schema, const Filter& filter);
 
-/// Rows of multivectors and indices of sparse vectors that are to be stored.
+/// Checks the lengths of the multivectors and sparse vectors that the operation stores.
 Status check_vector_lengths(const StrictMode& limits, const UpdateOperation& operation);
-/// Before one more index; `existing` are there.
+/// Checks whether an index may be added to the `existing` ones.
 Status check_index_count(const StrictMode& limits, std::size_t existing);
 
-/// What a collection holds, as estimates.
+/// The estimated size of a collection.
 struct StoredSizes {
     std::uint64_t points = 0;
     std::uint64_t vector_bytes = 0;
     std::uint64_t payload_bytes = 0;
-    std::uint64_t resident_percent = 0;  // of all memory, by the process that checks
+    std::uint64_t resident_percent = 0;  // The checking process's share of total memory.
 };
 
-/// Does the operation add to what check_size_limits() bounds, under these limits?
-[[nodiscard]] bool is_subject_to_size_limits(const StrictMode& limits, const UpdateOperation& operation);
-/// REQUIRES: grows(limits, operation). The operation that crosses a limit is the last one accepted.
+/// Whether the operation adds to something that check_size_limits() bounds under these limits.
+[[nodiscard]] bool is_subject_to_size_limits(const StrictMode& limits,
+                                             const UpdateOperation& operation);
+/// The operation that crosses a limit is the last one accepted.
+/// REQUIRES: is_subject_to_size_limits(limits, operation).
 Status check_size_limits(const StrictMode& limits, const UpdateOperation& operation,
-                    const StoredSizes& stored);
+                         const StoredSizes& stored);
 
-/// Leaf conditions of all clauses, those of nested filters included.
+/// Counts the leaf conditions of all clauses, including those of nested filters.
 [[nodiscard]] std::size_t count_conditions(const Filter& filter);
 [[nodiscard]] std::size_t count_conditions(const std::optional<Filter>& filter);
 

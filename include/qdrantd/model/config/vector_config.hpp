@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How the vectors of a collection are stored, compared, indexed and compressed (spec data.md §2.3,
-// §2.4). An absent option was not given and is not echoed. Thread safety: values.
+// Describes how the vectors of a collection are stored, compared, indexed and quantized. An absent
+// option was not given and is not echoed. Thread safety: value types.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ enum class Memory : std::uint8_t { kCold, kCached, kPinned };
 struct HnswConfig {
     std::uint64_t m = 16;
     std::uint64_t ef_construct = 100;
-    std::uint64_t full_scan_threshold = 10000;  // KiB of raw vectors
+    std::uint64_t full_scan_threshold = 10000;  // KiB of raw vectors.
     std::uint64_t max_indexing_threads = 0;
     bool on_disk = false;
     std::optional<Memory> memory;
@@ -27,7 +27,7 @@ struct HnswConfig {
     bool operator==(const HnswConfig&) const = default;
 };
 
-/// Fields of an HNSW section that were given: of a request or of one vector.
+/// The HNSW fields that were given in a request or for one vector.
 struct HnswConfigDiff {
     std::optional<std::uint64_t> m, ef_construct, full_scan_threshold, max_indexing_threads;
     std::optional<bool> on_disk;
@@ -35,13 +35,13 @@ struct HnswConfigDiff {
     std::optional<std::uint64_t> payload_m;
     std::optional<bool> inline_storage;
     bool operator==(const HnswConfigDiff&) const = default;
-    /// `base` with the given fields replaced.
+    /// Returns `base` with the given fields replaced.
     [[nodiscard]] HnswConfig applied_to(HnswConfig base) const;
-    /// Fields given in `later` replace these.
+    /// Fields given in `later` replace those of this diff.
     void merge(const HnswConfigDiff& later);
 };
 
-struct ScalarQuantization {  // int8
+struct ScalarQuantization {  // Quantizes to int8.
     std::optional<double> quantile;
     bool operator==(const ScalarQuantization&) const = default;
 };
@@ -53,16 +53,16 @@ struct ProductQuantization {
 struct BinaryQuantization {
     enum class Encoding : std::uint8_t { kOneBit, kTwoBits, kOneAndHalfBits };
     enum class QueryEncoding : std::uint8_t { kDefault, kBinary, kScalar4Bits, kScalar8Bits };
-    std::optional<Encoding> encoding;             // one bit when absent
-    std::optional<QueryEncoding> query_encoding;  // as the points' when absent
+    std::optional<Encoding> encoding;  // The default is one bit.
+    std::optional<QueryEncoding> query_encoding;
     bool operator==(const BinaryQuantization&) const = default;
 };
 struct TurboQuantization {
     enum class Bits : std::uint8_t { k1, k1_5, k2, k4, k8 };
-    std::optional<Bits> bits;  // 4 when absent
+    std::optional<Bits> bits;  // The default is 4.
     bool operator==(const TurboQuantization&) const = default;
 };
-/// Compact codes beside the vectors (spec search.md §7.6).
+/// Quantized vectors are stored in addition to the original ones.
 struct QuantizationConfig {
     std::variant<ScalarQuantization, ProductQuantization, BinaryQuantization, TurboQuantization>
         method;
@@ -74,11 +74,11 @@ struct QuantizationConfig {
 struct VectorParams {
     std::uint32_t size = 0;
     Distance distance = Distance::kCosine;
-    std::optional<Datatype> datatype;  // float32 when absent
-    /// Points have any number of rows, compared by the best match of each row of the query.
+    std::optional<Datatype> datatype;  // The default is float32.
+    /// Each point has any number of rows, and each query row is scored by its best match (MaxSim).
     bool multivector = false;
     std::optional<HnswConfigDiff> hnsw_config;
-    std::optional<QuantizationConfig> quantization;  // the collection's when absent
+    std::optional<QuantizationConfig> quantization;  // Defaults to the collection's.
     std::optional<bool> on_disk;
     std::optional<Memory> memory;
     bool operator==(const VectorParams&) const = default;
@@ -87,10 +87,10 @@ struct VectorParams {
 enum class SparseModifier : std::uint8_t { kNone, kIdf };
 struct SparseVectorParams {
     struct Index {
-        std::optional<std::uint64_t> full_scan_threshold;  // vectors; 5000 when absent
+        std::optional<std::uint64_t> full_scan_threshold;  // In vectors; the default is 5000.
         std::optional<bool> on_disk;
         std::optional<Memory> memory;
-        std::optional<Datatype> datatype;  // float32, float16 or uint8
+        std::optional<Datatype> datatype;  // float32, float16 or uint8.
         bool operator==(const Index&) const = default;
     };
     std::optional<Index> index;
@@ -99,8 +99,8 @@ struct SparseVectorParams {
     bool operator==(const SparseVectorParams&) const = default;
 };
 
-/// A single unnamed vector answers as an object, a map answers as a map; name "" is the unnamed
-/// slot.
+/// `single` is set if one unnamed vector was given as an object rather than in a map, so that it is
+/// echoed in the same form. The unnamed vector has the name "".
 struct VectorsConfig {
     bool single = false;
     std::map<std::string, VectorParams> by_name;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vector names that come and go while the collection lives. Configuration and shards' logs are
-// ordered apart, so a name that was removed and created again must not be taken for the one before:
-// points, log records and files name a vector by its stored name, which has the number of the
-// change that added it. Names that the collection was made with are stored as they are. How to use:
-// change the configuration by add_vector() and remove_vector() only; shards ask stored_name() and
-// vector_state(). Thread safety: free functions. Errors: none.
+// Tracks named vectors that are added and removed during the life of a collection. Configuration
+// changes and shard logs are ordered independently, so a name that was removed and created again
+// must not be mistaken for its predecessor. Points, log records and files therefore use a stored
+// name, which includes the number of the change that added the vector. The names that a collection
+// was created with are stored unchanged.
+// How to use: change vector names only through add_vector() and remove_vector(). Shards call
+// stored_name() and vector_state(). Thread safety: free functions without shared state.
 #pragma once
 
 #include <cstdint>
@@ -19,33 +20,34 @@ struct CollectionParams;
 struct SparseVectorParams;
 struct VectorParams;
 
-/// Stored with the configuration, and not shown.
+/// Stored with the configuration, but not shown by the API.
 struct VectorGenerations {
-    std::uint32_t changes = 0;  // names added and removed since the collection was made
-    std::map<std::string, std::uint32_t> added_at;  // the change that added a name; absent: none did
+    std::uint32_t changes = 0;  // Additions and removals since the collection was created.
+    std::map<std::string, std::uint32_t> added_at;  // The change that added each non-initial name.
     bool operator==(const VectorGenerations&) const = default;
 };
 
-/// REQUIRES: no vector, dense or sparse, has the name. A single unnamed vector becomes one of
-/// several where a dense one is added.
+/// Adding a dense vector turns a single unnamed vector into an entry of a map.
+/// REQUIRES: no dense or sparse vector has the name.
 void add_vector(CollectionParams& params, const std::string& name, const VectorParams& vector);
 void add_vector(CollectionParams& params, const std::string& name,
                 const SparseVectorParams& vector);
-/// False: there is none.
+/// Returns false if no vector has the name.
 bool remove_vector(CollectionParams& params, const std::string& name);
 
 /// REQUIRES: a vector has the name.
 std::string stored_name(const CollectionParams& params, std::string_view name);
-/// Lives under which these stored names are the configured ones; of two of a name the later.
+/// Returns generations under which these stored names are the configured ones. If two of them have
+/// the same configured name, the later one wins.
 VectorGenerations generations_of(const std::vector<std::string>& stored);
-/// The name behind a stored one.
+/// Returns the configured name that a stored name refers to.
 std::string_view configured_name(std::string_view stored);
 
 enum class VectorState : std::uint8_t {
     kConfigured,
     kRemoved,
-    kNewerThanConfig,    // this configuration is older than who stored it
-    kUnknown,  // of another collection
+    kNewerThanConfig,  // Stored under a newer configuration than this one.
+    kUnknown,          // Does not belong to this collection.
 };
 VectorState vector_state(const CollectionParams& params, std::string_view stored);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The condition tree of a filter (spec data.md §5): plain data, one struct per condition.
-// Evaluation is in filter_eval.hpp. Thread safety: values. Invariants after validation: nesting <=
-// 64, min_should.min_count >= 1.
+// The condition tree of a filter, as plain data with one struct per condition. Evaluation is in
+// filter_eval.hpp. Thread safety: value types.
+// Invariants after validation: the nesting depth is at most 64, and min_should.min_count >= 1.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +21,15 @@ struct Filter;
 struct MatchValue {
     std::variant<std::string, std::int64_t, bool> value;
 };
-/// One of the two lists is used: strings or integers.
+/// The list holds either strings or integers.
 struct MatchAny {
     std::variant<std::vector<std::string>, std::vector<std::int64_t>> values;
 };
-/// True for an element outside the list (at least one non-null value outside it is asked for).
+/// Matches if at least one non-null value is outside the list.
 struct MatchExcept {
     std::variant<std::vector<std::string>, std::vector<std::int64_t>> values;
 };
-/// Token matches (spec data.md §4.3), and prefixes and substrings of the bytes.
+/// Matches tokens, or a prefix or substring of the raw bytes.
 struct MatchText {
     enum class Kind { kText, kTextAny, kPhrase, kPrefix, kSubstring };
     Kind kind = Kind::kText;
@@ -57,27 +57,28 @@ struct FieldIsNull {
 
 /// A bound as it was written. Integers are compared exactly with integers.
 using Number = std::variant<std::int64_t, std::uint64_t, double>;
-/// A number range with a bound that no double holds exactly; others are a Range.
+/// A range with a bound that a double cannot represent exactly. All other ranges are a Range.
 struct ExactRange {
     std::optional<Number> gt, gte, lt, lte;
 };
 
 struct GeoPoint {
-    double lon = 0;  // degrees, -180..180
-    double lat = 0;  // degrees, -90..90
+    double lon = 0;  // Degrees, -180..180.
+    double lat = 0;  // Degrees, -90..90.
     bool operator==(const GeoPoint&) const = default;
 };
-/// Closer than `radius` metres (haversine).
+/// Matches points closer than `radius` metres, by the haversine formula.
 struct GeoRadius {
     GeoPoint center;
     double radius = 0;
 };
-/// Strictly inside; crosses the antimeridian where the left side lies east of the right one.
+/// Matches points strictly inside. The box crosses the antimeridian if its left side lies east of
+/// its right side.
 struct GeoBoundingBox {
     GeoPoint top_left, bottom_right;
 };
-/// Strictly inside the exterior and outside every interior; planar. Rings are closed: first and
-/// last point are the same.
+/// Matches points strictly inside the exterior and outside every interior, in planar geometry.
+/// Rings are closed: their first and last points are equal.
 struct GeoPolygon {
     std::vector<GeoPoint> exterior;
     std::vector<std::vector<GeoPoint>> interiors;
@@ -85,7 +86,7 @@ struct GeoPolygon {
 
 struct FieldCondition {
     JsonPath key;
-    // On the wire by their place: new ones go to the end.
+    // The wire format stores the variant index, so add new alternatives at the end.
     std::variant<Match, Range, DatetimeRange, ValuesCount, FieldIsEmpty, FieldIsNull, ExactRange,
                  GeoRadius, GeoBoundingBox, GeoPolygon>
         clause;
@@ -97,40 +98,40 @@ struct IsNullCondition {
     JsonPath key;
 };
 struct HasIdCondition {
-    std::vector<PointId> ids;  // sorted, unique
+    std::vector<PointId> ids;  // Sorted and unique.
 };
 struct HasVectorCondition {
     std::string name;
 };
-/// True iff siphash(id) mod total == index (spec data.md §5.8).
+/// Matches if slice_hash(id) % total == index.
 struct SliceCondition {
     std::uint64_t total = 1;
     std::uint64_t index = 0;
 };
-/// True iff an odd number of `bounds` is not above the id's stable_hash: the part of the hash ring
-/// that one shard has (collection/hash_ring.hpp). Put there by the server, while points move.
+/// Matches if an odd number of `bounds` are at most the id's stable_hash(), which selects one
+/// shard's part of the hash ring (collection/hash_ring.hpp). The server adds it during resharding.
 struct HashRangesCondition {
-    std::vector<std::uint64_t> bounds;  // sorted, unique
+    std::vector<std::uint64_t> bounds;  // Sorted and unique.
 };
 struct NestedCondition {
-    JsonPath key;  // ends with []
+    JsonPath key;  // Ends with [].
     std::shared_ptr<const Filter> filter;
 };
 struct SubFilter {
     std::shared_ptr<const Filter> filter;
 };
 
-// On the wire by their place: new ones go to the end.
-using Condition =
-    std::variant<FieldCondition, IsEmptyCondition, IsNullCondition, HasIdCondition,
-                 HasVectorCondition, SliceCondition, NestedCondition, SubFilter, HashRangesCondition>;
+// The wire format stores the variant index, so add new alternatives at the end.
+using Condition = std::variant<FieldCondition, IsEmptyCondition, IsNullCondition, HasIdCondition,
+                               HasVectorCondition, SliceCondition, NestedCondition, SubFilter,
+                               HashRangesCondition>;
 
 struct MinShould {
     std::vector<Condition> conditions;
     std::uint64_t min_count = 1;
 };
 
-/// All clauses are ANDed. An absent or empty clause is true; an absent min_should too.
+/// All clauses must hold. An empty clause and an absent min_should are true.
 struct Filter {
     std::vector<Condition> must;
     std::vector<Condition> should;

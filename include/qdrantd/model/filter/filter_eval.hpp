@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Does a point satisfy a filter, judged by its payload alone: the reference that every index must
-// agree with. How to use: one FilterEvaluator per filter and thread, then matches() for each point.
-// Of a large payload only the keys that the filter names are parsed; where they are large
-// themselves, as many at once as fit into a bound, and matches() waits for its turn.
-// Thread safety: none (it owns a parser and scratch); copies are cheap to make per thread.
-// Ownership: borrows the filter, which must outlive it.
+// Evaluates a filter on a point without using indexes. This is the reference that every index must
+// agree with.
+// How to use: create one FilterEvaluator per filter and thread, then call matches() for each point.
+// In a large payload, only the keys that the filter names are parsed. If those are large too,
+// matches() waits for space in a process-wide memory budget.
+// Thread safety: none, but an evaluator is cheap to create for each thread.
+// Ownership: borrows the filter, which must outlive the evaluator.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +19,27 @@
 
 namespace qdrantd::model {
 
-/// What conditions may ask of a point besides its payload.
+/// The properties of a point that conditions can test.
 struct PointView {
     PointId id;
-    std::string_view payload_json;  // a Payload's bytes
-    /// Has the point the vector of that name? Never null.
+    std::string_view payload_json;  // The bytes of a Payload.
+    /// Returns whether the point has the named vector. If null, has_vector conditions are false.
     const std::function<bool(std::string_view name)>* has_vector = nullptr;
 };
 
 class FilterEvaluator {
   public:
-    /// `deadline` ends an evaluation, and the wait for memory to parse a large payload.
-    /// `indexed` says which fields have a text index.
+    /// `deadline` ends an evaluation, including the wait for memory to parse a large payload.
+    /// `indexed` lists the fields whose index affects the meaning of conditions.
     explicit FilterEvaluator(const Filter& filter, Deadline deadline = Deadline::never(),
                              const std::shared_ptr<const IndexedFields>& indexed = nullptr);
     ~FilterEvaluator();
     FilterEvaluator(FilterEvaluator&&) noexcept;
 
     [[nodiscard]] bool matches(const PointView& point);
-    /// The deadline passed during the last call, whose result therefore means nothing.
+    /// Whether the deadline passed during the last call, whose result is then meaningless.
     [[nodiscard]] bool timed_out() const;
-    /// False when no condition reads the payload; then payload_json may be empty.
+    /// If false, no condition reads the payload, and payload_json may be empty.
     [[nodiscard]] bool needs_payload() const;
 
   private:
@@ -46,8 +47,8 @@ class FilterEvaluator {
     std::unique_ptr<Impl> impl_;
 };
 
-/// SipHash-2-4 with a zero key of an id, the public contract of `slice` conditions (Aumasson and
-/// Bernstein, 2012).
+/// Returns SipHash-2-4 (Aumasson and Bernstein, 2012) of an id with a zero key. This is the public
+/// contract of `slice` conditions.
 std::uint64_t slice_hash(const PointId& id);
 
 }  // namespace qdrantd::model

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Points on the earth: distances, and the areas of geo conditions (spec data.md §5.5). The one
-// place that says it, for payloads, indexes and formulas. Thread safety: pure functions. Units:
-// degrees and metres. Sources: haversine formula (Sinnott, 1984); winding number (Sunday, 2001).
+// Geo distances and the areas of geo conditions. Payload evaluation, indexes and formulas all use
+// these definitions. Thread safety: pure functions. Units: degrees and metres.
+// Sources: the haversine formula (Sinnott, 1984) and the winding number (Sunday, 2001).
 #pragma once
 
 #include <optional>
@@ -10,19 +10,19 @@
 
 namespace qdrantd::model {
 
-/// Mean radius in metres.
+/// The mean radius in metres.
 inline constexpr double kEarthRadius = 6'371'008.8;
 
-/// Nothing for values out of range or not numbers.
+/// Returns nullopt if a coordinate is out of range or NaN.
 std::optional<GeoPoint> geo_point(double lon, double lat);
 
-/// Along the surface.
+/// Returns the great-circle distance.
 double geo_distance(const GeoPoint& a, const GeoPoint& b);
 
-/// Borders are outside.
+/// Points on a border are outside.
 bool inside(const GeoRadius& circle, const GeoPoint& point);
 bool inside(const GeoBoundingBox& box, const GeoPoint& point);
-/// Straight lines between degrees; a border never crosses the antimeridian.
+/// Edges are straight lines in longitude and latitude, and never cross the antimeridian.
 bool inside(const GeoPolygon& polygon, const GeoPoint& point);
 
 }  // namespace qdrantd::model

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which fields have an index that says what conditions on them mean, for the reading of payloads:
-// text conditions go by the words of a text index, UUIDs are compared as such however they are
-// written, and of an index with `nested` one element has to lack a value for the point to lack it
-// (spec data.md §4.3, §5.3, new-in-1.20.md §4, §5.1). Thread safety: values.
+// Describes the fields whose index affects the meaning of conditions, so that payload evaluation
+// agrees with the index. Text conditions use the analyzer of a text index, and a UUID index
+// compares UUIDs regardless of how they are written. With a `nested` index, a point lacks a value
+// if one array element does. Thread safety: value types.
 #pragma once
 
 #include <map>
@@ -16,20 +16,20 @@
 namespace qdrantd::model {
 
 struct IndexedField {
-    std::shared_ptr<const text::Analyzer> analyzer;  // of a text index; else null
-    /// Without it a phrase is nowhere in a field with a text index.
+    std::shared_ptr<const text::Analyzer> analyzer;  // Null unless this is a text index.
+    /// If false, phrases never match in a field with a text index.
     bool phrases = false;
     bool uuids = false;
-    /// The array whose objects have entries of their own; ends with []. Of a text index they are
-    /// one document each; otherwise all strings that a point has in the field are one.
+    /// The array whose objects are indexed individually; the path ends with []. In a text index,
+    /// each object is one document. Without `nested`, all strings of a point form one document.
     std::optional<JsonPath> nested;
 };
 
-/// By the whole path of the field.
+/// Keyed by the full path of the field.
 using IndexedFields = std::map<JsonPath, IndexedField>;
 
-/// For readers of payloads that have the definitions of the indexes alone; null: there is nothing
-/// to say. A text index whose languages are not known is none.
+/// Derives the fields from index definitions, for callers that have no PayloadIndex. Returns null
+/// if no index affects conditions. A text index with an unknown language is ignored.
 std::shared_ptr<const IndexedFields> indexed_fields_of(
     const std::map<JsonPath, FieldSchema>& schema);
 

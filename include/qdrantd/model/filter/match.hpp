@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What single values satisfy a clause of a field condition (spec data.md §5.3, §5.4,
-// new-in-1.20.md §5). The one place that says it, for the evaluation of payloads and for indexes.
-// Thread safety: free functions are pure; a TextMatcher has one user.
+// Defines which single values satisfy the clause of a field condition. Both payload evaluation and
+// indexes use these definitions.
+// Thread safety: the free functions are pure. A TextMatcher is not thread-safe.
 #pragma once
 
 #include <cmath>
@@ -20,7 +20,7 @@
 
 namespace qdrantd::model {
 
-/// How two numbers compare, whatever types hold them: none is rounded to another type.
+/// Compares two numbers of any types exactly, without rounding either to the other's type.
 template <typename A, typename B>
 std::partial_ordering compare_numbers(A a, B b) {
     if constexpr (std::is_integral_v<A> && std::is_integral_v<B>) {
@@ -34,8 +34,8 @@ std::partial_ordering compare_numbers(A a, B b) {
         if (std::isnan(b)) return std::partial_ordering::unordered;
         if (b >= end) return std::partial_ordering::less;
         if (b < (std::is_signed_v<A> ? -end : 0.0)) return std::partial_ordering::greater;
-        const auto whole = static_cast<A>(b);
-        return a == whole ? static_cast<double>(whole) <=> b : a <=> whole;
+        const auto truncated = static_cast<A>(b);
+        return a == truncated ? static_cast<double>(truncated) <=> b : a <=> truncated;
     } else {
         return a <=> b;
     }
@@ -46,7 +46,7 @@ std::partial_ordering compare_numbers(A a, const Number& b) {
     return std::visit([a](auto bound) { return compare_numbers(a, bound); }, b);
 }
 
-/// Is `value` inside all the bounds that are given? Value is double, int64 or uint64.
+/// Whether `value`, a double, int64 or uint64, lies within all bounds that are given.
 template <typename Bounds, typename Value>
 bool within(const Bounds& bounds, Value value) {
     return (!bounds.gt || compare_numbers(value, *bounds.gt) > 0) &&
@@ -55,19 +55,19 @@ bool within(const Bounds& bounds, Value value) {
            (!bounds.lte || compare_numbers(value, *bounds.lte) <= 0);
 }
 
-/// A text clause made ready for many texts: its words are cut out once.
+/// A text clause that is tokenized once and then matched against many texts.
 class TextMatcher {
   public:
-    /// Words go by `analyzer`, and are lower-case words without one. Prefixes and substrings are
-    /// those of the bytes.
+    /// Tokenizes with `analyzer`, or into lowercase words if it is null. Prefixes and substrings
+    /// are matched on the raw bytes.
     explicit TextMatcher(const MatchText& match,
                          std::shared_ptr<const text::Analyzer> analyzer = nullptr);
 
-    /// Does one text satisfy the clause by itself?
+    /// Whether this text alone satisfies the clause.
     [[nodiscard]] bool matches(std::string_view value);
 
-    /// For texts that count together: begin(), then add() each, until one answers true. A phrase
-    /// lies in one of them.
+    /// To match several texts as one document, call begin() and then add() each text until it
+    /// returns true. A phrase must lie within one text.
     void begin();
     [[nodiscard]] bool add(std::string_view value);
 
@@ -76,11 +76,11 @@ class TextMatcher {
     [[nodiscard]] bool has_phrase(std::string_view value) const;
 
     MatchText::Kind kind_;
-    std::string text_;                                // of prefixes and substrings
-    std::shared_ptr<const text::Analyzer> analyzer_;  // of the others
-    std::vector<std::string> words_;                  // sorted and unique, but for phrases
-    std::vector<std::size_t> failure_table_;                // of a phrase: see has_phrase()
-    std::vector<bool> found_;                         // of `words_`, since begin()
+    std::string text_;                                // For prefix and substring clauses.
+    std::shared_ptr<const text::Analyzer> analyzer_;  // For all other clauses.
+    std::vector<std::string> words_;                  // Sorted and unique, except for a phrase.
+    std::vector<std::size_t> failure_table_;          // For a phrase; see has_phrase().
+    std::vector<bool> found_;  // Which of words_ have been seen since begin().
     std::size_t missing_ = 0;
 };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// How deep JSON from outside may be: who reads or writes a document calls himself for each level,
-// and a text of nothing but brackets would take the whole stack. How to use: ask before a text is
-// parsed by nlohmann::json; simdjson has a limit of its own. Thread safety: pure function.
+// Limits the nesting depth of untrusted JSON. Documents are processed recursively, so a text that
+// consists of brackets could overflow the stack.
+// How to use: check a text before parsing it with nlohmann::json. simdjson has its own limit.
+// Thread safety: pure function.
 #pragma once
 
 #include <cstddef>
@@ -9,11 +10,12 @@
 
 namespace qdrantd::model {
 
-/// Of what is stored: twice what requests may have, for they are put into other objects.
+/// Twice the limit for requests, because stored documents embed them in other objects.
 inline constexpr std::size_t kStoredJsonDepthMax = 256;
 
-/// Whether no list or object of `json` is below more than `most` - 1 others. Text that is no JSON
-/// gets some answer.
-[[nodiscard]] bool is_depth_within(std::string_view json, std::size_t most = kStoredJsonDepthMax);
+/// Whether arrays and objects in `json` nest at most `depth_max` levels deep. The result for
+/// invalid JSON is unspecified.
+[[nodiscard]] bool is_depth_within(std::string_view json,
+                                   std::size_t depth_max = kStoredJsonDepthMax);
 
 }  // namespace qdrantd::model

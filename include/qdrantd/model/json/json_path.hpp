@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Path into a payload: `a.b[0].c[]."x.y"` (grammar: spec data.md §3.9).
-// Thread safety: value. Errors: parse gives kBadInput `Invalid json path: 'x'`, also for paths of
-// more than kMaxSteps steps.
+// A path into a payload, such as `a.b[0].c[]."x.y"`. Thread safety: value type.
+// Errors: parse() returns kBadInput with `Invalid json path: 'x'`, also for a path of more than
+// kMaxSteps steps.
 #pragma once
 
 #include <compare>
@@ -34,20 +34,21 @@ class JsonPath {
 
     static constexpr std::size_t kMaxSteps = 128;
 
-    /// One key, as for a payload's top level.
+    /// Returns the path of one top-level key.
     static JsonPath key(std::string name);
     static Result<JsonPath> parse(std::string_view text);
 
-    /// Never empty; the first step is a Key.
+    /// Never empty. The first step is a Key.
     [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
-    /// `this` followed by `tail`.
+    /// Returns this path followed by `tail`.
     [[nodiscard]] JsonPath join(const JsonPath& tail) const;
-    /// The rest behind `array`, which ends with []; nothing where the path does not go on from its
-    /// elements with a key.
+    /// Returns the rest of the path after `array`, which ends with []. Returns nullopt unless the
+    /// path continues from the array's elements with a key.
     [[nodiscard]] std::optional<JsonPath> inside(const JsonPath& array) const;
-    /// With `[]` at the end, unless it is there.
+    /// Appends `[]` unless the path already ends with it.
     [[nodiscard]] JsonPath with_all_elements() const;
-    /// Canonical text; quoted keys only where needed. Identifies a payload index.
+    /// Returns the canonical text, which quotes keys only if necessary and identifies a payload
+    /// index.
     [[nodiscard]] std::string to_string() const;
 
     auto operator<=>(const JsonPath&) const = default;

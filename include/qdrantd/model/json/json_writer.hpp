@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes minified JSON in the one form in which payloads are kept: escapes only where JSON asks for
-// them, integers as digits, other numbers as the shortest text that reads back as the same double
-// and shows that it is none of the integers. Thread safety: none; reset() and use again.
+// Writes minified JSON in the canonical form in which payloads are stored. Only characters that
+// JSON requires are escaped. Integers are written as digits, and floats as the shortest text that
+// round-trips and cannot be mistaken for an integer.
+// Thread safety: none. Call reset() to reuse a writer.
 #pragma once
 
 #include <cstddef>
@@ -25,14 +26,14 @@ class JsonWriter {
     void string(std::string_view value);
     void integer(std::int64_t value);
     void integer(std::uint64_t value);
-    /// REQUIRES: finite.
+    /// REQUIRES: `value` is finite.
     void real(double value);
 
   private:
-    void ensure(std::size_t more) {
-        if (capacity_ - size_ < more) grow(more);
+    void ensure(std::size_t bytes) {
+        if (capacity_ - size_ < bytes) grow(bytes);
     }
-    void grow(std::size_t more);
+    void grow(std::size_t bytes);
     char* escaped(char* out, unsigned char c);
 
     std::unique_ptr<char[]> buffer_;

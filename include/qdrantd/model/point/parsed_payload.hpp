@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A payload out of a document that was parsed already. Thread safety: free function.
+// Creates a payload from an already parsed document. Thread safety: thread-safe.
 #pragma once
 
 #include <qdrantd/model/point/payload.hpp>
@@ -10,7 +10,7 @@ class element;
 
 namespace qdrantd::model {
 
-/// As Payload::parse() of its text.
+/// Equivalent to Payload::parse() on the element's text.
 Result<Payload> to_payload(const simdjson::dom::element& parsed);
 
 }  // namespace qdrantd::model

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The payload of a point: a JSON object kept as its bytes, so that it is stored and spliced into
-// answers without parsing. Invariants: json() is a valid, minified JSON object with unique keys at
-// every level. Its depth is at most kMaxDepth, plus JsonPath::kMaxSteps when something was merged
-// at a path. Equal values have equal bytes. Thread safety: value.
+// The payload of a point: a JSON object kept as bytes, so that it can be stored and spliced into
+// responses without parsing. Thread safety: value type.
+// Invariants: json() is a valid, minified JSON object with unique keys at every level. Its depth is
+// at most kMaxDepth, plus JsonPath::kMaxSteps after a merge at a path. Equal values have equal
+// bytes.
 #pragma once
 
 #include <cstddef>
@@ -21,10 +22,10 @@ class Payload {
     static constexpr std::size_t kMaxDepth = 128;
 
     Payload() = default;
-    /// Checks and minifies; of a repeated key the last value stays. Integers beyond u64 become
-    /// floats. Errors: kFormat naming the offset when the text is not a JSON object.
+    /// Validates and minifies. The last value of a duplicate key wins, and integers beyond 64 bits
+    /// become floats. Errors: kFormat, with the offset, if the text is not a JSON object.
     static Result<Payload> parse(std::string_view json);
-    /// For bytes this class wrote earlier. REQUIRES: the invariants.
+    /// Wraps bytes that this class produced earlier. REQUIRES: they satisfy the invariants.
     static Payload trusted(std::string json) { return Payload(std::move(json)); }
 
     [[nodiscard]] const std::string& json() const { return json_; }
@@ -36,15 +37,15 @@ class Payload {
     std::string json_ = "{}";
 };
 
-/// Changes of payloads (spec data.md §3.8). All return the new payload; the old one is not touched.
-/// Merges the top level of `patch`; a null value removes the key.
+/// The next three functions return a new payload and leave the old one unchanged. This one merges
+/// the top level of `patch`, in which a null value removes the key.
 Payload merge_payload(const Payload& old, const Payload& patch);
-/// Merges `patch` into the object at `path`, making missing objects on the way.
+/// Merges `patch` into the object at `path`, creating missing objects on the way.
 Payload merge_payload_at(const Payload& old, const JsonPath& path, const Payload& patch);
-/// Removes what the paths name.
+/// Removes the values at the paths.
 Payload remove_from_payload(const Payload& old, std::span<const JsonPath> paths);
 
-/// What of a payload an answer shows (spec data.md §3.4).
+/// Selects the parts of a payload that a response includes.
 struct PayloadSelector {
     enum class Kind { kNone, kAll, kInclude, kExclude };
     Kind kind = Kind::kNone;
@@ -53,7 +54,7 @@ struct PayloadSelector {
     static PayloadSelector none() { return {}; }
     static PayloadSelector all() { return {Kind::kAll, {}}; }
 };
-/// The selected part as JSON bytes. REQUIRES: kind is not kNone.
+/// Returns the selected parts as JSON. REQUIRES: the selector's kind is not kNone.
 std::string select_payload(std::string_view payload_json, const PayloadSelector& selector);
 
 }  // namespace qdrantd::model

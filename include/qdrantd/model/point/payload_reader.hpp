@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads the values at a path of a payload, for indexes and orderings that need them as C++ values.
-// How to use: one reader per thread; read() a payload, then values_at() for each path. Thread
-// safety: none. Ownership: what values_at() gives lives until the next read(). Errors: read() is
-// false for bytes that are no JSON; values_at() then finds nothing.
+// Reads the values at a path of a payload as C++ values, for indexing and ordering.
+// How to use: use one reader per thread. read() a payload, then call values_at() for each path.
+// Thread safety: none. Ownership: the results of values_at() are valid until the next read().
+// Errors: read() returns false for invalid JSON, after which values_at() finds nothing.
 #pragma once
 
 #include <cstddef>
@@ -18,13 +18,13 @@
 
 namespace qdrantd::model {
 
-/// One JSON value. Arrays and objects are only named.
+/// One JSON value. For arrays and objects, only the kind is available.
 struct ValueView {
     enum class Kind : std::uint8_t {
         kNull,
         kBool,
-        kInteger,   // stored as an integer, fits in i64
-        kUnsigned,  // an integer above the largest i64
+        kInteger,   // Written as an integer, and fits into int64.
+        kUnsigned,  // An integer above INT64_MAX.
         kFloat,
         kString,
         kArray,
@@ -33,23 +33,22 @@ struct ValueView {
     Kind kind = Kind::kNull;
     bool boolean = false;
     std::int64_t integer = 0;
-    std::uint64_t large = 0;  // of kUnsigned
-    double number = 0;        // of all three kinds of numbers, rounded where it must be
+    std::uint64_t large = 0;  // The value of a kUnsigned.
+    double number = 0;        // Set for all three numeric kinds, rounded if necessary.
     std::string_view string;
-    std::optional<GeoPoint> place;  // of an object that names one on earth
+    std::optional<GeoPoint> place;  // Set if the object is a valid geo point.
 
     [[nodiscard]] bool is_number() const {
         return kind == Kind::kInteger || kind == Kind::kUnsigned || kind == Kind::kFloat;
     }
 };
 
-/// The values at a path as conditions see them (spec data.md §5.2). Kept between uses for its
-/// memory.
+/// The values at a path, as conditions see them. Reuse an instance to avoid allocations.
 struct PathValues {
-    /// The length of each value that the path leads to: an array's length, 0 of null, else 1. Empty
-    /// when it leads nowhere.
+    /// The length of each value at the path: the size of an array, 0 for null, and otherwise 1.
+    /// Empty if the path does not exist.
     std::vector<std::uint64_t> counts;
-    /// Those values, but the elements of an array in place of it (one level).
+    /// The values themselves, with arrays flattened by one level.
     std::vector<ValueView> elements;
     void clear() {
         counts.clear();
@@ -66,8 +65,9 @@ class PayloadReader {
 
     [[nodiscard]] bool read(std::string_view payload_json);
     void values_at(const JsonPath& path, PathValues& out) const;
-    /// The same for each object in an array: `array` leads to its elements, `inner` on from there.
-    /// `next(number)` gives the place for the values of an object. Returns how many there are.
+    /// Like values_at(), but for each object in an array. `array` leads to the elements, and
+    /// `inner` continues from there. `next(i)` returns the output for object i. Returns the number
+    /// of objects.
     std::size_t values_in_objects(const JsonPath& array, const JsonPath& inner,
                                   const std::function<PathValues&(std::size_t)>& next) const;
 

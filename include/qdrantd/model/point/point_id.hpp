@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Identity of a point: an unsigned 64-bit number or a UUID. Numbers sort before UUIDs (spec data.md
-// §1.7). Thread safety: value.
+// The id of a point: an unsigned 64-bit integer or a UUID. Integers sort before UUIDs.
+// Thread safety: value type.
 #pragma once
 
 #include <array>
@@ -18,11 +18,11 @@ class PointId {
   public:
     constexpr PointId() = default;
     constexpr explicit PointId(std::uint64_t number) : low_(number) {}
-    /// The 16 bytes in text order.
+    /// The 16 bytes are in the order of the text form.
     static PointId uuid(const std::array<std::uint8_t, 16>& bytes);
-    /// Hyphenated, 32 hex digits, braces or `urn:uuid:`; any letter case.
+    /// Accepts the hyphenated form, 32 hex digits, braces or `urn:uuid:`, in any letter case.
     static Result<PointId> parse_uuid(std::string_view text);
-    /// As in a path segment: first as a number, then as a UUID.
+    /// Parses an id in a URL path: first as an integer, then as a UUID.
     static Result<PointId> parse(std::string_view text);
 
     [[nodiscard]] constexpr bool is_uuid() const { return is_uuid_; }
@@ -30,21 +30,21 @@ class PointId {
     [[nodiscard]] constexpr std::uint64_t number() const { return low_; }
     [[nodiscard]] std::array<std::uint8_t, 16> uuid_bytes() const;
 
-    /// Decimal, or the lowercase hyphenated UUID.
+    /// Returns the decimal integer or the lowercase, hyphenated UUID.
     [[nodiscard]] std::string to_string() const;
-    /// A JSON number or string, appended.
+    /// Appends the id as a JSON number or string.
     void append_json(std::string& out) const;
-    /// Key bytes that sort as ids do: 0x00 + 8 bytes big-endian, or 0x01 + 16 bytes.
+    /// Appends key bytes that sort like ids: 0x00 and 8 big-endian bytes, or 0x01 and 16 bytes.
     void append_key(std::string& out) const;
-    /// Inverse of append_key; takes the id off the front of `key`.
+    /// The inverse of append_key(). Removes the id from the front of `key`.
     static Result<PointId> take_key(std::string_view& key);
-    /// For hash tables and the hash ring: equal on every machine and in every version.
+    /// A hash for tables and the hash ring that is the same on every machine and in every version.
     [[nodiscard]] std::uint64_t stable_hash() const;
 
     constexpr auto operator<=>(const PointId&) const = default;
 
   private:
-    // The order of the members is the order of ids.
+    // The order of the members defines the order of ids.
     bool is_uuid_ = false;
     std::uint64_t high_ = 0;
     std::uint64_t low_ = 0;

@@ -18,7 +18,7 @@ namespace qdrantd::model {
 
 struct PointKey {
     PointId id;
-    std::optional<ShardKey> shard_key;  // absent without custom sharding
+    std::optional<ShardKey> shard_key;  // Absent without custom sharding.
 
     auto operator<=>(const PointKey&) const = default;
 };

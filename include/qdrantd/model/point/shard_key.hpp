@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names of shards that a user chose (custom sharding): a word or a number, and `1` is not `"1"`.
-// Thread safety: values.
+// Shard keys, which clients choose with custom sharding. A key is a string or an integer, and `1`
+// differs from `"1"`. Thread safety: value types.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +15,17 @@
 namespace qdrantd::model {
 
 using ShardKey = std::variant<std::uint64_t, std::string>;
-/// Of the shards of a collection with custom sharding.
+/// The key of each shard of a collection with custom sharding.
 using ShardKeys = std::map<ShardId, ShardKey>;
 
-/// As messages show it: numbers bare, words in quotes.
+/// Formats a key for messages, with strings in quotes.
 std::string to_string(const ShardKey& key);
 
-/// Which keys a request is for (spec cluster.md §4.2-4.3). Without keys: the request names none.
+/// The shard keys that a request addresses. Empty if the request names none.
 struct ShardKeySelector {
     std::vector<ShardKey> keys;
-    /// With it `keys` holds the one target, and this serves while the target cannot.
+    /// If set, `keys` holds a single target, and the fallback is used while the target is
+    /// unavailable.
     std::optional<ShardKey> fallback;
 
     [[nodiscard]] bool empty() const { return keys.empty(); }

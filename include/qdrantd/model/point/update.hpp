@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of points as clients ask for them (spec data.md §3). A shard's primary turns them into
-// effects. Thread safety: values. Ownership: operations own their data; vectors and payloads are
-// moved, not copied, on their way.
+// Update operations as clients request them. A shard's primary resolves them into mutations.
+// Thread safety: value types.
+// Ownership: operations own their data. Vectors and payloads are moved rather than copied.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ struct UpsertPoints {
     UpdateMode mode = UpdateMode::kUpsert;
 };
 
-/// Either ids or a filter; ids win where a request gave both.
+/// Either ids or a filter. If a request gives both, the ids win.
 using PointSelector = std::variant<std::vector<PointId>, Filter>;
 
 struct DeletePoints {
@@ -41,12 +41,12 @@ struct PointVectors {
     PointId id;
     NamedVectors vectors;
 };
-/// Replaces the named vectors sent, keeps the others and the payload.
+/// Replaces the given named vectors, and keeps the others and the payload.
 struct UpdateVectors {
     std::vector<PointVectors> points;
     std::optional<Filter> update_filter;
 };
-/// Both selectors apply where both are given.
+/// If both `ids` and `filter` are given, both apply.
 struct DeleteVectors {
     std::vector<std::string> names;
     std::optional<std::vector<PointId>> ids;
@@ -75,7 +75,7 @@ using UpdateOperation = std::variant<UpsertPoints, DeletePoints, UpdateVectors, 
 enum class UpdateStatus : std::uint8_t { kAcknowledged, kCompleted, kWaitTimeout };
 
 struct UpdateResult {
-    std::optional<std::uint64_t> operation_id;  // absent when nothing was written
+    std::optional<std::uint64_t> operation_id;  // Absent if nothing was written.
     UpdateStatus status = UpdateStatus::kCompleted;
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors as requests carry them and records return them. Name "" is the unnamed vector.
-// Thread safety: values.
+// Vectors as they appear in requests and records. The unnamed vector has the name "".
+// Thread safety: value types.
 #pragma once
 
 #include <cstdint>
@@ -14,35 +14,35 @@ namespace qdrantd::model {
 
 using DenseVector = std::vector<float>;
 
-/// Sorted by index after validation; indices are unique.
+/// After validation, the indices are sorted and unique.
 struct SparseVector {
     std::vector<std::uint32_t> indices;
     std::vector<float> values;
     bool operator==(const SparseVector&) const = default;
 };
 
-/// Rows of equal length, one after the other.
+/// Rows of equal length, concatenated.
 struct MultiVector {
     std::uint32_t dimension = 0;
     std::vector<float> values;
     bool operator==(const MultiVector&) const = default;
 };
 
-/// What a model turns into a vector before anything else is done with the request (spec search.md
-/// §5).
+/// An input that a model turns into a vector before the request is processed further.
 struct InferenceObject {
     enum class Kind : std::uint8_t { kText, kImage, kObject };
     Kind kind = Kind::kText;
     std::string model;
-    std::string text;          // of kText
-    std::string input_json;    // as it came, as JSON: a string, or of kObject any value
-    std::string options_json;  // a JSON object; empty: not given
+    std::string text;        // Set for kText.
+    std::string input_json;  // The input as received: a JSON string, or any JSON value for kObject.
+    std::string options_json;  // A JSON object, or empty if not given.
     bool operator==(const InferenceObject&) const = default;
 };
-/// Shared, for requests are copied; never null.
+/// Shared, because requests are copied. Never null.
 using PendingVector = std::shared_ptr<const InferenceObject>;
 
-/// Below the facade no PendingVector is left. On the wire by their place.
+/// Inference replaces every PendingVector before a request reaches a collection. The wire format
+/// stores the variant index.
 using VectorValue = std::variant<DenseVector, SparseVector, MultiVector, PendingVector>;
 
 struct NamedVector {
@@ -51,7 +51,7 @@ struct NamedVector {
     bool operator==(const NamedVector&) const = default;
 };
 
-/// The vectors of one point; few, so a list. Names are unique.
+/// The vectors of one point, with unique names. A point has few, so a list suffices.
 using NamedVectors = std::vector<NamedVector>;
 
 inline const VectorValue* find_vector(const NamedVectors& vectors, std::string_view name) {

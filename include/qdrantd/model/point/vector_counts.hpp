@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many vectors of one name there are. Thread safety: value.
+// Counts the vectors of one name. Thread safety: value type.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +8,9 @@ namespace qdrantd::model {
 
 struct VectorCounts {
     std::uint64_t present = 0;
-    /// Of them, those that wait for an index, which searches of indexed vectors alone leave out.
+    /// Present vectors that are not indexed yet, which `indexed_only` searches omit.
     std::uint64_t pending = 0;
-    std::uint64_t indexed = 0;  // that an index has, dead ones with them until it is made anew
+    std::uint64_t indexed = 0;  // Includes deleted vectors until the index is rebuilt.
 
     VectorCounts& operator+=(const VectorCounts& other) {
         present += other.present;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The expression tree of a formula query (spec search.md §2.9, new-in-1.20.md §7): plain data.
-// Evaluation is in query/formula.hpp. Thread safety: values.
-// Invariants after decoding: nesting <= 64.
+// The expression tree of a formula query, as plain data. Evaluation is in query/formula.hpp.
+// Thread safety: value types. Invariants after decoding: the nesting depth is at most 64.
 #pragma once
 
 #include <cstdint>
@@ -20,12 +19,12 @@ struct Expression;
 using ExpressionPtr = std::shared_ptr<const Expression>;
 
 struct ScoreVariable {
-    std::uint64_t prefetch = 0;  // place of the prefetch whose score it is
+    std::uint64_t prefetch = 0;  // The index of the prefetch that produced the score.
 };
 struct PayloadVariable {
     JsonPath key;
 };
-/// 1 where the condition holds, else 0.
+/// Evaluates to 1 if the condition holds, and to 0 otherwise.
 struct ConditionValue {
     std::shared_ptr<const Filter> filter;
 };
@@ -33,7 +32,7 @@ struct GeoDistance {
     GeoPoint origin;
     JsonPath to;
 };
-/// Microseconds since the epoch; its value is in seconds.
+/// Stored in microseconds since the epoch, but evaluates to seconds.
 struct DatetimeConstant {
     std::int64_t micros = 0;
 };
@@ -61,7 +60,7 @@ struct Decay {
     enum class Kind : std::uint8_t { kLinear, kExponential, kGauss };
     Kind kind = Kind::kLinear;
     ExpressionPtr x;
-    ExpressionPtr target;  // null: 0
+    ExpressionPtr target;  // Null means 0.
     double scale = 1.0;
     double midpoint = 0.5;
 };
@@ -75,7 +74,7 @@ struct Expression {
 
 struct Formula {
     Expression root;
-    /// What stands in for missing values: JSON by variable, `$score`, `$score[1]` or a path.
+    /// JSON defaults for missing values, keyed by variable: `$score`, `$score[1]` or a path.
     std::map<std::string, std::string> defaults;
 };
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names in formulas (spec search.md §2.9): `$score`, `$score[1]` or a path into the payload, and
-// what stands in for values that are missing. Thread safety: free functions. Errors: kBadInput for
-// a name that is none.
+// The variables of formulas (`$score`, `$score[1]` or a payload path) and their defaults.
+// Thread safety: pure functions. Errors: kBadInput for an invalid name.
 #pragma once
 
 #include <string>
@@ -17,12 +16,12 @@ using FormulaVariable = std::variant<ScoreVariable, PayloadVariable>;
 
 Result<FormulaVariable> parse_formula_variable(std::string_view text);
 
-/// Under the canonical text of the variable; `json` is the text of its value. Where a score has
-/// another default than a number, the error says so and the default was added all the same.
+/// Stores `json` under the canonical name of the variable. If the default of a score is not a
+/// number, returns an error but still stores the default.
 Status add_default(Formula& formula, const FormulaVariable& variable, std::string json);
 
-/// Deeper expressions would make evaluation recurse without bound. `depth` of the root is 1.
-/// kFormat without the place.
+/// Bounds the recursion of evaluation. The root has `depth` 1.
+/// Errors: kFormat, to which the caller adds the location.
 Status check_expression_depth(int depth);
 
 }  // namespace qdrantd::model

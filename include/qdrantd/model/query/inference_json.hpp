@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a service that turns texts, images and objects into vectors is sent and answers, and the
-// options of the built-in model (spec search.md §3.4, §5). Pure. Thread safety: free functions.
-// Errors: kInternal for an answer in another form; kBadInput for options.
+// The JSON protocol of the inference service, which turns texts, images and objects into vectors,
+// and the options of the built-in BM25 model. Thread safety: pure functions.
+// Errors: kInternal for a malformed response, and kBadInput for invalid options.
 #pragma once
 
 #include <cstdint>
@@ -16,20 +16,20 @@
 
 namespace qdrantd::model {
 
-/// Of points that are written, or of a query: some models tell them apart.
+/// Some models embed stored points and queries differently.
 enum class InferencePurpose : std::uint8_t { kUpdate, kSearch };
 
-/// `token`: left out when empty.
-std::string inference_request_json(const std::vector<PendingVector>& objects, InferencePurpose use,
-                                   std::string_view token);
+/// An empty `token` is omitted.
+std::string inference_request_json(const std::vector<PendingVector>& objects,
+                                   InferencePurpose purpose, std::string_view token);
 
 struct InferenceResponse {
-    std::vector<VectorValue> vectors;             // in the order of the objects
-    std::map<std::string, std::uint64_t> tokens;  // by model
+    std::vector<VectorValue> vectors;             // In the order of the objects.
+    std::map<std::string, std::uint64_t> tokens;  // Token usage by model.
 };
 Result<InferenceResponse> parse_inference_response(std::string_view json);
 
-/// `json`: an object, or empty for the defaults.
+/// `json` is an object, or empty for the defaults.
 Result<text::Bm25Options> parse_bm25_options(std::string_view json);
 
 }  // namespace qdrantd::model

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads as clients ask for them and their results (spec data.md §3.4-3.6, search.md §1).
-// Thread safety: values. Units: limit and offset count points; they come from clients and size no
-// allocation.
+// Read requests and their results. Thread safety: value types.
+// Units: limits and offsets count points. They come from clients, so they must not size
+// allocations.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@
 #include <qdrantd/model/point/payload.hpp>
 #include <qdrantd/model/point/point_id.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
-#include <qdrantd/model/query/term_statistics.hpp>
 #include <qdrantd/model/point/vector.hpp>
+#include <qdrantd/model/query/term_statistics.hpp>
 
 namespace qdrantd::model {
 
@@ -27,20 +27,20 @@ struct VectorSelector {
     static VectorSelector all() { return {Kind::kAll, {}}; }
 };
 
-/// A point as an answer shows it.
+/// A point as a response returns it.
 struct Record {
     PointId id;
-    std::optional<std::string> payload_json;  // absent when not asked for; "{}" when empty
-    std::optional<NamedVectors> vectors;      // absent when not asked for
-    /// Value a scroll was ordered by.
+    std::optional<std::string> payload_json;  // Absent if not requested; "{}" if empty.
+    std::optional<NamedVectors> vectors;      // Absent if not requested.
+    /// The value by which a scroll was ordered.
     std::optional<std::variant<std::int64_t, double>> order_value;
-    std::optional<ShardKey> shard_key = {};  // of a collection with custom sharding
+    std::optional<ShardKey> shard_key = {};  // Set with custom sharding.
 };
 
 struct ScoredPoint {
     PointId id;
     std::uint64_t version = 0;
-    float score = 0;  // as the client sees it (search.md §1.4)
+    float score = 0;  // The score that the client sees, not the raw similarity.
     std::optional<std::string> payload_json;
     std::optional<NamedVectors> vectors;
     std::optional<std::variant<std::int64_t, double>> order_value;
@@ -51,30 +51,30 @@ struct SearchParams {
     std::optional<std::uint64_t> hnsw_ef;
     bool exact = false;
     bool indexed_only = false;
-    /// Has no effect without quantization; strict mode bounds it.
+    /// Has no effect without quantization. Strict mode may limit it.
     std::optional<double> oversampling;
     bool ignore_quantization = false;
-    std::optional<bool> rescore;  // absent: as the method does
-    /// Statistics of word frequencies come from the points that match; absent: from all.
+    std::optional<bool> rescore;  // The default depends on the quantization method.
+    /// Term statistics are computed from the points that match this filter, or from all if absent.
     std::optional<Filter> idf_corpus;
 };
 
-/// Nearest points to a vector, or to a stored point's vector.
+/// Finds the points nearest to a vector, or to the vector of a stored point.
 struct NearestQuery {
     std::variant<VectorValue, PointId> target;
 };
 
-/// Other orders than by distance. Scores are of raw similarities (spec search.md §1.4, §2), best
-/// first and as they are, whatever the distance.
+/// The rankings below are alternatives to plain distance. Their scores are computed from raw
+/// similarities and returned unchanged, with larger being better for every distance.
 struct VectorPair {
     VectorValue positive, negative;
 };
-/// By the closest example, or by all.
+/// Scores by the closest example or, with `sum`, by all examples.
 struct ExampleScore {
     std::vector<VectorValue> positive, negative;
     bool sum = false;
 };
-/// Without a target: context alone.
+/// Discovery search, or context search if there is no target.
 struct ContextScore {
     std::optional<VectorValue> target;
     std::vector<VectorPair> pairs;
@@ -88,7 +88,7 @@ struct FeedbackScore {
     std::vector<Item> items;
     float a = 0, b = 0, c = 0;
 };
-/// Words of the payload field that `using_vector` names, by BM25 (new-in-1.20.md §3).
+/// Scores the payload field that `using_vector` names by BM25.
 struct TextScore {
     std::string text;
     float k = 1.2F, b = 0.75F;
@@ -98,7 +98,8 @@ struct OrderBy {
     bool descending = false;
     std::optional<std::variant<std::int64_t, double>> start_from;
 };
-/// The same points for the same seed, wherever they are: the ones with the lowest sample_hash().
+/// Selects the points with the lowest sample_hash(), so that a seed gives the same points under any
+/// sharding.
 struct SampleOrder {
     std::uint64_t seed = 0;
 };
@@ -107,9 +108,9 @@ std::uint64_t sample_hash(std::uint64_t seed, const PointId& id);
 using Ranking = std::variant<std::monostate, ExampleScore, ContextScore, FeedbackScore, TextScore,
                              OrderBy, SampleOrder>;
 
-/// One query of one stage, as shards answer it; without `nearest` and `ranking`, points in id order
-/// with score 1 and version 0. At most one of both is there. What clients send is a Query
-/// (query_tree.hpp).
+/// One stage of a query as a shard executes it; clients send a Query (query_tree.hpp). At most one
+/// of `nearest` and `ranking` is set. Without either, points are returned in id order with score 1
+/// and version 0.
 struct QueryRequest {
     std::optional<NearestQuery> nearest;
     std::string using_vector;
@@ -121,14 +122,14 @@ struct QueryRequest {
     PayloadSelector with_payload;
     VectorSelector with_vector;
     Ranking ranking;
-    /// Of all shards that the query covers, for IDF and BM25; absent: the shard uses its own.
+    /// Summed over all queried shards, for IDF and BM25. If absent, the shard uses its own.
     std::optional<TermStatistics> statistics = {};
 };
 
 struct ScrollRequest {
-    std::optional<PointId> offset;  // inclusive
+    std::optional<PointId> offset;  // Inclusive.
     std::uint64_t limit = 10;
-    bool limit_given = false;  // strict mode does not judge the default
+    bool limit_given = false;  // Whether the client set `limit`.
     std::optional<Filter> filter;
     PayloadSelector with_payload = PayloadSelector::all();
     VectorSelector with_vector;
@@ -145,7 +146,7 @@ struct CountRequest {
     bool exact = true;
 };
 
-/// How often the values of an indexed field occur (spec data.md §3.6).
+/// Counts how often each value of an indexed field occurs.
 struct FacetRequest {
     JsonPath key;
     std::uint64_t limit = 10;

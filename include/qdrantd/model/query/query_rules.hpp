@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the parts of a query may be, whichever door it comes through (spec search.md §1.2, §1.5,
-// §2). Defaults are those of the structs in query.hpp and query_tree.hpp. How to use: a decoder
-// asks validation_issue() about a value and puts the field in front of the text. Thread safety: free
-// functions. Errors: kBadInput of stages, as each function says of others.
+// The validation rules for queries that all API front ends share. The defaults are those of the
+// structs in query.hpp and query_tree.hpp.
+// How to use: a decoder calls validation_issue() for a value and prefixes the text with the field.
+// Thread safety: pure functions. Errors: kBadInput unless a function says otherwise.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 
 namespace qdrantd::model {
 
-/// What a number may be, both ends included.
+/// The allowed range of a number. Both ends are inclusive.
 struct CountBounds {
     std::uint64_t min = 0;
     std::uint64_t max = std::numeric_limits<std::uint64_t>::max();
@@ -25,13 +25,13 @@ struct NumberBounds {
     double min = 0;
     double max = std::numeric_limits<double>::infinity();
 };
-/// `value 0 invalid, must be 1 or larger`, and the like; nothing within the bounds.
+/// Returns a text such as `value 0 invalid, must be 1 or larger`, or nullopt for a valid value.
 std::optional<std::string> validation_issue(std::uint64_t value, const CountBounds& bounds);
 std::optional<std::string> validation_issue(double value, const NumberBounds& bounds);
 
 namespace bounds {
 
-inline constexpr CountBounds kLimit{1};  // of points, groups, values and neighbours
+inline constexpr CountBounds kLimit{1};  // For points, groups, values and neighbours.
 inline constexpr CountBounds kGroupSize{1};
 inline constexpr CountBounds kMatrixSample{2};
 inline constexpr CountBounds kHnswEf{1};
@@ -46,17 +46,17 @@ inline constexpr NumberBounds kBm25B{0, 1};
 
 }  // namespace bounds
 
-/// Why there is no feedback to learn from, if so.
+/// Returns an issue if the feedback list is empty.
 std::optional<std::string> validation_issue(const std::vector<FeedbackInput::Item>& feedback);
 
-/// Prefetches nest at most kPrefetchDepthMax deep. REQUIRES: the decoder bounded its recursion.
+/// Prefetches may nest at most kPrefetchDepthMax deep. REQUIRES: the decoder bounded its recursion.
 Status check_prefetch_depth(const QueryStage& root);
 
-/// How many more prefetches a request may have: each takes far more memory than its text. The same
-/// number bounds the searches of a batch.
+/// Limits the number of prefetches in a request, because each takes far more memory than its text.
+/// The same limit applies to the searches of a batch.
 class SearchCountBudget {
   public:
-    /// kFormat without the place when there are too many.
+    /// Errors: kFormat if the limit is exceeded. The caller adds the location.
     Status take(std::size_t count);
 
   private:
@@ -64,12 +64,12 @@ class SearchCountBudget {
     std::size_t remaining_ = kSearchesMax;
 };
 
-/// A page that is ordered by a field starts at a value, not at a point. kBadRequest.
+/// A scroll that is ordered by a field must start at a value, not at a point. Errors: kBadRequest.
 Status check_scroll_offset(const ScrollRequest& request);
 
-/// In the older calls for recommendations and discovery, examples without the vector are left out,
-/// and those of another collection have the unnamed one unless `lookup_from` names one. Call it
-/// last.
+/// Applies the rules of the legacy recommend and discover endpoints: examples that lack the vector
+/// are skipped, and examples from another collection use its unnamed vector unless `lookup_from`
+/// names one. Call this after decoding the rest of the query.
 void apply_legacy_example_rules(Query& query);
 
 }  // namespace qdrantd::model

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queries as clients send them (spec search.md §1, §2, §6): a tree of stages, whose ids, models and
-// other collections are not looked up yet. The doors decode into these; query/ plans them.
-// Thread safety: values. Units: limits and offsets count points, come from clients and size no
-// allocation. Invariants after decoding: prefetches nest at most kPrefetchDepthMax deep, limits
-// >= 1.
+// Queries as clients send them: a tree of stages whose ids, inference objects and references to
+// other collections are not yet resolved. The API front ends decode into these types, and the query
+// module plans them. Thread safety: value types.
+// Units: limits and offsets count points. They come from clients, so they must not size
+// allocations.
+// Invariants after decoding: prefetches nest at most kPrefetchDepthMax deep, and limits are >= 1.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +21,14 @@ namespace qdrantd::model {
 
 inline constexpr std::size_t kPrefetchDepthMax = 64;
 
-/// A vector, what a model is to make one from, or the id of a stored point that has one.
+/// A vector, an inference object, or the id of a stored point whose vector is used.
 using VectorInput = std::variant<VectorValue, PointId>;
 
 struct NearestInput {
-    /// Picks points that differ from each other, too.
+    /// Maximal marginal relevance, which also favours results that differ from each other.
     struct Mmr {
-        float diversity = 0.5F;                         // 0..1
-        std::optional<std::uint64_t> candidates_limit;  // absent: the limit of the stage
+        float diversity = 0.5F;                         // In 0..1.
+        std::optional<std::uint64_t> candidates_limit;  // Defaults to the limit of the stage.
     };
     VectorInput vector;
     std::optional<Mmr> mmr;
@@ -40,7 +41,7 @@ struct RecommendInput {
 struct PairInput {
     VectorInput positive, negative;
 };
-/// Without a target: context alone.
+/// Discovery search, or context search if there is no target.
 struct DiscoverInput {
     std::optional<VectorInput> target;
     std::vector<PairInput> pairs;
@@ -48,8 +49,8 @@ struct DiscoverInput {
 struct FusionInput {
     enum class Kind : std::uint8_t { kRrf, kDbsf };
     Kind kind = Kind::kRrf;
-    std::uint64_t k = 2;                        // of kRrf
-    std::optional<std::vector<float>> weights;  // of kRrf; one for each prefetch
+    std::uint64_t k = 2;                        // Used by kRrf.
+    std::optional<std::vector<float>> weights;  // Used by kRrf; one per prefetch.
 };
 struct FeedbackInput {
     struct Item {
@@ -66,10 +67,10 @@ using QueryInput =
     std::variant<NearestInput, RecommendInput, DiscoverInput, OrderBy, FusionInput,
                  std::shared_ptr<const Formula>, SampleInput, FeedbackInput, TextScore>;
 
-/// Where the vectors of ids come from.
+/// The collection in which the vectors of point ids are looked up.
 struct LookupFrom {
     std::string collection;
-    std::optional<std::string> vector;  // absent: the one that the stage uses
+    std::optional<std::string> vector;  // Defaults to the vector that the stage uses.
     ShardKeySelector shard_key;
 };
 
@@ -89,12 +90,12 @@ struct Query {
     std::uint64_t offset = 0;
     PayloadSelector with_payload;
     VectorSelector with_vector;
-    /// Of the older endpoints for recommendations and discovery: examples without the vector are
-    /// left out instead of refused.
+    /// Set by the legacy recommend and discover endpoints, which skip examples that lack the vector
+    /// instead of rejecting the request.
     bool lenient_examples = false;
 };
 
-/// A number or a text that points share (spec search.md §6.1).
+/// The string or integer value that the points of a group share.
 using GroupId = std::variant<std::string, std::int64_t, std::uint64_t>;
 
 struct GroupsQuery {
@@ -103,7 +104,7 @@ struct GroupsQuery {
         PayloadSelector with_payload = PayloadSelector::all();
         VectorSelector with_vector;
     };
-    Query query;  // its limit is the number of groups
+    Query query;  // Its limit is the number of groups.
     JsonPath group_by;
     std::uint64_t group_size = 3;
     std::optional<Lookup> lookup;
@@ -114,20 +115,20 @@ struct PointGroup {
     std::optional<Record> lookup;
 };
 
-/// Distances within a random sample (spec search.md §6.2).
+/// Requests the distances within a random sample of points.
 struct MatrixRequest {
     std::optional<Filter> filter;
     std::uint64_t sample = 10;
-    std::uint64_t limit = 3;  // neighbours of each
+    std::uint64_t limit = 3;  // Neighbours per point.
     std::string using_vector;
 };
 struct DistanceMatrix {
     struct Cell {
-        std::uint32_t row = 0, column = 0;  // places in `ids`
+        std::uint32_t row = 0, column = 0;  // Indexes into `ids`.
         float score = 0;
     };
-    std::vector<PointId> ids;  // in their order
-    std::vector<Cell> cells;   // by row, best first
+    std::vector<PointId> ids;  // Sorted.
+    std::vector<Cell> cells;   // Ordered by row, then best first.
 };
 
 }  // namespace qdrantd::model

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a read asks of payload fields, whose indexes may matter for its answer. Ownership: borrows
-// the filters of the request.
+// Lists the payload fields that a read refers to, whose indexes may affect its result.
+// Ownership: borrows the filters of the request.
 #pragma once
 
 #include <vector>
@@ -11,7 +11,7 @@ namespace qdrantd::model {
 
 struct ReferencedFields {
     std::vector<const Filter*> filters;
-    std::vector<JsonPath> fields;  // that points are ordered, counted or scored by
+    std::vector<JsonPath> fields;  // Used for ordering, facets or scoring.
 };
 
 ReferencedFields referenced_fields(const QueryRequest& request);

@@ -17,10 +17,10 @@ using Term = std::variant<std::uint32_t, std::string>;
 struct TermStatistics {
     struct Frequency {
         Term term;
-        std::uint64_t documents = 0;  // that contain the term
+        std::uint64_t documents = 0;  // The documents that contain the term.
     };
     std::uint64_t documents = 0;
-    std::uint64_t total_length = 0;  // of all texts, in words; 0 for sparse vectors
+    std::uint64_t total_length = 0;  // The words in all texts; 0 for sparse vectors.
     /// Sorted by term. A term that no document contains may be missing.
     std::vector<Frequency> frequencies;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a request cost, as answers tell it to people and programs (docs/explain.md). Thread safety:
-// free functions.
+// Formats the cost of a request for the response (docs/guides/query-profiling.md).
+// Thread safety: free functions without shared state.
 #pragma once
 
 #include <cstddef>
@@ -12,11 +12,11 @@
 
 namespace qdrantd::model {
 
-/// Plain sentences about what is missing or costly; none where all is well.
+/// Returns advice about missing indexes and expensive steps. Empty if there is nothing to improve.
 std::vector<std::string> explain_advice(const RequestReport& report);
 
-/// An object of at most `bytes_max` bytes. Sentences, stages and shards that find no room are left
-/// out, and `left_out` says how many. REQUIRES: `bytes_max` is at least 100.
+/// Returns a JSON object of at most `bytes_max` bytes. Advice, stages and shards that do not fit
+/// are omitted and counted in `left_out`. REQUIRES: `bytes_max` is at least 100.
 std::string explain_json(const RequestReport& report, std::size_t bytes_max = SIZE_MAX);
 
 }  // namespace qdrantd::model

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the parts of a collection take in memory and on the disk (spec operations.md §4). How to
-// use: segment::Segment::memory() makes one, add() sums those of several shards. Thread safety:
-// values. Units: bytes.
+// The memory and disk usage of the components of a collection.
+// How to use: segment::Segment::memory() creates a report, and add() sums those of several shards.
+// Thread safety: value types. Units: bytes.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@ namespace qdrantd::model {
 
 struct MemoryUsage {
     std::uint64_t disk_bytes = 0;
-    std::uint64_t ram_bytes = 0;     // that the system cannot take back
-    std::uint64_t cached_bytes = 0;  // of the files, in the system's cache as of now
-    /// Of the files, that requests read throughout: slower as long as the cache lacks them.
+    std::uint64_t ram_bytes = 0;     // Memory that the kernel cannot reclaim.
+    std::uint64_t cached_bytes = 0;  // File content that is currently in the page cache.
+    /// File content that requests read constantly. They are slower while it is not cached.
     std::uint64_t expected_cache_bytes = 0;
 
     MemoryUsage& operator+=(const MemoryUsage& other) {
@@ -30,9 +30,9 @@ struct MemoryUsage {
 };
 
 struct VectorMemory {
-    MemoryUsage storage;    // the vectors themselves
-    MemoryUsage index;      // a graph, or inverted lists
-    MemoryUsage quantized;  // codes that the configuration asks for
+    MemoryUsage storage;    // The original vectors.
+    MemoryUsage index;      // The HNSW graph or the inverted lists.
+    MemoryUsage quantized;  // The explicitly configured quantized vectors.
 
     VectorMemory& operator+=(const VectorMemory& other) {
         storage += other.storage;
@@ -43,33 +43,33 @@ struct VectorMemory {
 };
 
 struct MemoryReport {
-    std::map<std::string, VectorMemory> vectors, sparse_vectors;  // by name
+    std::map<std::string, VectorMemory> vectors, sparse_vectors;  // By vector name.
     MemoryUsage payload;
     std::map<JsonPath, MemoryUsage> payload_index;
-    MemoryUsage id_tracker;  // which points there are, and where
+    MemoryUsage id_tracker;  // The mapping between point ids and slots.
 
     void add(const MemoryReport& other) {
-        for (const auto& [name, use] : other.vectors)
-            vectors[name] += use;
-        for (const auto& [name, use] : other.sparse_vectors)
-            sparse_vectors[name] += use;
+        for (const auto& [name, usage] : other.vectors)
+            vectors[name] += usage;
+        for (const auto& [name, usage] : other.sparse_vectors)
+            sparse_vectors[name] += usage;
         payload += other.payload;
-        for (const auto& [path, use] : other.payload_index)
-            payload_index[path] += use;
+        for (const auto& [path, usage] : other.payload_index)
+            payload_index[path] += usage;
         id_tracker += other.id_tracker;
     }
     [[nodiscard]] MemoryUsage total() const {
         auto sum = payload;
         sum += id_tracker;
         for (const auto* list : {&vectors, &sparse_vectors}) {
-            for (const auto& [name, use] : *list) {
-                sum += use.storage;
-                sum += use.index;
-                sum += use.quantized;
+            for (const auto& [name, usage] : *list) {
+                sum += usage.storage;
+                sum += usage.index;
+                sum += usage.quantized;
             }
         }
-        for (const auto& [path, use] : payload_index)
-            sum += use;
+        for (const auto& [path, usage] : payload_index)
+            sum += usage;
         return sum;
     }
 };

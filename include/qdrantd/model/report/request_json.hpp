@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests as JSON, for people who look for slow ones: in the words of the public API, with long
-// lists cut. Takes some microseconds and more. Thread safety: free functions.
+// Formats requests as JSON for diagnosing slow requests, using the field names of the public API
+// and truncating long lists. A call takes microseconds or more. Thread safety: pure functions.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace qdrantd::model {
 
-/// So many elements of a list are shown.
+/// Lists are truncated to this many elements.
 inline constexpr std::size_t kListElementsMax = 64;
 
 std::string request_json(const QueryRequest& request);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What one request cost, in all its stages and on all peers: it goes along with the request, and
-// whoever answers for a shard adds to it. How to use: make a RequestReport where the request comes
-// in, a stage() for each question to the shards, and read it once the answer is there. Thread
-// safety: all methods. Ownership: shared by all who work for the request.
+// The cost of one request across all its stages and peers. The report travels with the request, and
+// each shard's result is added to it.
+// How to use: create a RequestReport when the request arrives, call stage() for each fan-out to the
+// shards, and read the report once the response is ready.
+// Thread safety: all methods are thread-safe. Ownership: shared by all tasks of the request.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +19,11 @@
 
 namespace qdrantd::model {
 
-/// One copy of a shard that was asked.
+/// The report of one replica that was queried.
 struct ShardReport {
-    std::optional<PeerId> peer;  // none: this process, which stands alone
+    std::optional<PeerId> peer;  // Absent on a standalone server.
     ShardId shard;
-    /// Nothing: that peer runs a version that does not tell.
+    /// Absent if the peer runs a version that sends no report.
     std::optional<ReadReport> read;
 };
 
@@ -31,15 +32,15 @@ class StageReport {
     StageReport(std::string name, std::size_t query, bool detailed);
 
     [[nodiscard]] const std::string& name() const { return name_; }
-    /// Place of its query in the request.
+    /// The index of the stage's query within the request.
     [[nodiscard]] std::size_t query() const { return query_; }
-    /// Whether names and estimates are wanted (ReadReport).
+    /// Whether names and estimates are collected (see ReadReport).
     [[nodiscard]] bool detailed() const { return detailed_; }
     void add(ShardReport report);
-    /// The stage has ended; add() says so, too.
+    /// Records the end of the stage. add() does so too.
     void end();
     [[nodiscard]] std::vector<ShardReport> shards() const;
-    /// Until it ended; waiting is a part of it.
+    /// The time from start to end, including waiting.
     [[nodiscard]] Duration elapsed() const;
 
   private:
@@ -60,11 +61,11 @@ class RequestReport {
 
     [[nodiscard]] bool detailed() const { return detailed_; }
     std::shared_ptr<StageReport> stage(std::string name, std::size_t query = 0);
-    /// In the order in which they began.
+    /// Returns the stages in the order in which they began.
     [[nodiscard]] Stages stages() const;
-    /// Work that no shard tells, as that of writing.
+    /// Adds work that no shard reports, such as that of writes.
     void add(const HardwareUsage& usage);
-    /// Of all stages and shards so far.
+    /// Returns the total of all stages and shards so far.
     [[nodiscard]] HardwareUsage usage() const;
 
   private:
