@@ -671,7 +671,7 @@ class ShardedCollection final : public Collection,
         shard::SnapshotTarget target;
         target.directory = fmt::format("{}/{}", options_.directory, id.value);
         target.id = id;
-        target.made = registry_;
+        target.registry = registry_;
         target.config = *config();
         target.schema = schema();
         target.shared = options_.shard.shared;
@@ -753,7 +753,7 @@ class ShardedCollection final : public Collection,
         auto shard = options_.shard;
         shard.directory = fmt::format("{}/{}", options_.directory, id.value);
         shard.id = id;
-        shard.made = registry_;
+        shard.registry = registry_;
         shard.must_exist = shard.must_exist || must_exist;
         shard.config = *config();
         shard.schema = schema();

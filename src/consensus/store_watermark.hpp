@@ -26,8 +26,8 @@ class StoreWatermark {
     static Result<std::unique_ptr<StoreWatermark>> open(const std::string& path);
 
     /// Identifies the store that the watermark belongs to.
-    [[nodiscard]] std::uint64_t store_number() const { return file_->numbers()[1]; }
-    [[nodiscard]] std::uint64_t writes() const { return file_->numbers()[2]; }
+    [[nodiscard]] std::uint64_t store_number() const { return file_->values()[1]; }
+    [[nodiscard]] std::uint64_t writes() const { return file_->values()[2]; }
     Status advance(std::uint64_t writes);
     Status persist() { return file_->persist(); }
 

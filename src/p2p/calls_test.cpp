@@ -87,7 +87,7 @@ class CallsTest : public ::testing::Test {
         door_ = start_server(inbox_, kB, port, {}, &callee_);
     }
     ReplyWaiter<std::string> call(std::string body, Deadline deadline = Deadline::after(kPatience),
-                               CallKind kind = CallKind::kQuery) {
+                                  CallKind kind = CallKind::kQuery) {
         ReplyWaiter<std::string> answer;
         calls_.call(kB, kind, std::move(body), deadline, answer.reply());
         return answer;
@@ -194,7 +194,8 @@ TEST_F(CallsTest, MessagesKeepTheirOrder) {
 
 TEST_F(CallsTest, LargeBodiesAreBounded) {
     ASSERT_TRUE(call("echo open").wait().ok());
-    EXPECT_EQ(call(std::string(kRequestBytesMax + 1, 'x')).wait().error().code, ErrorCode::kBadRequest);
+    EXPECT_EQ(call(std::string(kRequestBytesMax + 1, 'x')).wait().error().code,
+              ErrorCode::kBadRequest);
     const auto refused = call(fmt::format("size {}", kResponseBytesMax + 1)).wait();
     ASSERT_FALSE(refused.ok());
     EXPECT_EQ(refused.error().code, ErrorCode::kBadRequest);
@@ -431,7 +432,7 @@ TEST_F(CallLinkTest, AStreamWhoseEndIsToldBeforeItsHelloIsNotWrittenTo) {
 
 TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
     const auto unknown =
-        make_error(ErrorCode::kUnavailable, ErrorReason::kCallerUnknownText, "who is peer 1?");
+        make_error(ErrorCode::kUnavailable, ErrorReason::kCallerUnknown, "who is peer 1?");
     auto first = call();
     wait_stream(1);
     loop_.post([&] { link_->on_ended(unknown); });
@@ -459,7 +460,7 @@ TEST_F(CallLinkTest, CallsWaitAMomentForAPeerThatHasYetToLearnOfThisOne) {
     }
     EXPECT_EQ(third.wait().error().code, ErrorCode::kUnavailable);
     const auto unsent = call().wait().error();
-    EXPECT_EQ(unsent.reason, ErrorReason::kNotSentText);
+    EXPECT_EQ(unsent.reason, ErrorReason::kNotSent);
     EXPECT_NE(unsent.message.find(unknown.message), std::string::npos);
 }
 
@@ -468,9 +469,9 @@ TEST_F(CallLinkTest, LearnsFromTheReasonThatThisPeerWasRemoved) {
     wait_stream(1);
     loop_.post([this] {
         link_->on_ended(
-            make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemovedText, ""));
+            make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved, ""));
     });
-    EXPECT_EQ(first.wait().error().reason, ErrorReason::kNotSentText);
+    EXPECT_EQ(first.wait().error().reason, ErrorReason::kNotSent);
     EXPECT_EQ(link_->membership_status(), CallLink::MembershipStatus::kRemoved);
     EXPECT_FALSE(link_->connection_refused());
 }

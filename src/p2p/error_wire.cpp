@@ -22,7 +22,7 @@ constexpr std::uint8_t reason_number(ErrorReason reason) {
             return 0;
         case ErrorReason::kOutOfMemory:
             return 1;
-        case ErrorReason::kNotSentText:
+        case ErrorReason::kNotSent:
             return 2;
         case ErrorReason::kConnectionRefused:
             return 3;
@@ -30,9 +30,9 @@ constexpr std::uint8_t reason_number(ErrorReason reason) {
             return 4;
         case ErrorReason::kCollectionClosing:
             return 5;
-        case ErrorReason::kCallerUnknownText:
+        case ErrorReason::kCallerUnknown:
             return 6;
-        case ErrorReason::kCallerRemovedText:
+        case ErrorReason::kCallerRemoved:
             return 7;
         case ErrorReason::kShardKeysChanged:
             return 8;
@@ -77,12 +77,12 @@ struct LegacyText {
 /// Older peers search the whole text for these phrases. The first match wins: the error of an
 /// unsent call quotes the error that ended the last connection attempt.
 constexpr LegacyText kLegacyPhrases[] = {
-    {ErrorReason::kNotSentText, ErrorCode::kUnavailable, "cannot be reached"},
+    {ErrorReason::kNotSent, ErrorCode::kUnavailable, "cannot be reached"},
     {ErrorReason::kShardNotOnPeer, ErrorCode::kUnavailable, "is not on peer"},
     {ErrorReason::kCollectionClosing, ErrorCode::kUnavailable, "the collection is being closed"},
-    {ErrorReason::kCallerUnknownText, ErrorCode::kUnavailable,
+    {ErrorReason::kCallerUnknown, ErrorCode::kUnavailable,
      "is not known as a member of the cluster"},
-    {ErrorReason::kCallerRemovedText, ErrorCode::kPreconditionFailed, "was removed from the cluster"},
+    {ErrorReason::kCallerRemoved, ErrorCode::kPreconditionFailed, "was removed from the cluster"},
     {ErrorReason::kShardKeysChanged, ErrorCode::kPreconditionFailed,
      "the shard keys of the collection have changed meanwhile"},
 };

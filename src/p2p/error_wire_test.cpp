@@ -20,17 +20,17 @@ struct LegacyCase {
 
 std::vector<LegacyCase> phrase_cases() {
     return {
-        {ErrorCode::kUnavailable, ErrorReason::kNotSentText, "cannot be reached",
+        {ErrorCode::kUnavailable, ErrorReason::kNotSent, "cannot be reached",
          "peer 2 at http://b:6335/ cannot be reached: peer 1 is not known as a member of the "
          "cluster"},
         {ErrorCode::kUnavailable, ErrorReason::kShardNotOnPeer, "is not on peer",
          "shard 3 of collection 1 is not on peer 2"},
         {ErrorCode::kUnavailable, ErrorReason::kCollectionClosing, "the collection is being closed",
          "the collection is being closed"},
-        {ErrorCode::kUnavailable, ErrorReason::kCallerUnknownText,
+        {ErrorCode::kUnavailable, ErrorReason::kCallerUnknown,
          "is not known as a member of the cluster",
          "peer 1 is not known as a member of the cluster"},
-        {ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemovedText,
+        {ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved,
          "was removed from the cluster", "peer 1 was removed from the cluster"},
         {ErrorCode::kPreconditionFailed, ErrorReason::kShardKeysChanged,
          "the shard keys of the collection have changed meanwhile",

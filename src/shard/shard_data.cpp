@@ -52,7 +52,7 @@ Result<segment::SegmentManifest> decode_manifest(std::string_view row) {
 
 Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
     std::shared_ptr<ShardData> data(new ShardData(std::move(options)));
-    const auto& shard_registry = data->options_.made;
+    const auto& shard_registry = data->options_.registry;
     bool must_exist = false;
     if (shard_registry) {
         QD_ASSIGN(must_exist, shard_registry->contains(data->options_.id));
@@ -77,7 +77,7 @@ std::string ShardData::path_of(std::string_view name) const {
 
 /// Returns the collection and shard id in the form in which the store records them.
 std::string ShardData::place() const {
-    return options_.made ? options_.made->place_of(options_.id) : std::string();
+    return options_.registry ? options_.registry->place_of(options_.id) : std::string();
 }
 
 Status ShardData::check_place() const {

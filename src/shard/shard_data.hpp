@@ -40,8 +40,8 @@ class ShardData {
     struct Options {
         std::string directory;
         ShardId id;
-        std::shared_ptr<ShardRegistry> made;  // if null, only the directory is consulted
-        bool must_exist = false;              // regardless of the registry
+        std::shared_ptr<ShardRegistry> registry;  // if null, only the directory is consulted
+        bool must_exist = false;                  // regardless of the registry
         storage::SharedResources* shared = nullptr;
         ShardSchema schema;
         /// Replication decides what is committed, so opening applies nothing.

@@ -125,7 +125,7 @@ class Shard::Impl {
     [[nodiscard]] ShardData::Options data_options(ShardSchema schema) const {
         return {options_.directory,
                 options_.id,
-                options_.made,
+                options_.registry,
                 options_.must_exist,
                 options_.shared,
                 std::move(schema),

@@ -24,7 +24,7 @@ class ShardRegistryTest : public ::testing::Test {
     std::unique_ptr<Shard> open(int uid, std::uint32_t id) {
         auto options = env_.options(directory(uid, id));
         options.id = ShardId(id);
-        options.made = std::make_shared<ShardRegistry>(collection(uid));
+        options.registry = std::make_shared<ShardRegistry>(collection(uid));
         auto opened = Shard::open(std::move(options));
         EXPECT_TRUE(opened.ok());
         return std::move(opened).value();

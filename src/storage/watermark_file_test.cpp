@@ -33,7 +33,7 @@ class WatermarkFileTest : public testing::Test {
     [[nodiscard]] std::uint64_t read() const {
         auto watermark = WatermarkFile::open(path(), kLayout);
         EXPECT_TRUE(watermark.ok());
-        return watermark.ok() ? (*watermark)->numbers()[1] : 0;
+        return watermark.ok() ? (*watermark)->values()[1] : 0;
     }
 
     std::string directory_;
@@ -47,7 +47,7 @@ TEST_F(WatermarkFileTest, KeepsTheNewestValues) {
         ASSERT_TRUE((*watermark)->write({0, i}).ok());
         EXPECT_EQ(read(), i);
     }
-    EXPECT_EQ((*watermark)->numbers()[0], 3U);
+    EXPECT_EQ((*watermark)->values()[0], 3U);
 }
 
 TEST_F(WatermarkFileTest, TornWriteLeavesThePreviousValues) {

@@ -16,13 +16,13 @@ enum class ErrorReason : std::uint8_t {
     // Calls between peers.
 
     /// The call never left this peer. Any other failed call may have been executed.
-    kNotSentText,
+    kNotSent,
     /// Nothing listens on the port of the peer, so its process is not running.
     kConnectionRefused,
     /// The called peer does not know the caller as a cluster member yet.
-    kCallerUnknownText,
+    kCallerUnknown,
     /// The caller was removed from the cluster.
-    kCallerRemovedText,
+    kCallerRemoved,
 
     // Routing.
 

@@ -32,7 +32,7 @@ class QuantizedPages {
         : codes_(std::move(codes)), calibration_size_(calibration_size) {}
 
     /// Returns the number of pages that are complete once all slots below `end` are inserted.
-    [[nodiscard]] std::size_t whole(Slot end) const;
+    [[nodiscard]] std::size_t complete_pages(Slot end) const;
     /// Fills `page`, which has kBytes bytes.
     void write(std::size_t number, std::span<std::byte> page) const;
 

@@ -36,11 +36,11 @@ struct DivergentLogPage {
 /// The result of one merge call. It is all zero if an earlier attempt with the same id succeeded.
 struct MergeOutcome {
     static constexpr std::size_t kSampleIdsMax = 100;
-    std::uint64_t operations = 0;  // that changed this replica
-    std::uint64_t merged = 0;      // points that received a write from the divergent log
-    std::uint64_t overruled = 0;   // points whose write lost to a later one
+    std::uint64_t operations = 0;      // that changed this replica
+    std::uint64_t merged = 0;          // points that received a write from the divergent log
+    std::uint64_t lost_conflicts = 0;  // points whose write lost to a later one
     /// A sample of the points that lost, for the log.
-    std::vector<model::PointId> named;
+    std::vector<model::PointId> lost_conflict_sample;
 };
 
 }  // namespace qdrantd::shard

@@ -54,7 +54,7 @@ struct ShardOptions {
     std::string directory;
     ShardId id;
     /// Records whether this shard was created, in which case its files must exist. Null in tests.
-    std::shared_ptr<ShardRegistry> made;
+    std::shared_ptr<ShardRegistry> registry;
     /// The shard's files must exist, regardless of the registry.
     bool must_exist = false;
     /// If so, an in-sync replica without files counts as corrupt, provided that another is in sync.

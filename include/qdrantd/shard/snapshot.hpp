@@ -53,7 +53,7 @@ inline constexpr std::size_t kSnapshotFilesMax = 100'000;
 struct SnapshotTarget {
     std::string directory;  // of the shard
     ShardId id;
-    std::shared_ptr<ShardRegistry> made;
+    std::shared_ptr<ShardRegistry> registry;
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
     storage::SharedResources* shared = nullptr;

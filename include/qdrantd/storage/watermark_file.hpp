@@ -41,7 +41,7 @@ class WatermarkFile {
     WatermarkFile(const WatermarkFile&) = delete;
     WatermarkFile& operator=(const WatermarkFile&) = delete;
 
-    [[nodiscard]] const Values& numbers() const { return values_; }
+    [[nodiscard]] const Values& values() const { return values_; }
     /// The element at Layout::counter_index is ignored.
     Status write(Values values);
     Status persist();

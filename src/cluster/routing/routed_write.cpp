@@ -28,7 +28,7 @@ bool may_have_been_applied(const Error& error) {
     if (const auto failure = shard::WriteFailure::of(error))
         return failure->kind == Kind::kUnknown || failure->kind == Kind::kNoMajority;
     if (error.code == ErrorCode::kTimeout) return true;
-    return error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kNotSentText;
+    return error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kNotSent;
 }
 
 }  // namespace
@@ -77,7 +77,7 @@ void RoutedWrite::try_primary() {
     if (is_unresponsive(deps, set->primary)) {
         // A paused peer would apply the write when it resumes, even if the client saw an error.
         on_response(number,
-                    make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText,
+                    make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent,
                                fmt::format("peer {} cannot be reached: it is not responding",
                                            set->primary.value)));
         return;

@@ -261,7 +261,7 @@ TEST_F(HnswFile, ReusesSavedQuantizedPages) {
             index.insert(slot);
         ASSERT_TRUE(index.save(path("graph")).ok());
         ASSERT_TRUE(index.quantized_pages().has_value());
-        EXPECT_EQ(index.quantized_pages()->whole(kRows), kPages);
+        EXPECT_EQ(index.quantized_pages()->complete_pages(kRows), kPages);
         const auto expect_same = [&](const std::shared_ptr<InMemoryPages>& saved,
                                      std::size_t reads) {
             const auto loaded = HnswIndex::load(options, data.rows(), path("graph"), saved).value();

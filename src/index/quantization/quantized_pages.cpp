@@ -66,7 +66,9 @@ void read_page(const SavedQuantizedPages& saved, std::size_t number, QuantizedVe
 
 }  // namespace hnsw
 
-std::size_t QuantizedPages::whole(Slot end) const { return 1 + end / slots_per_page(*codes_); }
+std::size_t QuantizedPages::complete_pages(Slot end) const {
+    return 1 + end / slots_per_page(*codes_);
+}
 
 void QuantizedPages::write(std::size_t number, std::span<std::byte> page) const {
     QD_ASSERT(page.size() == kBytes);

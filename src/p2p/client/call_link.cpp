@@ -24,8 +24,8 @@ std::uint64_t milliseconds_left(Deadline deadline) {
 
 Result<std::string> result_of(internal::CallAnswer& answer) {
     if (answer.error() == 0) return std::move(*answer.mutable_body());
-    auto error = decode_error(error_code_from_wire(answer.error()), std::move(*answer.mutable_text()),
-                              answer.reason());
+    auto error = decode_error(error_code_from_wire(answer.error()),
+                              std::move(*answer.mutable_text()), answer.reason());
     if (answer.retry_after() > 0) error.retry_after_sec = answer.retry_after() - 1;
     return error;
 }
@@ -41,7 +41,7 @@ CallLink::CallLink(LinkContext context, PeerId peer, PeerUri uri, Opener opener)
       last_heard_at_(SystemClock::instance().now()) {}
 
 Error CallLink::unreachable_error() const {
-    return make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText,
+    return make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent,
                       fmt::format("peer {} at {} cannot be reached: {}", peer_.value, uri_text_,
                                   last_error_.message));
 }
@@ -53,18 +53,20 @@ void CallLink::on_peer_heard() {
 CallLink::MembershipStatus CallLink::membership_status() const {
     const std::lock_guard lock(mutex_);
     if (stage_ == Stage::kOpen) return MembershipStatus::kAccepted;
-    const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemovedText;
+    const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemoved;
     return removed ? MembershipStatus::kRemoved : MembershipStatus::kUnknown;
 }
 
 /// A try that ends within a moment, and is not made all the time.
 bool CallLink::should_retry_now() const {
     if (!failing_) return true;
-    return connection_refused_ && (stage_ == Stage::kConnecting ||
-                        SystemClock::instance().now() - last_end_ >= context_.options.backoff_min);
+    return connection_refused_ &&
+           (stage_ == Stage::kConnecting ||
+            SystemClock::instance().now() - last_end_ >= context_.options.backoff_min);
 }
 
-std::optional<Error> CallLink::call_rejection(cluster::CallKind kind, const std::string& body) const {
+std::optional<Error> CallLink::call_rejection(cluster::CallKind kind,
+                                              const std::string& body) const {
     if (stage_ == Stage::kClosed) return Error{ErrorCode::kUnavailable, "this peer is stopping"};
     if (stage_ != Stage::kOpen && !should_retry_now()) return unreachable_error();
     if (body.size() > kRequestBytesMax) {
@@ -333,7 +335,7 @@ std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
 }
 
 bool CallLink::is_join_race(const Error& rejection) {
-    if (rejection.reason != ErrorReason::kCallerUnknownText) return false;
+    if (rejection.reason != ErrorReason::kCallerUnknown) return false;
     const auto now = SystemClock::instance().now();
     if (!unknown_since_) unknown_since_ = now;
     return now - *unknown_since_ < kCallerUnknownWaitMax;

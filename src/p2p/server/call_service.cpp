@@ -13,8 +13,8 @@
 
 #include "internal/calls.grpc.pb.h"
 #include "p2p/call_limits.hpp"
-#include "p2p/error_wire.hpp"
 #include "p2p/client/peer_client.hpp"
+#include "p2p/error_wire.hpp"
 #include "p2p/status_map.hpp"
 
 namespace qdrantd::p2p {
@@ -135,7 +135,7 @@ class CallReactor final : public grpc::ServerBidiReactor<internal::CallFrame, in
         // A new member is known here a moment later: it tries again.
         if (incoming_.handler.membership_status(sender) != MembershipStatus::kMember) {
             return make_error(
-                ErrorCode::kUnavailable, ErrorReason::kCallerUnknownText,
+                ErrorCode::kUnavailable, ErrorReason::kCallerUnknown,
                 fmt::format("peer {} is not known as a member of the cluster", sender.value));
         }
         if (sender_ == PeerId()) return greet(sender);

@@ -9,8 +9,8 @@
 #include <fmt/core.h>
 #include <grpcpp/server_context.h>
 
-#include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/p2p/server.hpp>
 
 #include "internal/peers.pb.h"
@@ -55,7 +55,7 @@ Status check_key(const InboundContext& incoming, const grpc::ServerContextBase& 
 /// Whether this peer is meant, by one of its cluster.
 Status check_recipient(const InboundContext& incoming, const internal::Address& address);
 inline Error caller_removed_error(PeerId peer) {
-    return make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemovedText,
+    return make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved,
                       fmt::format("peer {} was removed from the cluster", peer.value));
 }
 /// The same, and by one that was not removed.

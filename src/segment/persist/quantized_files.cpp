@@ -84,7 +84,7 @@ Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages,
 Status QuantizedFiles::save(const QuantizedPages& pages, Slot indexed_end) {
     if (loaded_ != nullptr && loaded_->is_corrupt()) files_.clear();
     loaded_.reset();
-    const auto complete_files = pages.whole(indexed_end) / kPagesPerFile;
+    const auto complete_files = pages.complete_pages(indexed_end) / kPagesPerFile;
     if (complete_files == 0) {
         files_.clear();
         return {};

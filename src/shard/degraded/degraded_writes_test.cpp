@@ -133,10 +133,12 @@ struct DegradedWritesTest : testing::Test {
             EXPECT_TRUE(outcome.ok()) << describe(outcome.error());
             if (!outcome.ok()) return sum;
             sum.merged += outcome->merged;
-            sum.overruled += outcome->overruled;
-            sum.named.insert(sum.named.end(), outcome->named.begin(), outcome->named.end());
+            sum.lost_conflicts += outcome->lost_conflicts;
+            sum.lost_conflict_sample.insert(sum.lost_conflict_sample.end(),
+                                            outcome->lost_conflict_sample.begin(),
+                                            outcome->lost_conflict_sample.end());
         }
-        std::sort(sum.named.begin(), sum.named.end());
+        std::sort(sum.lost_conflict_sample.begin(), sum.lost_conflict_sample.end());
         return sum;
     }
     /// Replaces the files of replica 2 with a snapshot of replica 1.
@@ -238,7 +240,7 @@ TEST_F(DegradedWritesTest, LastWriteWinsAcrossAPartition) {
     replicas.set_partitioned(2, false);
     const auto outcome = merge_divergence(2, 1);
     EXPECT_EQ(outcome.merged, 8U);
-    EXPECT_EQ(outcome.named, (std::vector{PointId(2), PointId(3), PointId(6)}));
+    EXPECT_EQ(outcome.lost_conflict_sample, (std::vector{PointId(2), PointId(3), PointId(6)}));
     const auto check = [&](std::size_t i) {
         EXPECT_EQ(payload_of(i, 1), R"({"of":2})");
         EXPECT_EQ(payload_of(i, 2), R"({"of":1,"later":1})");
@@ -373,7 +375,7 @@ TEST_F(DegradedWritesTest, MigrationNeverOverridesAClientWrite) {
     ASSERT_TRUE(replicas.try_write(1, remove(2), {replication::kMigrationOrigin, 2}).ok());
     adopt(1);
     replicas.set_partitioned(2, false);
-    EXPECT_EQ(merge_divergence(2, 1).overruled, 0U);
+    EXPECT_EQ(merge_divergence(2, 1).lost_conflicts, 0U);
     EXPECT_EQ(payload_of(1, 1), R"({"of":2})");
     EXPECT_EQ(payload_of(1, 2), R"({"of":2})");
 }
@@ -456,7 +458,7 @@ TEST_F(DegradedWritesTest, WriteTimesSurviveLogCompaction) {
     replicas.set_partitioned(2, false);
     const auto outcome = merge_divergence(2, 1);
     EXPECT_EQ(outcome.merged, 2U);
-    EXPECT_EQ(outcome.overruled, 2U);
+    EXPECT_EQ(outcome.lost_conflicts, 2U);
     EXPECT_EQ(payload_of(1, 1), R"({"of":1})");
     EXPECT_EQ(payload_of(1, 2), "none");
     EXPECT_EQ(payload_of(1, 3), R"({"of":2})");

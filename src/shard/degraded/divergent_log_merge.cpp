@@ -52,9 +52,10 @@ class MergeResolver {
         MergeOutcome outcome;
         for (const auto& [id, point] : points_) {
             outcome.merged += point.merged ? 1 : 0;
-            if (!point.overruled) continue;
-            ++outcome.overruled;
-            if (outcome.named.size() < MergeOutcome::kSampleIdsMax) outcome.named.push_back(id);
+            if (!point.lost_conflicts) continue;
+            ++outcome.lost_conflicts;
+            if (outcome.lost_conflict_sample.size() < MergeOutcome::kSampleIdsMax)
+                outcome.lost_conflict_sample.push_back(id);
         }
         return outcome;
     }
@@ -64,7 +65,7 @@ class MergeResolver {
     struct Point {
         std::optional<LastWrite> last;
         bool merged = false;
-        bool overruled = false;
+        bool lost_conflicts = false;
     };
 
     enum class Verdict : std::uint8_t { kWins, kLoses, kSame };
@@ -105,7 +106,7 @@ class MergeResolver {
         }
         auto& point = entry_it->second;
         QD_ASSIGN(const auto verdict, judge(point, time, kind, incoming));
-        if (verdict == Verdict::kLoses) point.overruled = true;
+        if (verdict == Verdict::kLoses) point.lost_conflicts = true;
         if (verdict != Verdict::kWins) return false;
         point.last = LastWrite{time, kind == WriteKind::kRemoved};
         point.merged = true;

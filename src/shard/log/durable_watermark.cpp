@@ -40,7 +40,7 @@ Status DurableWatermark::lower(LogPosition position) {
 }
 
 LogPosition DurableWatermark::stored_position() const {
-    const auto& stored = file_->numbers();
+    const auto& stored = file_->values();
     return {Epoch(stored[2]), OpSeq(stored[3])};
 }
 

@@ -36,7 +36,7 @@ class DurableWatermark {
 
   private:
     explicit DurableWatermark(std::unique_ptr<storage::WatermarkFile> file)
-        : file_(std::move(file)), identity_(file_->numbers()[0]) {}
+        : file_(std::move(file)), identity_(file_->values()[0]) {}
     /// REQUIRES: mutex_ is held.
     [[nodiscard]] LogPosition stored_position() const;
 

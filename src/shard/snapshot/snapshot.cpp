@@ -353,7 +353,7 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& target,
         QD_TRY(make_checkpoint(**opened, target.new_incarnation ? 0 : UINT64_MAX, true));
     }
     QD_TRY(write_place(staged, target,
-                       target.made ? target.made->place_of(target.id) : std::string(),
+                       target.registry ? target.registry->place_of(target.id) : std::string(),
                        target.new_incarnation));
     return storage::sync_directory(staged);
 }
@@ -373,10 +373,10 @@ Status install_snapshots(const std::vector<PreparedSnapshot>& snapshots,
     QD_TRY(storage::create_directories_durably(parent.string()));
     const auto outcome = exchange_directories(parent.string(), staged, confirm);
     for (const auto& [from, target] : snapshots) {
-        if (target.made == nullptr) continue;
-        if (outcome.rollback_failed) target.made->block_opening(target.id);
+        if (target.registry == nullptr) continue;
+        if (outcome.rollback_failed) target.registry->block_opening(target.id);
         if (!outcome.status.ok()) continue;
-        const auto registered = target.made->add(target.id);
+        const auto registered = target.registry->add(target.id);
         // Opening the shard registers it too.
         if (!registered.ok()) {
             log_warn("shard", "shard_list_not_updated", "directory={} error={:?}", target.directory,

@@ -70,7 +70,7 @@ class SnapshotTest : public ::testing::Test {
     std::unique_ptr<Shard> open(const std::string& collection, std::uint32_t id = 0) {
         auto options = env_.options(fmt::format("{}/{}/{}", root_, collection, id));
         options.id = ShardId(id);
-        options.made = std::make_shared<ShardRegistry>(root_ + "/" + collection);
+        options.registry = std::make_shared<ShardRegistry>(root_ + "/" + collection);
         auto opened = Shard::open(std::move(options));
         EXPECT_TRUE(opened.ok()) << describe(opened.error());
         return std::move(opened).value();
@@ -79,7 +79,7 @@ class SnapshotTest : public ::testing::Test {
         SnapshotTarget destination;
         destination.directory = fmt::format("{}/new/{}", root_, id);
         destination.id = ShardId(id);
-        destination.made = std::make_shared<ShardRegistry>(root_ + "/new");
+        destination.registry = std::make_shared<ShardRegistry>(root_ + "/new");
         destination.config = test_config();
         destination.shared = &env_.shared;
         return destination;

@@ -27,8 +27,7 @@ TEST(WriteFailure, OtherErrorsAreFinal) {
     EXPECT_FALSE(WriteFailure::of({ErrorCode::kUnavailable, "write rejected, primary=1: x"}));
     EXPECT_FALSE(
         WriteFailure::of(make_error(ErrorCode::kInternal, ErrorReason::kWriteRejected, "")));
-    EXPECT_FALSE(
-        WriteFailure::of(make_error(ErrorCode::kUnavailable, ErrorReason::kNotSentText, "")));
+    EXPECT_FALSE(WriteFailure::of(make_error(ErrorCode::kUnavailable, ErrorReason::kNotSent, "")));
 }
 
 }  // namespace

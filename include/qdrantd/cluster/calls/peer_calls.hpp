@@ -6,7 +6,7 @@
 // Ownership: takes ownership of the bodies.
 // Errors: remote errors keep their code, reason, message and retry delay. kUnavailable if the peer
 // is unreachable, the stream broke before the response arrived, or too much is queued for the peer;
-// kTimeout after the deadline. Unless the reason is kNotSentText, a failed call may have been
+// kTimeout after the deadline. Unless the reason is kNotSent, a failed call may have been
 // executed, so retry a write only with the same OperationId.
 #pragma once
 

@@ -63,7 +63,7 @@ std::string encode(const shard::MergeOutcome& outcome) {
     out.u8(kMergeVersion);
     out.varint(outcome.operations);
     out.varint(outcome.merged);
-    out.varint(outcome.overruled);
+    out.varint(outcome.lost_conflicts);
     return bytes;
 }
 
@@ -75,7 +75,7 @@ Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes) {
     shard::MergeOutcome outcome;
     outcome.operations = in.varint();
     outcome.merged = in.varint();
-    outcome.overruled = in.varint();
+    outcome.lost_conflicts = in.varint();
     if (!in.ok() || !in.at_end()) return malformed_merge_message();
     return outcome;
 }
@@ -122,8 +122,8 @@ void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from,
         .add(outcome.operations);
     counter("qdrantd_cluster_overruled_points_total",
             "Points whose merged write was lost to a later write (last write wins).")
-        .add(outcome.overruled);
-    for (const auto& id : outcome.named) {
+        .add(outcome.lost_conflicts);
+    for (const auto& id : outcome.lost_conflict_sample) {
         log_warn("cluster", "write_overruled", "collection={:?} shard={} peer={} point={}",
                  deps_.directory->collection_of(shard), shard.shard.value, from.value,
                  id.to_string());
@@ -132,7 +132,7 @@ void DivergentLogMerger::record_outcome(const GlobalShardId& shard, PeerId from,
     auto& sum = merged_[shard];
     sum.peer = from;
     sum.operations += outcome.operations;
-    sum.overruled += outcome.overruled;
+    sum.lost_conflicts += outcome.lost_conflicts;
     sum.at = SystemClock::instance().now();
 }
 
@@ -325,7 +325,7 @@ void DivergentLogMerger::on_response(const Source& source,
     run.calls.pop_back();
     if (run.calls.empty()) run.merged = run.read;
     run.sum.operations += outcome->operations;
-    run.sum.overruled += outcome->overruled;
+    run.sum.lost_conflicts += outcome->lost_conflicts;
     post(source);
 }
 
@@ -363,7 +363,7 @@ void DivergentLogMerger::end(const Source& source, Run& run, Progress progress) 
         log_info("cluster", "unmerged_writes_merged",
                  "collection={:?} shard={} operations={} overruled={}",
                  deps_.directory->collection_of(shard), shard.shard.value, sum.operations,
-                 sum.overruled);
+                 sum.lost_conflicts);
     }
     // The run is forgotten once its source is no longer listed.
     pause(source, kMergeRetryDelay);
@@ -378,7 +378,7 @@ std::vector<std::string> DivergentLogMerger::status_messages(std::uint64_t uid) 
         messages.push_back(fmt::format(
             "Shard {}: {} operations that peer {} accepted without quorum were merged, "
             "{} points kept a later write.",
-            shard.shard.value, summary.operations, summary.peer.value, summary.overruled));
+            shard.shard.value, summary.operations, summary.peer.value, summary.lost_conflicts));
     }
     return messages;
 }

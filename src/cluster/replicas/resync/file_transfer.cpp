@@ -539,7 +539,7 @@ class SnapshotDownload {
             if (!is_transient || ++part.tries >= options_.tries) return arrived.bytes.error();
             queue_.push_back(part);
             // A broken connection fails calls immediately until it is re-established.
-            const bool not_sent = arrived.bytes.error().reason == ErrorReason::kNotSentText;
+            const bool not_sent = arrived.bytes.error().reason == ErrorReason::kNotSent;
             return not_sent ? pause_for(kReconnectDelay) : Status();
         }
         const auto& bytes = *arrived.bytes;

@@ -44,8 +44,8 @@ Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes);
 struct MergeSummary {
     PeerId peer;  // that accepted the writes
     std::uint64_t operations = 0;
-    std::uint64_t overruled = 0;  // points lost to last write wins
-    TimePoint at{};               // of the latest merged batch
+    std::uint64_t lost_conflicts = 0;  // points lost to last write wins
+    TimePoint at{};                    // of the latest merged batch
 };
 
 class DivergentLogMerger : public std::enable_shared_from_this<DivergentLogMerger> {
