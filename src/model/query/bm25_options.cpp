@@ -150,6 +150,7 @@ Result<text::Bm25Options> parse_bm25_options(std::string_view json) {
     QD_TRY(given.read("k", options.k));
     QD_TRY(given.read("b", options.b));
     QD_TRY(given.read("avg_len", options.avg_len));
+    QD_TRY(given.read("match_legacy_tokens", options.match_legacy_tokens));
     QD_TRY(read_tokenizer(given, analyzer.tokenizer));
     QD_TRY(given.read("lowercase", analyzer.lowercase));
     QD_TRY(given.read("ascii_folding", analyzer.ascii_folding));
