@@ -283,14 +283,17 @@ Status start_all(std::optional<PeerNetwork>& network, cluster::Node& node,
     if (network) QD_TRY(network->serve(node));
     node.start();
     if (network) {
-        QD_TRY(network->announce());
+        const auto announced = network->announce();
+        failure_status = network->exit_status();
+        QD_TRY(announced);
     } else {
         log_info("daemon", "Distributed mode disabled", "");
     }
     if (!restore.collections.empty() || !restore.storage.empty()) {
-        failure_status = kRestoreFailureExitCode;
+        const int other_status = std::exchange(failure_status, kRestoreFailureExitCode);
         const std::stop_callback cancel_on_stop(stop, [&node] { node.cancel_snapshots(); });
         QD_TRY(node.restore(to_start_snapshots(restore)));
+        failure_status = other_status;
     }
     // gRPC listens before /readyz can report the server as ready. If its port was also given to
     // another listener, that listener takes it first.
