@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A message of the public API, behind a byte that says which one it is.
+// Fuzzes the gRPC decoders. The first byte of the input selects the message type.
 #include <google/protobuf/io/coded_stream.h>
 
 #include "api/grpc/codec/codec.hpp"
@@ -22,34 +22,35 @@ bool parse_fuzzed(std::string_view bytes, Message& message) {
     return message.ParseFromCodedStream(&input) && input.ConsumedEntireMessage();
 }
 
-/// A payload is stored as JSON, and shown as it was sent.
-void expect_payload_kept(const qdrant::PointStruct& point) {
+/// Checks that a payload survives the round trip through its stored JSON form.
+void expect_payload_round_trip(const qdrant::PointStruct& point) {
     const auto payload = decode_payload(point.payload());
     if (!payload.ok()) return;
-    PayloadMap shown;
-    QD_HOLDS(encode_payload(payload->json(), shown).ok());
-    const auto again = decode_payload(shown);
+    PayloadMap encoded;
+    QD_HOLDS(encode_payload(payload->json(), encoded).ok());
+    const auto again = decode_payload(encoded);
     QD_HOLDS(again.ok() && again->json() == payload->json());
 }
 
 Result<model::NamedVectors> decode_fuzzed_point(const qdrant::PointStruct& point) {
-    expect_payload_kept(point);
+    expect_payload_round_trip(point);
     QD_TRY(decode_id(point.id()));
     return decode_vectors(point.vectors());
 }
 
-/// Reads `bytes` with the decoder in place `which`.
+/// Decodes `bytes` with the decoder at index `selected`.
 template <typename... T, typename... Message>
-void decode_one_of(unsigned which, std::string_view bytes,
+void decode_one_of(unsigned selected, std::string_view bytes,
                    Result<T> (*... decoders)(const Message&)) {
-    unsigned place = 0;
-    const auto decode = [&]<typename Value, typename One>(Result<Value> (*decoder)(const One&)) {
-        if (place++ != which) return;
-        One message;
-        if (!parse_fuzzed(bytes, message)) return;
-        const auto decoded = decoder(message);
-        QD_HOLDS(decoded.ok() || !decoded.error().message.empty());
-    };
+    unsigned index = 0;
+    const auto decode =
+        [&]<typename Value, typename Input>(Result<Value> (*decoder)(const Input&)) {
+            if (index++ != selected) return;
+            Input message;
+            if (!parse_fuzzed(bytes, message)) return;
+            const auto decoded = decoder(message);
+            QD_HOLDS(decoded.ok() || !decoded.error().message.empty());
+        };
     (decode(decoders), ...);
 }
 
@@ -67,4 +68,4 @@ QD_FUZZ_TARGET(message_fuzz) {
         decode_order_by, decode_condition);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -79,4 +79,4 @@ const MethodInfo* find_method(std::string_view path) {
     return found == kMethods.end() ? nullptr : &*found;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What each method needs its caller to be allowed, and how logs name it (spec operations.md §8).
-// Thread safety: constants.
+// The permission that each gRPC method requires, and its operation name in the audit log.
+// Thread safety: the table is constant.
 #pragma once
 
 #include <span>
@@ -12,13 +12,13 @@ namespace qdrantd::grpc_api {
 
 struct MethodInfo {
     std::string_view path;
-    access::Permission right;
-    /// In the audit log; empty: calls are not recorded there.
+    access::Permission permission;
+    /// The name in the audit log. If it is empty, calls are not audited.
     std::string_view operation;
 };
 
 std::span<const MethodInfo> all_methods();
-/// Null for a method that the table lacks; only those who may do everything get to it.
+/// Returns null for an unlisted method, which only callers with full access may use.
 const MethodInfo* find_method(std::string_view path);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The public gRPC door: the same facade as behind REST. Make it, start(), and stop() before the
-// facade goes away.
-// Thread safety: start() and stop() from one thread; port() after start() from any.
-// Ownership: borrows the services, which must outlive it. Owns its connections.
-// Errors: start() gives those of net::Listener when nobody can listen there.
-// Limits: every message, answer and number of calls is bounded by Options.
+// The gRPC front end. It calls the same services as the REST front end. Construct it, call start(),
+// and call stop() before the services are destroyed.
+// Thread safety: call start() and stop() from one thread; port() is safe from any thread after
+// start().
+// Ownership: borrows the services, which must outlive it, and owns its connections.
+// Errors: start() returns the errors of net::Listener if the address cannot be bound.
+// Limits: Options bounds the size of requests and responses, and the number of calls.
 #pragma once
 
 #include <chrono>
@@ -15,45 +16,45 @@
 
 #include <qdrantd/access/authenticator.hpp>
 #include <qdrantd/audit/audit_log.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/base/memory/response_budget.hpp>
-#include <qdrantd/base/result.hpp>
 #include <qdrantd/metrics/request_statistics.hpp>
 #include <qdrantd/net/certificates.hpp>
 
 namespace qdrantd::grpc_api {
 
 struct Options {
-    std::shared_ptr<const access::Authenticator> authenticator;  // null: anyone may do everything
-    /// Of both doors, who share it.
+    std::shared_ptr<const access::Authenticator> authenticator;  // null: authentication is off
+    /// Request statistics, shared with the REST front end.
     std::shared_ptr<metrics::ApiStatistics> served = std::make_shared<metrics::ApiStatistics>();
-    std::shared_ptr<const net::Certificates> certificates;  // null: no TLS
-    std::shared_ptr<audit::AuditLog> audit;  // where calls are recorded; null: nowhere
+    std::shared_ptr<const net::Certificates> certificates;  // null: TLS is off
+    std::shared_ptr<audit::AuditLog> audit;                 // null: calls are not audited
     std::string host = "0.0.0.0";
-    std::uint16_t port = 6334;  // 0: any free one
-    /// Of a message, after decompression.
+    std::uint16_t port = 6334;  // 0: any free port
+    /// Limit on the size of a message after decompression.
     std::size_t max_request_bytes = std::size_t{256} * 1024 * 1024;
-    /// Of all requests that are not answered yet, as they take memory; past it one is answered
+    /// Memory budget for all requests in progress. A request that does not fit fails with
     /// UNAVAILABLE.
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;
-    /// Messages above this are decoded on threads of their own, so that small ones do not wait.
+    /// Larger messages are decoded on a separate pool, so that they do not delay small ones.
     std::size_t inline_decode_bytes = std::size_t{256} * 1024;
     std::size_t decode_threads = 2;
-    /// Of points in answers, from the reading of the first until the client has them all.
+    /// Memory budget for the points in responses, from the first read until the response is sent.
     ResponseReservation::Limits response_budget;
-    /// Of one connection; further ones wait at the client.
+    /// Concurrent calls per connection. The client queues further calls.
     int max_streams = 1024;
-    /// To clients that compress what they send; answers below this are sent as they are.
+    /// Responses of at least this size are compressed if the request was compressed.
     std::size_t compress_min_bytes = std::size_t{32} * 1024;
     std::chrono::milliseconds read_timeout{60'000};
     std::chrono::milliseconds drain_timeout{30'000};
-    std::string version = "1.20.3";  // of the API, as clients check it
-    std::string commit;              // 40 hex digits; empty: not told
-    /// Answers about points tell what they cost (`usage.hardware`).
+    std::string version = "1.20.3";  // the API version, which clients check
+    std::string commit;              // 40 hex digits; empty: not reported
+    /// Whether responses to point requests include `usage.hardware`.
     bool hardware_reporting = false;
 };
 
@@ -67,10 +68,10 @@ class Server {
     Server& operator=(const Server&) = delete;
 
     Status start();
-    /// The port in use. REQUIRES: started.
+    /// Returns the bound port. REQUIRES: start() has succeeded.
     [[nodiscard]] std::uint16_t port() const;
-    /// Takes no new calls, lets running ones end for at most drain_timeout, then cuts what is left.
-    /// May be called more than once.
+    /// Stops accepting calls, waits up to drain_timeout for running calls, and cancels the rest. It
+    /// may be called more than once.
     void stop();
 
   private:
@@ -78,4 +79,4 @@ class Server {
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

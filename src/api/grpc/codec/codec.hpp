@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What messages of all families share: ids, payloads, vectors, filters, selectors.
-// Thread safety: free functions. Errors: those of refusals.hpp, with the texts of spec data.md §6,
-// or of the other door for what both check. Ownership: what is decoded owns its data; floats are
-// copied once.
+// Codecs for the types that all messages share: ids, payloads, vectors, filters and selectors.
+// Thread safety: all functions are stateless.
+// Ownership: decoded values own their data; floats are copied once.
+// Errors: those of decode_errors.hpp, with Qdrant's texts. Checks that REST also performs use the
+// same texts as REST.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +19,9 @@
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/point/payload.hpp>
 #include <qdrantd/model/point/point_id.hpp>
-#include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/point/update.hpp>
 #include <qdrantd/model/point/vector.hpp>
+#include <qdrantd/model/query/query.hpp>
 
 #include "api/grpc/codec/vector_format.hpp"
 #include "qdrant/points.pb.h"
@@ -36,22 +37,22 @@ Result<std::vector<model::PointId>> decode_ids(
 Result<model::JsonPath> decode_path(const std::string& path);
 Result<std::vector<model::JsonPath>> decode_paths(
     const google::protobuf::RepeatedPtrField<std::string>& paths);
-/// Microseconds since the epoch; what is finer is cut off.
+/// Returns microseconds since the Unix epoch, truncating finer precision.
 Result<std::int64_t> decode_timestamp(const google::protobuf::Timestamp& time);
-/// Any JSON as minified text, as deep as a payload may be. Keys are in the order of their bytes,
-/// for messages have none.
+/// Returns minified JSON, limited to the nesting depth of a payload. Keys are sorted bytewise,
+/// because Protobuf maps are unordered.
 Result<std::string> to_json(const qdrant::Value& value);
 Result<std::string> to_json(const PayloadMap& fields);
 Result<model::Payload> decode_payload(const PayloadMap& fields);
 Result<model::Filter> decode_filter(const qdrant::Filter& filter);
-/// A condition alone, as a filter that holds where it does.
+/// Decodes a single condition as the equivalent filter.
 Result<model::Filter> decode_condition(const qdrant::Condition& condition);
 Result<model::GeoPoint> decode_geo_point(const qdrant::GeoPoint& point);
 Result<model::PayloadSelector> decode_payload_selector(const qdrant::WithPayloadSelector& selector);
 Result<model::VectorSelector> decode_vector_selector(const qdrant::WithVectorsSelector& selector);
 Result<model::OrderBy> decode_order_by(const qdrant::OrderBy& order);
 
-/// Of a point to store.
+/// Decodes the vectors of a point in an update.
 Result<model::NamedVectors> decode_vectors(const qdrant::Vectors& vectors);
 Result<model::VectorValue> decode_vector(const qdrant::Vector& vector);
 Result<model::SparseVector> decode_sparse(const qdrant::SparseVector& vector);
@@ -61,15 +62,15 @@ Result<model::PendingVector> decode_inference(const qdrant::Image& image);
 Result<model::PendingVector> decode_inference(const qdrant::InferenceObject& object);
 
 void encode(const model::PointId& id, qdrant::PointId& out);
-/// `json` is an object that a shard wrote. Integers above the largest i64 become doubles, for a
-/// message has no others.
+/// `json` must be an object that a shard wrote. Integers above INT64_MAX become doubles, because
+/// qdrant::Value has no unsigned type.
 Status encode_payload(const std::string& json, PayloadMap& out);
 void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out,
-            VectorFormat form = VectorFormat::kCurrent);
+            VectorFormat format = VectorFormat::kCurrent);
 void encode(const model::ShardKey& key, qdrant::ShardKey& out);
 void encode(const model::UpdateResult& result, qdrant::UpdateResult& out);
 Status encode(const model::Record& record, qdrant::RetrievedPoint& out,
-              VectorFormat form = VectorFormat::kCurrent);
-Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorFormat form);
+              VectorFormat format = VectorFormat::kCurrent);
+Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorFormat format);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -29,4 +29,4 @@ Error with_parent_field(std::string_view parent, Error error) {
     return error;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

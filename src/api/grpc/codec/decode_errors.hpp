@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is wrong with a message, in the words that clients know (spec data.md §1.3, §6).
-// Thread safety: free functions.
+// Builds decoding errors in the wording that Qdrant's clients expect.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <string>
@@ -11,14 +11,14 @@
 
 namespace qdrantd::grpc_api {
 
-/// Something that cannot be read; told as it is.
+/// Reports malformed input. The client receives `text` unchanged.
 inline Error malformed(std::string text) { return {ErrorCode::kFormat, std::move(text)}; }
-/// `Validation error in body: [<issues>]`, where `issues` begins with the path of a field.
+/// Returns `Validation error in body: [<issues>]`, where `issues` begins with a field path.
 Error invalid_fields(std::string_view issues);
-/// A value outside of its range: `Validation error in body: [<field>: <detail>]`.
+/// Reports an out-of-range value as `Validation error in body: [<field>: <detail>]`.
 Error invalid(std::string_view field, std::string_view detail);
-/// The error of a field in `parent`, such as `points[3]`. Errors that name no field stay as they
-/// are.
+/// Prepends `parent`, such as `points[3]`, to the field path of the error. An error that names no
+/// field is returned unchanged.
 Error with_parent_field(std::string_view parent, Error error);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

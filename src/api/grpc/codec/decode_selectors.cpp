@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Ids, paths and times, and what of the points an answer shows, in which order.
+// Decodes ids, paths, timestamps, payload and vector selectors, and `order_by`.
 #include <cmath>
 
 #include <fmt/core.h>
@@ -31,8 +31,8 @@ Result<std::vector<model::PointId>> decode_ids(
     std::vector<model::PointId> decoded;
     decoded.reserve(static_cast<std::size_t>(ids.size()));
     for (const auto& id : ids) {
-        QD_ASSIGN(const auto one, decode_id(id));
-        decoded.push_back(one);
+        QD_ASSIGN(const auto point_id, decode_id(id));
+        decoded.push_back(point_id);
     }
     return decoded;
 }
@@ -48,14 +48,14 @@ Result<std::vector<model::JsonPath>> decode_paths(
     std::vector<model::JsonPath> decoded;
     decoded.reserve(static_cast<std::size_t>(paths.size()));
     for (const auto& path : paths) {
-        QD_ASSIGN(auto one, decode_path(path));
-        decoded.push_back(std::move(one));
+        QD_ASSIGN(auto json_path, decode_path(path));
+        decoded.push_back(std::move(json_path));
     }
     return decoded;
 }
 
 Result<std::int64_t> decode_timestamp(const google::protobuf::Timestamp& time) {
-    // From the first day of year 1 to the last of 9999, as the format of these messages has it.
+    // google.protobuf.Timestamp covers the years 1 to 9999.
     constexpr std::int64_t kFirst = -62'135'596'800;
     constexpr std::int64_t kLast = 253'402'300'799;
     constexpr std::int32_t kNanosMax = 999'999'999;
@@ -141,4 +141,4 @@ Result<model::OrderBy> decode_order_by(const qdrant::OrderBy& order) {
     return decoded;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors as new clients send them, each kind in a message of its own, and as old ones did: numbers
-// in a row, with `indices` for a sparse vector and `vectors_count` for several rows.
+// Decodes vectors in both wire formats. Current clients send one message type per kind of vector.
+// Older clients send flat `data`, with `indices` for a sparse vector and `vectors_count` for a
+// multivector.
 #include <algorithm>
 #include <limits>
 
@@ -13,8 +14,8 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-/// All floats of a multivector, as stored (spec data.md §3.2).
-constexpr std::size_t kRowFloatsMax = 1'048'576;
+/// A stored multivector must have fewer floats than this in total.
+constexpr std::size_t kMultivectorFloatsMax = 1'048'576;
 
 using Floats = google::protobuf::RepeatedField<float>;
 using Indices = google::protobuf::RepeatedField<std::uint32_t>;
@@ -46,27 +47,28 @@ Result<model::SparseVector> sparse_of(const Indices& indices, const Floats& valu
     return sparse;
 }
 
-Error uneven_rows(std::size_t found) {
-    if (found == 0) return invalid("vector", "all vectors must be non-empty");
+Error dimension_mismatch(std::size_t dimension_found) {
+    if (dimension_found == 0) return invalid("vector", "all vectors must be non-empty");
     return invalid("vector", fmt::format("all vectors must have the same dimension, found vector "
                                          "with dimension {}",
-                                         found));
+                                         dimension_found));
 }
 
-Status check_row_floats(std::size_t count) {
-    if (count < kRowFloatsMax) return {};
+Status check_multivector_size(std::size_t count) {
+    if (count < kMultivectorFloatsMax) return {};
     return invalid("vector", fmt::format("total number of values must be less than {}, found {}",
-                                         kRowFloatsMax, count));
+                                         kMultivectorFloatsMax, count));
 }
 
-Result<model::MultiVector> rows_of(const Floats& data, std::uint32_t count) {
+Result<model::MultiVector> multivector_of(const Floats& data, std::uint32_t count) {
     const auto floats = static_cast<std::size_t>(data.size());
-    if (count == 0 || floats < count) return uneven_rows(0);
+    if (count == 0 || floats < count) return dimension_mismatch(0);
     if (floats % count != 0) {
-        return invalid("vector", fmt::format("{} numbers do not make {} vectors of one dimension",
-                                             floats, count));
+        return invalid("vector",
+                       fmt::format("{} values cannot be split into {} vectors of equal dimension",
+                                   floats, count));
     }
-    QD_TRY(check_row_floats(floats));
+    QD_TRY(check_multivector_size(floats));
     return model::MultiVector{static_cast<std::uint32_t>(floats / count),
                               {data.begin(), data.end()}};
 }
@@ -77,13 +79,13 @@ Result<model::VectorValue> flat_vector(const qdrant::Vector& vector) {
         return model::VectorValue(std::move(sparse));
     }
     if (!vector.has_vectors_count()) return dense_of(vector.data());
-    QD_ASSIGN(auto rows, rows_of(vector.data(), vector.vectors_count()));
+    QD_ASSIGN(auto rows, multivector_of(vector.data(), vector.vectors_count()));
     return model::VectorValue(std::move(rows));
 }
 
 using InferenceKind = model::InferenceObject::Kind;
 
-/// `input_json`: what the model reads, as JSON.
+/// `input` is the model's input, which is stored as JSON.
 template <typename Message>
 Result<std::shared_ptr<model::InferenceObject>> inference_of(InferenceKind kind,
                                                              const Message& message,
@@ -119,10 +121,10 @@ Result<model::MultiVector> decode_multivector(const qdrant::MultiDenseVector& ro
     std::size_t floats = 0;
     for (const auto& row : rows.vectors()) {
         const auto size = static_cast<std::size_t>(row.data_size());
-        if (size == 0 || size != dimension) return uneven_rows(size);
+        if (size == 0 || size != dimension) return dimension_mismatch(size);
         floats += size;
     }
-    QD_TRY(check_row_floats(floats));
+    QD_TRY(check_multivector_size(floats));
     model::MultiVector multi;
     multi.dimension = static_cast<std::uint32_t>(dimension);
     multi.values.reserve(floats);
@@ -192,7 +194,7 @@ Result<model::NamedVectors> decode_vectors(const qdrant::Vectors& vectors) {
         case qdrant::Vectors::kVectors:
             for (const auto& [name, vector] : vectors.vectors().vectors())
                 QD_TRY(add(name, vector));
-            // The message has no order of its own.
+            // Protobuf maps are unordered.
             std::sort(decoded.begin(), decoded.end(),
                       [](const auto& a, const auto& b) { return a.name < b.name; });
             return decoded;
@@ -202,4 +204,4 @@ Result<model::NamedVectors> decode_vectors(const qdrant::Vectors& vectors) {
     return malformed("Expected some vectors");
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

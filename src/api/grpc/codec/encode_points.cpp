@@ -7,17 +7,17 @@ namespace {
 
 struct PutVector {
     qdrant::VectorOutput& out;
-    bool flat_too;
+    bool include_flat;
 
     void operator()(const model::DenseVector& dense) const {
         out.mutable_dense()->mutable_data()->Add(dense.begin(), dense.end());
-        if (flat_too) out.mutable_data()->Add(dense.begin(), dense.end());
+        if (include_flat) out.mutable_data()->Add(dense.begin(), dense.end());
     }
     void operator()(const model::SparseVector& sparse) const {
         auto& to = *out.mutable_sparse();
         to.mutable_indices()->Add(sparse.indices.begin(), sparse.indices.end());
         to.mutable_values()->Add(sparse.values.begin(), sparse.values.end());
-        if (!flat_too) return;
+        if (!include_flat) return;
         *out.mutable_data() = to.values();
         *out.mutable_indices()->mutable_data() = to.indices();
     }
@@ -28,20 +28,20 @@ struct PutVector {
              at += multi.dimension) {
             rows.Add()->mutable_data()->Add(at, at + multi.dimension);
         }
-        if (!flat_too) return;
+        if (!include_flat) return;
         out.mutable_data()->Add(multi.values.begin(), multi.values.end());
         out.set_vectors_count(static_cast<std::uint32_t>(rows.size()));
     }
-    /// Points that are read have none.
+    /// Stored points never contain a pending vector.
     void operator()(const model::PendingVector& /*pending*/) const {}
 };
 
-/// What records and scored points have in common.
+/// Encodes the fields that records and scored points share.
 template <typename Point, typename Message>
-Status put_point(const Point& point, Message& out, VectorFormat form) {
+Status put_point(const Point& point, Message& out, VectorFormat format) {
     encode(point.id, *out.mutable_id());
     if (point.payload_json) QD_TRY(encode_payload(*point.payload_json, *out.mutable_payload()));
-    if (point.vectors) encode(*point.vectors, *out.mutable_vectors(), form);
+    if (point.vectors) encode(*point.vectors, *out.mutable_vectors(), format);
     if (point.shard_key) encode(*point.shard_key, *out.mutable_shard_key());
     if (!point.order_value) return {};
     if (const auto* integer = std::get_if<std::int64_t>(&*point.order_value)) {
@@ -62,15 +62,15 @@ void encode(const model::PointId& id, qdrant::PointId& out) {
     }
 }
 
-void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out, VectorFormat form) {
-    const bool flat_too = form == VectorFormat::kCurrentAndFlat;
+void encode(const model::NamedVectors& vectors, qdrant::VectorsOutput& out, VectorFormat format) {
+    const bool include_flat = format == VectorFormat::kCurrentAndFlat;
     if (vectors.size() == 1 && vectors.front().name.empty()) {
-        std::visit(PutVector{*out.mutable_vector(), flat_too}, vectors.front().value);
+        std::visit(PutVector{*out.mutable_vector(), include_flat}, vectors.front().value);
         return;
     }
     auto& named = *out.mutable_vectors()->mutable_vectors();
     for (const auto& vector : vectors)
-        std::visit(PutVector{named[vector.name], flat_too}, vector.value);
+        std::visit(PutVector{named[vector.name], include_flat}, vector.value);
 }
 
 void encode(const model::ShardKey& key, qdrant::ShardKey& out) {
@@ -94,14 +94,14 @@ void encode(const model::UpdateResult& result, qdrant::UpdateResult& out) {
     }
 }
 
-Status encode(const model::Record& record, qdrant::RetrievedPoint& out, VectorFormat form) {
-    return put_point(record, out, form);
+Status encode(const model::Record& record, qdrant::RetrievedPoint& out, VectorFormat format) {
+    return put_point(record, out, format);
 }
 
-Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorFormat form) {
+Status encode(const model::ScoredPoint& point, qdrant::ScoredPoint& out, VectorFormat format) {
     out.set_version(point.version);
     out.set_score(point.score);
-    return put_point(point, out, form);
+    return put_point(point, out, format);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

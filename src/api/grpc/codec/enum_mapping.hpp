@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Enumerators of messages and those of ours that mean the same, as one table for both ways. Thread
-// safety: values.
+// Maps between Protobuf enumerators and model enumerators, with one table for both directions.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <array>
@@ -14,23 +14,24 @@ namespace qdrantd::grpc_api {
 template <typename ModelEnum, typename ProtoEnum, std::size_t N>
 using EnumMapping = std::array<std::pair<ModelEnum, ProtoEnum>, N>;
 
-/// Nothing for what has no meaning; clients may send any number.
+/// Returns nullopt for an unknown enumerator, since clients may send any number.
 template <typename ModelEnum, typename ProtoEnum, std::size_t N>
-std::optional<ModelEnum> from_proto(const EnumMapping<ModelEnum, ProtoEnum, N>& pairs, ProtoEnum sent) {
+std::optional<ModelEnum> from_proto(const EnumMapping<ModelEnum, ProtoEnum, N>& pairs,
+                                    ProtoEnum value) {
     for (const auto& pair : pairs) {
-        if (pair.second == sent) return pair.first;
+        if (pair.second == value) return pair.first;
     }
     return std::nullopt;
 }
 
-/// REQUIRES: the table is complete.
+/// REQUIRES: the table contains `value`.
 template <typename ModelEnum, typename ProtoEnum, std::size_t N>
-ProtoEnum to_proto(const EnumMapping<ModelEnum, ProtoEnum, N>& pairs, ModelEnum own) {
+ProtoEnum to_proto(const EnumMapping<ModelEnum, ProtoEnum, N>& pairs, ModelEnum value) {
     for (const auto& pair : pairs) {
-        if (pair.first == own) return pair.second;
+        if (pair.first == value) return pair.second;
     }
     QD_ASSERT(false);
     return {};
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Payloads between messages, which are trees of values, and JSON text, which is what shards keep.
-// Both ways are one walk: the text is written in the form of stored payloads at once.
+// Converts payloads between Protobuf value trees and the JSON text that shards store. Each
+// direction takes one pass, and the JSON is written directly in its stored form.
 #include <algorithm>
 #include <cmath>
 
@@ -15,8 +15,8 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-/// A thread keeps room for the next payload, but not for another huge one.
-constexpr std::size_t kKeptPayloadBytes = std::size_t{1} << 20;
+/// A thread reuses its parser for the next payload unless the buffers have grown beyond this size.
+constexpr std::size_t kReusedParserBytesMax = std::size_t{1} << 20;
 
 class ValueWriter {
   public:
@@ -26,7 +26,7 @@ class ValueWriter {
     }
     [[nodiscard]] std::string text() const { return std::string(out_.text()); }
 
-    /// `depth`: of the objects and arrays around it.
+    /// `depth` counts the enclosing objects and arrays.
     Status value(const qdrant::Value& value, std::size_t depth) {
         switch (value.kind_case()) {
             case qdrant::Value::kDoubleValue:
@@ -98,13 +98,13 @@ class ValueWriter {
     }
 
     model::JsonWriter out_;
-    /// Of all objects that are being written, the innermost last.
+    /// A stack with the sorted fields of every open object, the innermost last.
     std::vector<const PayloadMap::value_type*> fields_;
 };
 
-/// `write(writer)` writes one value.
+/// Returns the JSON of the single value that `write(writer)` writes.
 template <typename Write>
-Result<std::string> written(Write write) {
+Result<std::string> write_json(Write write) {
     thread_local ValueWriter writer;
     writer.reset();
     QD_TRY(write(writer));
@@ -158,11 +158,11 @@ void put_object(const dom::object& from, PayloadMap& to) {
 }  // namespace
 
 Result<std::string> to_json(const qdrant::Value& value) {
-    return written([&](ValueWriter& out) { return out.value(value, 0); });
+    return write_json([&](ValueWriter& out) { return out.value(value, 0); });
 }
 
 Result<std::string> to_json(const PayloadMap& fields) {
-    return written([&](ValueWriter& out) { return out.object(fields, 1); });
+    return write_json([&](ValueWriter& out) { return out.object(fields, 1); });
 }
 
 Result<model::Payload> decode_payload(const PayloadMap& fields) {
@@ -176,11 +176,11 @@ Status encode_payload(const std::string& json, PayloadMap& out) {
     thread_local dom::parser parser;
     dom::object fields;
     if (parser.parse(json.data(), json.size()).get(fields)) {
-        return Error{ErrorCode::kInternal, "a stored payload is no JSON object"};
+        return Error{ErrorCode::kInternal, "a stored payload is not a JSON object"};
     }
     put_object(fields, out);
-    if (json.size() > kKeptPayloadBytes) parser = dom::parser();
+    if (json.size() > kReusedParserBytesMax) parser = dom::parser();
     return {};
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

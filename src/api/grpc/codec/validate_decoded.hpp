@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The checks that all doors share, as one refusal of this one. Thread safety: free function.
-// Errors: kValidation `Validation error in body: [a; b]`.
+// Runs the validation that gRPC shares with REST, and reports all issues in one error.
+// Thread safety: all functions are stateless.
+// Errors: kValidation, as `Validation error in body: [a; b]`.
 #pragma once
 
 #include <fmt/core.h>
@@ -12,21 +13,21 @@
 
 namespace qdrantd::grpc_api {
 
-/// `decoded`: anything that has a check() in one of the two headers.
+/// `Decoded` is any type for which cluster::check() or model::check() exists.
 template <typename Decoded>
 Status validate_decoded(const Decoded& decoded) {
     using cluster::check;
     using model::check;
-    constexpr std::size_t kEnough = 2000;
-    std::string found;
-    check(decoded, [&found](std::string_view path, std::string_view detail) {
-        if (found.size() > kEnough) return;
-        if (!found.empty()) found += "; ";
-        if (!path.empty()) found.append(path).append(": ");
-        found += detail;
+    constexpr std::size_t kIssuesBytesMax = 2000;
+    std::string issues;
+    check(decoded, [&issues](std::string_view path, std::string_view detail) {
+        if (issues.size() > kIssuesBytesMax) return;
+        if (!issues.empty()) issues += "; ";
+        if (!path.empty()) issues.append(path).append(": ");
+        issues += detail;
     });
-    if (found.empty()) return {};
-    return invalid_fields(found);
+    if (issues.empty()) return {};
+    return invalid_fields(issues);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -25,4 +25,4 @@ VectorFormat vector_format_for(std::string_view user_agent) {
     return VectorFormat::kCurrentAndFlat;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the fields in which a response carries vectors. Older clients read only the deprecated
 // flat fields (`data`, `indices`, `vectors_count`) and take their absence for an empty vector.
-// Thread safety: free function.
+// Thread safety: the function is stateless.
 #pragma once
 
 #include <cstdint>
@@ -15,4 +15,4 @@ enum class VectorFormat : std::uint8_t { kCurrent, kCurrentAndFlat };
 /// spared. Any other client gets both forms.
 [[nodiscard]] VectorFormat vector_format_for(std::string_view user_agent);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What calls that change collections have in common. Thread safety: free functions.
+// Helpers for the calls that change collections.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <utility>
@@ -10,27 +11,27 @@
 
 namespace qdrantd::grpc_api {
 
-/// Until when the change may take, by the `timeout` of the message.
+/// Returns the deadline that the `timeout` field of the request sets.
 template <typename Request>
-Result<Deadline> deadline_of(const CallContext& head, const Request& request) {
-    return admin_deadline(head,
+Result<Deadline> deadline_of(const CallContext& call, const Request& request) {
+    return admin_deadline(call,
                           request.has_timeout() ? std::optional(request.timeout()) : std::nullopt);
 }
 
-/// Answers with `fill(value, response)`, or with the error.
+/// Returns a callback that responds with the error, or with what `fill(value, response)` writes.
 template <typename T, typename Response, typename Fill>
-Reply<T> reply_with(Responder<Response> answer, Fill fill) {
-    return [answer = std::move(answer), fill](Result<T> result) mutable {
-        if (!result.ok()) return answer.error(std::move(result).error());
-        answer.ok([&](Response& response) { return fill(*result, response); });
+Reply<T> reply_with(Responder<Response> responder, Fill fill) {
+    return [responder = std::move(responder), fill](Result<T> result) mutable {
+        if (!result.ok()) return responder.error(std::move(result).error());
+        responder.ok([&](Response& response) { return fill(*result, response); });
     };
 }
 
-/// Whether something was done.
+/// Returns a callback that responds with a boolean `result`.
 template <typename Response>
-Reply<bool> reply_bool(Responder<Response> answer) {
-    return reply_with<bool>(std::move(answer),
+Reply<bool> reply_bool(Responder<Response> responder) {
+    return reply_with<bool>(std::move(responder),
                             [](bool done, Response& response) { response.set_result(done); });
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

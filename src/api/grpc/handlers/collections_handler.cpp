@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Collections and their aliases (spec data.md §2).
+// Handlers for collections and aliases.
 #include <qdrantd/model/validate.hpp>
 
-#include "api/grpc/handlers/admin_call.hpp"
 #include "api/grpc/codec/collection/collection_codec.hpp"
+#include "api/grpc/handlers/admin_call.hpp"
 #include "api/grpc/server/method_registry.hpp"
 
 namespace qdrantd::grpc_api {
 
 namespace {
 
-using Done = qdrant::CollectionOperationResponse;
+using OperationResponse = qdrant::CollectionOperationResponse;
 
-void list_collections(const Services& services, const CallContext& head,
-                      qdrant::ListCollectionsRequest& /*none*/,
-                      Responder<qdrant::ListCollectionsResponse> answer) {
+void list_collections(const Services& services, const CallContext& call,
+                      qdrant::ListCollectionsRequest& /*request*/,
+                      Responder<qdrant::ListCollectionsResponse> responder) {
     services.collections.list(reply_with<std::vector<std::string>>(
-        std::move(answer),
-        [caller = head.caller](auto& names, qdrant::ListCollectionsResponse& response) {
+        std::move(responder),
+        [caller = call.caller](auto& names, qdrant::ListCollectionsResponse& response) {
             for (auto& name : names) {
                 if (access::can_see(*caller, name))
                     response.add_collections()->set_name(std::move(name));
@@ -25,73 +25,73 @@ void list_collections(const Services& services, const CallContext& head,
         }));
 }
 
-void get_collection(const Services& services, const CallContext& /*head*/,
+void get_collection(const Services& services, const CallContext& /*call*/,
                     qdrant::GetCollectionInfoRequest& request,
-                    Responder<qdrant::GetCollectionInfoResponse> answer) {
+                    Responder<qdrant::GetCollectionInfoResponse> responder) {
     services.collections.get(
         request.collection_name(),
         reply_with<cluster::CollectionInfo>(
-            std::move(answer), [](auto& info, qdrant::GetCollectionInfoResponse& response) {
+            std::move(responder), [](auto& info, qdrant::GetCollectionInfoResponse& response) {
                 return encode(info, *response.mutable_result());
             }));
 }
 
-void find_collection(const Services& services, const CallContext& /*head*/,
-                     qdrant::CollectionExistsRequest& request,
-                     Responder<qdrant::CollectionExistsResponse> answer) {
+void collection_exists(const Services& services, const CallContext& /*call*/,
+                       qdrant::CollectionExistsRequest& request,
+                       Responder<qdrant::CollectionExistsResponse> responder) {
     services.collections.exists(
         request.collection_name(),
-        reply_with<bool>(std::move(answer),
+        reply_with<bool>(std::move(responder),
                          [](bool found, qdrant::CollectionExistsResponse& response) {
                              response.mutable_result()->set_exists(found);
                          }));
 }
 
-void create_collection(const Services& services, const CallContext& head,
-                       qdrant::CreateCollection& request, Responder<Done> answer) {
-    auto deadline = deadline_of(head, request);
-    if (!deadline.ok()) return answer.error(std::move(deadline).error());
+void create_collection(const Services& services, const CallContext& call,
+                       qdrant::CreateCollection& request, Responder<OperationResponse> responder) {
+    auto deadline = deadline_of(call, request);
+    if (!deadline.ok()) return responder.error(std::move(deadline).error());
     if (auto name = model::validate_collection_name(request.collection_name()); !name.ok())
-        return answer.error(std::move(name).error());
+        return responder.error(std::move(name).error());
     auto decoded = decode_create_collection(request);
-    if (!decoded.ok()) return answer.error(std::move(decoded).error());
+    if (!decoded.ok()) return responder.error(std::move(decoded).error());
     services.collections.create(request.collection_name(), *std::move(decoded), *deadline,
-                                reply_bool(std::move(answer)));
+                                reply_bool(std::move(responder)));
 }
 
-void patch_collection(const Services& services, const CallContext& head, qdrant::UpdateCollection& request,
-                      Responder<Done> answer) {
-    auto deadline = deadline_of(head, request);
-    if (!deadline.ok()) return answer.error(std::move(deadline).error());
+void patch_collection(const Services& services, const CallContext& call,
+                      qdrant::UpdateCollection& request, Responder<OperationResponse> responder) {
+    auto deadline = deadline_of(call, request);
+    if (!deadline.ok()) return responder.error(std::move(deadline).error());
     auto decoded = decode_collection_patch(request);
-    if (!decoded.ok()) return answer.error(std::move(decoded).error());
+    if (!decoded.ok()) return responder.error(std::move(decoded).error());
     services.collections.patch(request.collection_name(), *std::move(decoded), *deadline,
-                               reply_bool(std::move(answer)));
+                               reply_bool(std::move(responder)));
 }
 
-void remove_collection(const Services& services, const CallContext& head,
-                       qdrant::DeleteCollection& request, Responder<Done> answer) {
-    auto deadline = deadline_of(head, request);
-    if (!deadline.ok()) return answer.error(std::move(deadline).error());
+void remove_collection(const Services& services, const CallContext& call,
+                       qdrant::DeleteCollection& request, Responder<OperationResponse> responder) {
+    auto deadline = deadline_of(call, request);
+    if (!deadline.ok()) return responder.error(std::move(deadline).error());
     services.collections.remove(request.collection_name(), *deadline,
-                                reply_bool(std::move(answer)));
+                                reply_bool(std::move(responder)));
 }
 
-void update_aliases(const Services& services, const CallContext& head, qdrant::ChangeAliases& request,
-                    Responder<Done> answer) {
-    auto deadline = deadline_of(head, request);
-    if (!deadline.ok()) return answer.error(std::move(deadline).error());
+void update_aliases(const Services& services, const CallContext& call,
+                    qdrant::ChangeAliases& request, Responder<OperationResponse> responder) {
+    auto deadline = deadline_of(call, request);
+    if (!deadline.ok()) return responder.error(std::move(deadline).error());
     auto actions = decode_alias_actions(request);
-    if (!actions.ok()) return answer.error(std::move(actions).error());
+    if (!actions.ok()) return responder.error(std::move(actions).error());
     services.collections.update_aliases(*std::move(actions), *deadline,
-                                        reply_bool(std::move(answer)));
+                                        reply_bool(std::move(responder)));
 }
 
-/// Of those that the caller may see by both names.
-Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
-                                                     Responder<qdrant::ListAliasesResponse> answer) {
+/// Lists only the aliases for which the caller may see both the alias and its collection.
+Reply<std::vector<cluster::AliasInfo>> reply_aliases(
+    access::CallerPtr caller, Responder<qdrant::ListAliasesResponse> responder) {
     return reply_with<std::vector<cluster::AliasInfo>>(
-        std::move(answer),
+        std::move(responder),
         [caller = std::move(caller)](auto& aliases, qdrant::ListAliasesResponse& response) {
             for (auto& alias : aliases) {
                 if (!access::can_see(*caller, alias.alias_name) ||
@@ -104,16 +104,17 @@ Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
         });
 }
 
-void list_aliases(const Services& services, const CallContext& head, qdrant::ListAliasesRequest& /*none*/,
-                  Responder<qdrant::ListAliasesResponse> answer) {
-    services.collections.list_aliases(reply_aliases(head.caller, std::move(answer)));
+void list_aliases(const Services& services, const CallContext& call,
+                  qdrant::ListAliasesRequest& /*request*/,
+                  Responder<qdrant::ListAliasesResponse> responder) {
+    services.collections.list_aliases(reply_aliases(call.caller, std::move(responder)));
 }
 
-void list_collection_aliases(const Services& services, const CallContext& head,
+void list_collection_aliases(const Services& services, const CallContext& call,
                              qdrant::ListCollectionAliasesRequest& request,
-                             Responder<qdrant::ListAliasesResponse> answer) {
+                             Responder<qdrant::ListAliasesResponse> responder) {
     services.collections.list_collection_aliases(request.collection_name(),
-                                                 reply_aliases(head.caller, std::move(answer)));
+                                                 reply_aliases(call.caller, std::move(responder)));
 }
 
 }  // namespace
@@ -121,7 +122,7 @@ void list_collection_aliases(const Services& services, const CallContext& head,
 void add_collection_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Collections/List", list_collections);
     methods.add("/qdrant.Collections/Get", get_collection);
-    methods.add("/qdrant.Collections/CollectionExists", find_collection);
+    methods.add("/qdrant.Collections/CollectionExists", collection_exists);
     methods.add("/qdrant.Collections/Create", create_collection);
     methods.add("/qdrant.Collections/Update", patch_collection);
     methods.add("/qdrant.Collections/Delete", remove_collection);
@@ -130,4 +131,4 @@ void add_collection_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Collections/ListCollectionAliases", list_collection_aliases);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

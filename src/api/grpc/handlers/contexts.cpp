@@ -9,25 +9,27 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-constexpr std::chrono::seconds kUpdateWait{60};
-constexpr std::chrono::seconds kAdminWait{10};
-/// More would overflow the clock; nobody waits longer.
-constexpr std::uint64_t kSecondsMax = 366ULL * 24 * 3600;
+constexpr std::chrono::seconds kDefaultUpdateTimeout{60};
+constexpr std::chrono::seconds kDefaultAdminTimeout{10};
+/// Timeouts are capped at a year, so that they cannot overflow the clock.
+constexpr std::uint64_t kTimeoutSecondsMax = 366ULL * 24 * 3600;
 
 Deadline earlier(Deadline a, Deadline b) { return a.when() < b.when() ? a : b; }
 
-/// The request's own limit, or else the one of the server; never later than the client's.
-Deadline deadline_of(const CallContext& head, std::optional<std::uint64_t> timeout_sec,
-                     Duration otherwise) {
-    const Duration time = timeout_sec
-                              ? Duration(std::chrono::seconds(std::min(*timeout_sec, kSecondsMax)))
-                              : otherwise;
-    return earlier(head.deadline, Deadline::after(time));
+/// Applies the request's timeout, or else `fallback`. The result is never later than the client's
+/// deadline.
+Deadline deadline_of(const CallContext& call, std::optional<std::uint64_t> timeout_sec,
+                     Duration fallback) {
+    const Duration time =
+        timeout_sec ? Duration(std::chrono::seconds(std::min(*timeout_sec, kTimeoutSecondsMax)))
+                    : fallback;
+    return earlier(call.deadline, Deadline::after(time));
 }
 
-Error no_time() { return invalid("timeout", "value 0 invalid, must be 1 or larger"); }
+Error zero_timeout_error() { return invalid("timeout", "value 0 invalid, must be 1 or larger"); }
 
-/// All copies that count have every acknowledged write: one that can show it is enough.
+/// Every in-sync replica has all acknowledged writes, so any consistency level needs only one
+/// replica that can prove that it is current.
 Result<bool> stale_allowed(const qdrant::ReadConsistency& consistency) {
     using Kind = qdrant::ReadConsistency;
     switch (consistency.value_case()) {
@@ -61,22 +63,22 @@ void write_hardware(const model::HardwareUsage& usage, qdrant::HardwareUsage& ou
     out.set_vector_io_write(usage.vector_io_write);
 }
 
-Result<cluster::ReadContext> make_read_context(const Services& services, const CallContext& head,
+Result<cluster::ReadContext> make_read_context(const Services& services, const CallContext& call,
                                                const ReadFields& fields) {
-    if (fields.timeout_sec == 0U) return no_time();
+    if (fields.timeout_sec == 0U) return zero_timeout_error();
     cluster::ReadContext context;
-    context.deadline = deadline_of(head, fields.timeout_sec, services.options.read_timeout)
-                           .cancelled_by(head.cancelled);
+    context.deadline = deadline_of(call, fields.timeout_sec, services.options.read_timeout)
+                           .cancelled_by(call.cancelled);
     context.timeout_sec = fields.timeout_sec;
-    context.affinity = head.affinity;
-    context.caller = head.caller;
+    context.affinity = call.affinity;
+    context.caller = call.caller;
     if (fields.consistency != nullptr) {
         QD_ASSIGN(context.stale_allowed, stale_allowed(*fields.consistency));
     }
     return context;
 }
 
-Result<cluster::WriteContext> make_write_context(const CallContext& head, bool wait,
+Result<cluster::WriteContext> make_write_context(const CallContext& call, bool wait,
                                                  std::optional<std::uint64_t> timeout_sec,
                                                  const qdrant::WriteOrdering* ordering) {
     if (ordering != nullptr && !qdrant::WriteOrderingType_IsValid(ordering->type())) {
@@ -85,15 +87,15 @@ Result<cluster::WriteContext> make_write_context(const CallContext& head, bool w
     }
     cluster::WriteContext context;
     context.wait = wait;
-    // It bounds the wait for the application, which others do not ask for.
-    context.deadline = deadline_of(head, wait ? timeout_sec : std::nullopt, kUpdateWait);
+    // The timeout bounds the wait until the update is applied, so it matters only with `wait`.
+    context.deadline = deadline_of(call, wait ? timeout_sec : std::nullopt, kDefaultUpdateTimeout);
     context.timeout_sec = timeout_sec;
     return context;
 }
 
-Result<Deadline> admin_deadline(const CallContext& head, std::optional<std::uint64_t> timeout_sec) {
-    if (timeout_sec == 0U) return no_time();
-    return deadline_of(head, timeout_sec, kAdminWait);
+Result<Deadline> admin_deadline(const CallContext& call, std::optional<std::uint64_t> timeout_sec) {
+    if (timeout_sec == 0U) return zero_timeout_error();
+    return deadline_of(call, timeout_sec, kDefaultAdminTimeout);
 }
 
 Result<model::ShardKey> decode_shard_key(const qdrant::ShardKey& key) {
@@ -105,8 +107,8 @@ Result<model::ShardKey> decode_shard_key(const qdrant::ShardKey& key) {
 Result<model::ShardKeySelector> decode_shard_keys(const qdrant::ShardKeySelector& selector) {
     model::ShardKeySelector decoded;
     for (const auto& key : selector.shard_keys()) {
-        QD_ASSIGN(auto one, decode_shard_key(key));
-        decoded.keys.push_back(std::move(one));
+        QD_ASSIGN(auto shard_key, decode_shard_key(key));
+        decoded.keys.push_back(std::move(shard_key));
     }
     if (!selector.has_fallback()) return decoded;
     if (decoded.keys.size() != 1) {
@@ -117,4 +119,4 @@ Result<model::ShardKeySelector> decode_shard_keys(const qdrant::ShardKeySelector
     return decoded;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/codec/query/decode_query.hpp"
-#include "api/grpc/server/method_registry.hpp"
 #include "api/grpc/handlers/query_dispatch.hpp"
+#include "api/grpc/server/method_registry.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -23,7 +23,7 @@ void encode_facet(const std::vector<model::FacetHit>& hits, qdrant::FacetRespons
     }
 }
 
-/// Each distance with the ids of both points.
+/// Encodes each distance with the ids of its two points.
 void encode_matrix_pairs(const model::DistanceMatrix& matrix,
                          qdrant::SearchMatrixPairsResponse& response) {
     auto& pairs = *response.mutable_result()->mutable_pairs();
@@ -35,7 +35,7 @@ void encode_matrix_pairs(const model::DistanceMatrix& matrix,
     }
 }
 
-/// The distances as a sparse matrix by coordinates.
+/// Encodes the distances as a sparse matrix in coordinate format.
 void encode_matrix_offsets(const model::DistanceMatrix& matrix,
                            qdrant::SearchMatrixOffsetsResponse& response) {
     auto& result = *response.mutable_result();
@@ -48,22 +48,24 @@ void encode_matrix_offsets(const model::DistanceMatrix& matrix,
         encode(id, *result.add_ids());
 }
 
-void facet(const Services& services, const CallContext& head, qdrant::FacetCounts& request,
-           Responder<qdrant::FacetResponse> answer) {
-    handle_query_call(services, head, request, std::move(answer), decode_facet,
-                &cluster::QueryService::facet, encode_facet);
+void facet(const Services& services, const CallContext& call, qdrant::FacetCounts& request,
+           Responder<qdrant::FacetResponse> responder) {
+    handle_query_call(services, call, request, std::move(responder), decode_facet,
+                      &cluster::QueryService::facet, encode_facet);
 }
 
-void matrix_pairs(const Services& services, const CallContext& head, qdrant::SearchMatrixPoints& request,
-                  Responder<qdrant::SearchMatrixPairsResponse> answer) {
-    handle_query_call(services, head, request, std::move(answer), decode_matrix,
-                &cluster::QueryService::matrix, encode_matrix_pairs);
+void matrix_pairs(const Services& services, const CallContext& call,
+                  qdrant::SearchMatrixPoints& request,
+                  Responder<qdrant::SearchMatrixPairsResponse> responder) {
+    handle_query_call(services, call, request, std::move(responder), decode_matrix,
+                      &cluster::QueryService::matrix, encode_matrix_pairs);
 }
 
-void matrix_offsets(const Services& services, const CallContext& head, qdrant::SearchMatrixPoints& request,
-                    Responder<qdrant::SearchMatrixOffsetsResponse> answer) {
-    handle_query_call(services, head, request, std::move(answer), decode_matrix,
-                &cluster::QueryService::matrix, encode_matrix_offsets);
+void matrix_offsets(const Services& services, const CallContext& call,
+                    qdrant::SearchMatrixPoints& request,
+                    Responder<qdrant::SearchMatrixOffsetsResponse> responder) {
+    handle_query_call(services, call, request, std::move(responder), decode_matrix,
+                      &cluster::QueryService::matrix, encode_matrix_offsets);
 }
 
 }  // namespace
@@ -80,4 +82,4 @@ void add_query_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Points/SearchMatrixOffsets", matrix_offsets);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

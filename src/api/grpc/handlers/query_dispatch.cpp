@@ -23,25 +23,25 @@ struct PutGroupId {
 
 Status encode_points(std::vector<model::ScoredPoint> points,
                      google::protobuf::RepeatedPtrField<qdrant::ScoredPoint>& out,
-                     VectorFormat form) {
+                     VectorFormat format) {
     out.Reserve(static_cast<int>(points.size()));
     for (auto& point : points) {
-        const auto taken = std::move(point);
-        QD_TRY(encode(taken, *out.Add(), form));
+        const auto owned = std::move(point);
+        QD_TRY(encode(owned, *out.Add(), format));
     }
     return {};
 }
 
 Status encode_groups(std::vector<model::PointGroup> groups, qdrant::GroupsResult& out,
-                     VectorFormat form) {
+                     VectorFormat format) {
     for (auto& group : groups) {
         auto& added = *out.add_groups();
         std::visit(PutGroupId{*added.mutable_id()}, group.id);
-        QD_TRY(encode_points(std::move(group.hits), *added.mutable_hits(), form));
-        if (group.lookup) QD_TRY(encode(*group.lookup, *added.mutable_lookup(), form));
+        QD_TRY(encode_points(std::move(group.hits), *added.mutable_hits(), format));
+        if (group.lookup) QD_TRY(encode(*group.lookup, *added.mutable_lookup(), format));
         group.lookup.reset();
     }
     return {};
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The older calls, which clients made before there was Query (spec search.md §1.1).
+// Registers the legacy calls, which clients used before the Query API existed.
 #include "api/grpc/codec/query/decode_search.hpp"
-#include "api/grpc/server/method_registry.hpp"
 #include "api/grpc/handlers/query_dispatch.hpp"
+#include "api/grpc/server/method_registry.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -25,4 +25,4 @@ void add_search_methods(MethodRegistry& methods) {
         "/qdrant.Points/DiscoverBatch", handle_query_batch<decode_discover_batch>);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

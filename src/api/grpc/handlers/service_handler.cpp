@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the server is, as the other door's `GET /` tells it.
+// Reports the server's version, like `GET /` in the REST API.
 #include "api/grpc/server/method_registry.hpp"
 #include "qdrant/services.pb.h"
 
@@ -7,9 +7,10 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-void tell_version(const Services& services, const CallContext& /*head*/,
-                  qdrant::HealthCheckRequest& /*none*/, Responder<qdrant::HealthCheckReply> answer) {
-    answer.ok([&options = services.options](qdrant::HealthCheckReply& reply) {
+void health_check(const Services& services, const CallContext& /*call*/,
+                  qdrant::HealthCheckRequest& /*request*/,
+                  Responder<qdrant::HealthCheckReply> responder) {
+    responder.ok([&options = services.options](qdrant::HealthCheckReply& reply) {
         reply.set_title("qdrant - vector search engine");
         reply.set_version(options.version);
         if (!options.commit.empty()) reply.set_commit(options.commit);
@@ -19,7 +20,7 @@ void tell_version(const Services& services, const CallContext& /*head*/,
 }  // namespace
 
 void add_service_methods(MethodRegistry& methods) {
-    methods.add("/qdrant.Qdrant/HealthCheck", tell_version);
+    methods.add("/qdrant.Qdrant/HealthCheck", health_check);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Snapshots of a collection and of everything (spec operations.md §8). Calls wait for the work.
+// Handlers for collection snapshots and storage snapshots. Every call waits for completion.
 #include <qdrantd/model/filter/datetime.hpp>
 
 #include "api/grpc/handlers/admin_call.hpp"
@@ -12,7 +12,7 @@ namespace {
 
 using cluster::SnapshotDescription;
 
-/// Requests for everything name no collection.
+/// A request for a storage snapshot has no collection name.
 template <typename Request>
 cluster::SnapshotScope snapshot_subject(const Request& request) {
     if constexpr (requires { request.collection_name(); }) {
@@ -33,34 +33,36 @@ void encode_snapshot(const SnapshotDescription& snapshot, qdrant::SnapshotDescri
 }
 
 template <typename Request>
-void create_snapshot(const Services& services, const CallContext& /*head*/, Request& request,
-                     Responder<qdrant::CreateSnapshotResponse> answer) {
+void create_snapshot(const Services& services, const CallContext& /*call*/, Request& request,
+                     Responder<qdrant::CreateSnapshotResponse> responder) {
     services.snapshots.create(
         snapshot_subject(request),
         reply_with<SnapshotDescription>(
-            std::move(answer), [](const auto& made, qdrant::CreateSnapshotResponse& response) {
-                encode_snapshot(made, *response.mutable_snapshot_description());
+            std::move(responder),
+            [](const auto& created, qdrant::CreateSnapshotResponse& response) {
+                encode_snapshot(created, *response.mutable_snapshot_description());
             }));
 }
 
 template <typename Request>
-void list_snapshots(const Services& services, const CallContext& /*head*/, Request& request,
-                    Responder<qdrant::ListSnapshotsResponse> answer) {
-    services.snapshots.list(
-        snapshot_subject(request),
-        reply_with<std::vector<SnapshotDescription>>(
-            std::move(answer), [](const auto& found, qdrant::ListSnapshotsResponse& response) {
-                for (const auto& snapshot : found)
-                    encode_snapshot(snapshot, *response.add_snapshot_descriptions());
-            }));
+void list_snapshots(const Services& services, const CallContext& /*call*/, Request& request,
+                    Responder<qdrant::ListSnapshotsResponse> responder) {
+    services.snapshots.list(snapshot_subject(request),
+                            reply_with<std::vector<SnapshotDescription>>(
+                                std::move(responder),
+                                [](const auto& snapshots, qdrant::ListSnapshotsResponse& response) {
+                                    for (const auto& snapshot : snapshots)
+                                        encode_snapshot(snapshot,
+                                                        *response.add_snapshot_descriptions());
+                                }));
 }
 
 template <typename Request>
-void delete_snapshot(const Services& services, const CallContext& /*head*/, Request& request,
-                     Responder<qdrant::DeleteSnapshotResponse> answer) {
+void delete_snapshot(const Services& services, const CallContext& /*call*/, Request& request,
+                     Responder<qdrant::DeleteSnapshotResponse> responder) {
     services.snapshots.remove(
         snapshot_subject(request), request.snapshot_name(),
-        reply_with<bool>(std::move(answer),
+        reply_with<bool>(std::move(responder),
                          [](bool /*removed*/, qdrant::DeleteSnapshotResponse& /*response*/) {}));
 }
 
@@ -76,4 +78,4 @@ void add_snapshot_methods(MethodRegistry& methods) {
     methods.add("/qdrant.Snapshots/DeleteFull", delete_snapshot<DeleteFullSnapshotRequest>);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

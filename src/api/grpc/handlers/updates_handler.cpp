@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Calls that change points (spec data.md §3). Each has a message of its own, and another one as an
-// operation of a batch; both have the same fields, so one decoder reads both.
+// Handlers that update points. Each operation has one message for its own call and another for use
+// in a batch. Both have the same fields, so one template decodes both.
 #include "api/grpc/codec/codec.hpp"
+#include "api/grpc/codec/decode_errors.hpp"
 #include "api/grpc/handlers/contexts.hpp"
 #include "api/grpc/server/method_registry.hpp"
-#include "api/grpc/codec/decode_errors.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -13,7 +13,7 @@ namespace {
 using Operation = Result<model::UpdateOperation>;
 using Updated = qdrant::PointsOperationResponse;
 
-std::string place_of(std::string_view list, int index) {
+std::string element_path(std::string_view list, int index) {
     return fmt::format("{}[{}]", list, index);
 }
 
@@ -62,12 +62,13 @@ Result<model::UpdateMode> decode_mode(qdrant::UpdateMode mode) {
 }
 
 template <typename Message>
-Operation upsert_of(const Message& message) {
+Operation decode_upsert(const Message& message) {
     model::UpsertPoints upsert;
     upsert.points.reserve(static_cast<std::size_t>(message.points_size()));
     for (int i = 0; i < message.points_size(); ++i) {
         auto point = decode_point(message.points(i));
-        if (!point.ok()) return with_parent_field(place_of("points", i), std::move(point).error());
+        if (!point.ok())
+            return with_parent_field(element_path("points", i), std::move(point).error());
         upsert.points.push_back(*std::move(point));
     }
     if (message.has_update_filter()) {
@@ -78,13 +79,13 @@ Operation upsert_of(const Message& message) {
 }
 
 template <typename Message>
-Operation deletion_of(const Message& message) {
+Operation decode_delete_points(const Message& message) {
     QD_ASSIGN(auto selector, decode_selector(message.points()));
     return model::UpdateOperation(model::DeletePoints{std::move(selector)});
 }
 
 template <typename Message>
-Operation clearing_of(const Message& message) {
+Operation decode_clear_payload(const Message& message) {
     QD_ASSIGN(auto selector, decode_selector(message.points()));
     return model::UpdateOperation(model::ClearPayload{std::move(selector)});
 }
@@ -99,12 +100,13 @@ Result<model::PointVectors> decode_point_vectors(const qdrant::PointVectors& mes
 }
 
 template <typename Message>
-Operation vectors_update_of(const Message& message) {
+Operation decode_update_vectors(const Message& message) {
     model::UpdateVectors update;
     update.points.reserve(static_cast<std::size_t>(message.points_size()));
     for (int i = 0; i < message.points_size(); ++i) {
         auto point = decode_point_vectors(message.points(i));
-        if (!point.ok()) return with_parent_field(place_of("points", i), std::move(point).error());
+        if (!point.ok())
+            return with_parent_field(element_path("points", i), std::move(point).error());
         update.points.push_back(*std::move(point));
     }
     if (message.has_update_filter()) {
@@ -114,7 +116,7 @@ Operation vectors_update_of(const Message& message) {
 }
 
 template <typename Message>
-Operation vectors_removal_of(const Message& message) {
+Operation decode_delete_vectors(const Message& message) {
     const auto& names = message.vectors().names();
     if (names.empty()) return invalid("vectors.names", "must specify vector names to delete");
     model::DeleteVectors removal;
@@ -129,7 +131,7 @@ Operation vectors_removal_of(const Message& message) {
 }
 
 template <typename Message>
-Operation payload_merge_of(const Message& message) {
+Operation decode_set_payload(const Message& message) {
     model::SetPayload change;
     QD_ASSIGN(change.payload, decode_payload(message.payload()));
     QD_ASSIGN(change.selector, decode_selector(message.points_selector()));
@@ -140,7 +142,7 @@ Operation payload_merge_of(const Message& message) {
 }
 
 template <typename Message>
-Operation payload_overwriting_of(const Message& message) {
+Operation decode_overwrite_payload(const Message& message) {
     model::OverwritePayload change;
     QD_ASSIGN(change.payload, decode_payload(message.payload()));
     QD_ASSIGN(change.selector, decode_selector(message.points_selector()));
@@ -148,55 +150,55 @@ Operation payload_overwriting_of(const Message& message) {
 }
 
 template <typename Message>
-Operation payload_removal_of(const Message& message) {
+Operation decode_delete_payload(const Message& message) {
     model::DeletePayload removal;
     QD_ASSIGN(removal.keys, decode_paths(message.keys()));
     QD_ASSIGN(removal.selector, decode_selector(message.points_selector()));
     return model::UpdateOperation(std::move(removal));
 }
 
-struct Keyed {
+struct KeyedOperation {
     model::UpdateOperation operation;
     model::ShardKeySelector keys;
 };
 
-/// An operation of a batch with its shard keys.
+/// Decodes one operation of a batch together with its shard keys.
 template <typename Message>
-Result<Keyed> keyed(const Message& message, Operation (*decode)(const Message&)) {
+Result<KeyedOperation> decode_keyed(const Message& message, Operation (*decode)(const Message&)) {
     QD_ASSIGN(auto operation, decode(message));
-    Keyed decoded{std::move(operation), {}};
+    KeyedOperation decoded{std::move(operation), {}};
     if (message.has_shard_key_selector()) {
         QD_ASSIGN(decoded.keys, decode_shard_keys(message.shard_key_selector()));
     }
     return decoded;
 }
 
-Result<Keyed> decode_operation(const qdrant::PointsUpdateOperation& message) {
+Result<KeyedOperation> decode_operation(const qdrant::PointsUpdateOperation& message) {
     using Case = qdrant::PointsUpdateOperation;
     switch (message.operation_case()) {
         case Case::kUpsert:
-            return keyed(message.upsert(), upsert_of);
+            return decode_keyed(message.upsert(), decode_upsert);
         case Case::kDeletePoints:
-            return keyed(message.delete_points(), deletion_of);
+            return decode_keyed(message.delete_points(), decode_delete_points);
         case Case::kSetPayload:
-            return keyed(message.set_payload(), payload_merge_of);
+            return decode_keyed(message.set_payload(), decode_set_payload);
         case Case::kOverwritePayload:
-            return keyed(message.overwrite_payload(), payload_overwriting_of);
+            return decode_keyed(message.overwrite_payload(), decode_overwrite_payload);
         case Case::kDeletePayload:
-            return keyed(message.delete_payload(), payload_removal_of);
+            return decode_keyed(message.delete_payload(), decode_delete_payload);
         case Case::kClearPayload:
-            return keyed(message.clear_payload(), clearing_of);
+            return decode_keyed(message.clear_payload(), decode_clear_payload);
         case Case::kUpdateVectors:
-            return keyed(message.update_vectors(), vectors_update_of);
+            return decode_keyed(message.update_vectors(), decode_update_vectors);
         case Case::kDeleteVectors:
-            return keyed(message.delete_vectors(), vectors_removal_of);
+            return decode_keyed(message.delete_vectors(), decode_delete_vectors);
         case Case::kDeleteDeprecated: {
             QD_ASSIGN(auto selector, decode_selector(message.delete_deprecated()));
-            return Keyed{model::DeletePoints{std::move(selector)}, {}};
+            return KeyedOperation{model::DeletePoints{std::move(selector)}, {}};
         }
         case Case::kClearPayloadDeprecated: {
             QD_ASSIGN(auto selector, decode_selector(message.clear_payload_deprecated()));
-            return Keyed{model::ClearPayload{std::move(selector)}, {}};
+            return KeyedOperation{model::ClearPayload{std::move(selector)}, {}};
         }
         case Case::OPERATION_NOT_SET:
             break;
@@ -204,81 +206,88 @@ Result<Keyed> decode_operation(const qdrant::PointsUpdateOperation& message) {
     return malformed("Operation is missing");
 }
 
-bool is_deletion(const model::UpdateOperation& operation) {
+bool is_delete_by_filter(const model::UpdateOperation& operation) {
     const auto* removal = std::get_if<model::DeletePoints>(&operation);
     return removal != nullptr && std::holds_alternative<model::Filter>(removal->selector);
 }
 
-/// A call that is one operation.
+/// Handles a call that consists of one operation.
 template <typename Request, Operation (*kDecode)(const Request&)>
-void update_one(const Services& services, const CallContext& head, Request& request,
-                Responder<Updated> answer) {
-    auto context = write_context(head, request, answer);
-    if (!context.ok()) return answer.error(std::move(context).error());
+void update_one(const Services& services, const CallContext& call, Request& request,
+                Responder<Updated> responder) {
+    auto context = write_context(call, request, responder);
+    if (!context.ok()) return responder.error(std::move(context).error());
     auto operation = kDecode(request);
-    if (!operation.ok()) return answer.error(std::move(operation).error());
-    // Deletion is the one that says how its points are found.
-    const bool explain_requested = head.explain_requested && is_deletion(*operation);
-    if (explain_requested || context->wait) context->report = report_of(services, explain_requested, answer);
+    if (!operation.ok()) return responder.error(std::move(operation).error());
+    // Only a deletion by filter can explain how its points were selected.
+    const bool explain_requested = call.explain_requested && is_delete_by_filter(*operation);
+    if (explain_requested || context->wait)
+        context->report = report_of(services, explain_requested, responder);
     std::vector<model::UpdateOperation> operations;
     operations.push_back(*std::move(operation));
     services.points.update(
         request.collection_name(), std::move(operations), *std::move(context),
-        [answer = std::move(answer)](Result<std::vector<model::UpdateResult>> results) mutable {
-            if (!results.ok()) return answer.error(std::move(results).error());
+        [responder =
+             std::move(responder)](Result<std::vector<model::UpdateResult>> results) mutable {
+            if (!results.ok()) return responder.error(std::move(results).error());
             if (results->size() != 1) {
-                return answer.error({ErrorCode::kInternal, "an update was left unanswered"});
+                return responder.error(
+                    {ErrorCode::kInternal, "the point service returned a wrong number of results"});
             }
-            answer.ok(
+            responder.ok(
                 [&](Updated& response) { encode(results->front(), *response.mutable_result()); });
         });
 }
 
-void update_batch(const Services& services, const CallContext& head, qdrant::UpdateBatchPoints& request,
-                  Responder<qdrant::UpdateBatchResponse> answer) {
-    auto context = write_context(head, request, answer);
-    if (!context.ok()) return answer.error(std::move(context).error());
-    if (context->wait) context->report = report_of(services, false, answer);
+void update_batch(const Services& services, const CallContext& call,
+                  qdrant::UpdateBatchPoints& request,
+                  Responder<qdrant::UpdateBatchResponse> responder) {
+    auto context = write_context(call, request, responder);
+    if (!context.ok()) return responder.error(std::move(context).error());
+    if (context->wait) context->report = report_of(services, false, responder);
     if (request.operations().empty()) {
-        return answer.error(invalid("operations", "must have at least one operation"));
+        return responder.error(invalid("operations", "must have at least one operation"));
     }
     std::vector<model::UpdateOperation> operations;
     for (int i = 0; i < request.operations_size(); ++i) {
         auto decoded = decode_operation(request.operations(i));
         if (!decoded.ok()) {
-            return answer.error(with_parent_field(place_of("operations", i), std::move(decoded).error()));
+            return responder.error(
+                with_parent_field(element_path("operations", i), std::move(decoded).error()));
         }
         operations.push_back(std::move(decoded->operation));
         context->keys.push_back(std::move(decoded->keys));
     }
-    services.points.update(
-        request.collection_name(), std::move(operations), *std::move(context),
-        [answer = std::move(answer)](Result<std::vector<model::UpdateResult>> results) mutable {
-            if (!results.ok()) return answer.error(std::move(results).error());
-            answer.ok([&](qdrant::UpdateBatchResponse& response) {
-                for (const auto& result : *results)
-                    encode(result, *response.add_result());
-            });
-        });
+    services.points.update(request.collection_name(), std::move(operations), *std::move(context),
+                           [responder = std::move(responder)](
+                               Result<std::vector<model::UpdateResult>> results) mutable {
+                               if (!results.ok())
+                                   return responder.error(std::move(results).error());
+                               responder.ok([&](qdrant::UpdateBatchResponse& response) {
+                                   for (const auto& result : *results)
+                                       encode(result, *response.add_result());
+                               });
+                           });
 }
 
 }  // namespace
 
 void add_point_update_methods(MethodRegistry& methods) {
     using qdrant::SetPayloadPoints;
-    methods.add("/qdrant.Points/Upsert", update_one<qdrant::UpsertPoints, upsert_of>);
-    methods.add("/qdrant.Points/Delete", update_one<qdrant::DeletePoints, deletion_of>);
+    methods.add("/qdrant.Points/Upsert", update_one<qdrant::UpsertPoints, decode_upsert>);
+    methods.add("/qdrant.Points/Delete", update_one<qdrant::DeletePoints, decode_delete_points>);
     methods.add("/qdrant.Points/UpdateVectors",
-                update_one<qdrant::UpdatePointVectors, vectors_update_of>);
+                update_one<qdrant::UpdatePointVectors, decode_update_vectors>);
     methods.add("/qdrant.Points/DeleteVectors",
-                update_one<qdrant::DeletePointVectors, vectors_removal_of>);
-    methods.add("/qdrant.Points/SetPayload", update_one<SetPayloadPoints, payload_merge_of>);
+                update_one<qdrant::DeletePointVectors, decode_delete_vectors>);
+    methods.add("/qdrant.Points/SetPayload", update_one<SetPayloadPoints, decode_set_payload>);
     methods.add("/qdrant.Points/OverwritePayload",
-                update_one<SetPayloadPoints, payload_overwriting_of>);
+                update_one<SetPayloadPoints, decode_overwrite_payload>);
     methods.add("/qdrant.Points/DeletePayload",
-                update_one<qdrant::DeletePayloadPoints, payload_removal_of>);
-    methods.add("/qdrant.Points/ClearPayload", update_one<qdrant::ClearPayloadPoints, clearing_of>);
+                update_one<qdrant::DeletePayloadPoints, decode_delete_payload>);
+    methods.add("/qdrant.Points/ClearPayload",
+                update_one<qdrant::ClearPayloadPoints, decode_clear_payload>);
     methods.add("/qdrant.Points/UpdateBatch", update_batch);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

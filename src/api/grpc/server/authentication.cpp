@@ -6,10 +6,11 @@
 namespace qdrantd::grpc_api {
 
 Result<access::CallerPtr> authenticate_call(const Options& options, std::string_view path,
-                                      const grpc::ServerContextBase& context) {
+                                            const grpc::ServerContextBase& context) {
     const auto* method = find_method(path);
-    const bool open = method != nullptr && method->right == access::Permission::kOpen;
-    if (open || !options.authenticator || !options.authenticator->is_enabled()) return access::unrestricted_caller();
+    const bool open = method != nullptr && method->permission == access::Permission::kOpen;
+    if (open || !options.authenticator || !options.authenticator->is_enabled())
+        return access::unrestricted_caller();
     const auto value = [&context](const char* name) {
         const auto found = context.client_metadata().find(name);
         return found == context.client_metadata().end()
@@ -19,4 +20,4 @@ Result<access::CallerPtr> authenticate_call(const Options& options, std::string_
     return options.authenticator->admit({value("api-key"), value("authorization")});
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who makes a call, by its metadata. Thread safety: free function. Errors: those of
-// access::Authenticator.
+// Authenticates a call from its metadata.
+// Thread safety: the function is stateless.
+// Errors: those of access::Authenticator.
 #pragma once
 
 #include <string_view>
@@ -11,8 +12,8 @@
 
 namespace qdrantd::grpc_api {
 
-/// `path`: of the method; some are for anyone.
+/// `path` identifies the method, because some methods need no credentials.
 Result<access::CallerPtr> authenticate_call(const Options& options, std::string_view path,
-                                      const grpc::ServerContextBase& context);
+                                            const grpc::ServerContextBase& context);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

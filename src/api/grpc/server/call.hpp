@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One call as handlers see it: the message, what came beside it, and the answer they give.
-// How to use: a handler decodes its message into the types of model/ before it returns, hands the
-// work to the facade, and answers once, on any thread. Ownership: the message lives until the
-// handler returns. Errors: a handler that drops its answer answers with an internal error.
+// The interface between the server and its handlers: the call's context and its responder. A
+// handler decodes its message into model types before it returns, passes the work to a service, and
+// responds exactly once, from any thread.
+// Ownership: the request message lives until the handler returns.
+// Errors: a responder that is destroyed unused responds with an internal error.
 #pragma once
 
 #include <exception>
@@ -42,37 +43,38 @@ struct Services {
     const ResponseBudget& response_budget;
 };
 
-/// What came beside a message.
+/// The caller, deadline and metadata of a call.
 struct CallContext {
     TimePoint start{};
     access::CallerPtr caller = access::unrestricted_caller();
-    std::string collection;                 // as the message names it, once that is decoded
-    Deadline deadline = Deadline::never();  // when the client gives up
-    std::stop_token cancelled;              // by the client, or by its disconnect
+    std::string collection;                 // set once the message is decoded
+    Deadline deadline = Deadline::never();  // the client's deadline
+    std::stop_token cancelled;              // set on cancellation or disconnect
     std::string affinity;                   // `x-qdrant-route-affinity`
-    bool explain_requested = false;                 // the answer is to say what it cost (kExplainRequestKey)
+    bool explain_requested = false;         // set by kExplainRequestKey
     VectorFormat vector_format = VectorFormat::kCurrentAndFlat;
-    /// Names and values of those that models elsewhere may need: `…-api-key`.
+    /// The `…-api-key` metadata, which is forwarded to remote inference providers.
     std::vector<std::pair<std::string, std::string>> inference_api_keys;
 };
 
-/// Metadata of a request, `true` or `false`, and of its answer (docs/explain.md).
+/// Metadata keys of explain. The request's value is `true` or `false`, and the response's is JSON
+/// (docs/guides/query-profiling.md).
 inline constexpr std::string_view kExplainRequestKey = "qdrantd-explain";
 inline constexpr std::string_view kExplainResponseKey = "qdrantd-explain-bin";
-/// Clients refuse answers whose metadata takes more than 8 KiB, in base64 as this one is.
+/// Clients reject responses with more than 8 KiB of metadata, and this value is sent as base64.
 inline constexpr std::size_t kExplainBytesMax = 5000;
 
-/// The bytes of an answer, and the room they take until they were sent.
+/// A serialized response, with the memory reservation that is held until it has been sent.
 struct EncodedResponse {
     grpc::ByteBuffer bytes;
-    std::string explain;               // JSON; empty: nobody asked
-    std::shared_ptr<ResponseReservation> room;  // may be null
+    std::string explain;                               // JSON; empty unless requested
+    std::shared_ptr<ResponseReservation> reservation;  // may be null
 };
 using Send = UniqueFunction<void(Result<EncodedResponse>)>;
 
 void write_hardware(const model::HardwareUsage& usage, qdrant::HardwareUsage& out);
 
-/// Answers one call, once.
+/// Sends the response to one call, exactly once.
 template <typename Response>
 class Responder {
   public:
@@ -84,26 +86,30 @@ class Responder {
         if (!send_) return;
         error(std::uncaught_exceptions() > exceptions_
                   ? out_of_memory()
-                  : Error{ErrorCode::kInternal, "the request was dropped without an answer"});
+                  : Error{ErrorCode::kInternal, "the request was dropped without a response"});
     }
 
-    /// Where the answer takes its room; it is kept until the answer was sent.
-    void keep(std::shared_ptr<ResponseReservation> room) { room_ = std::move(room); }
-    /// What models use for this request; told in the answer.
-    void keep(std::shared_ptr<const cluster::InferenceContext> models) { models_ = std::move(models); }
+    /// Holds the response's memory reservation until the response has been sent.
+    void attach(std::shared_ptr<ResponseReservation> reservation) {
+        reservation_ = std::move(reservation);
+    }
+    /// Reports the inference usage of the request in the response.
+    void attach(std::shared_ptr<const cluster::InferenceContext> models) {
+        models_ = std::move(models);
+    }
 
-    /// What the request costs, told beside the answer where the report is detailed, and in it with
-    /// `report_hardware`.
-    void keep(std::shared_ptr<const model::RequestReport> report, bool report_hardware) {
+    /// Reports the cost of the request: in the trailing metadata if the report is detailed, and as
+    /// `usage.hardware` if `report_hardware` is set.
+    void attach(std::shared_ptr<const model::RequestReport> report, bool report_hardware) {
         report_ = std::move(report);
         report_hardware_ = report_hardware;
     }
 
-    /// `fill(response)` writes the result, and may return a Status: its error is the answer then.
-    /// `time` and `usage` are added to it.
+    /// `fill(response)` writes the result. If it returns an error Status, that error is sent
+    /// instead. The responder adds `time` and `usage`.
     template <typename Fill>
     void ok(Fill fill) {
-        EncodedResponse sent;
+        EncodedResponse encoded;
         try {
             google::protobuf::Arena arena;
             auto& response = *google::protobuf::Arena::CreateMessage<Response>(&arena);
@@ -115,19 +121,20 @@ class Responder {
             add_time_and_usage(response);
             bool owned = false;
             const auto written =
-                grpc::SerializationTraits<Response>::Serialize(response, &sent.bytes, &owned);
+                grpc::SerializationTraits<Response>::Serialize(response, &encoded.bytes, &owned);
             if (!written.ok()) {
-                return error({ErrorCode::kBadRequest, "the answer is too large for one message"});
+                return error({ErrorCode::kBadRequest,
+                              "the response is too large for one message; request fewer points"});
             }
             if (report_ && report_->detailed())
-                sent.explain = model::explain_json(*report_, kExplainBytesMax);
+                encoded.explain = model::explain_json(*report_, kExplainBytesMax);
         } catch (const std::bad_alloc&) {
             return error(out_of_memory());
         }
-        sent.room = std::move(room_);
-        std::exchange(send_, Send())(std::move(sent));
+        encoded.reservation = std::move(reservation_);
+        std::exchange(send_, Send())(std::move(encoded));
     }
-    void error(Error why) { std::exchange(send_, Send())(std::move(why)); }
+    void error(Error failure) { std::exchange(send_, Send())(std::move(failure)); }
 
   private:
     void add_time_and_usage(Response& response) const {
@@ -150,10 +157,10 @@ class Responder {
     Send send_;
     TimePoint start_;
     int exceptions_;
-    std::shared_ptr<ResponseReservation> room_;
+    std::shared_ptr<ResponseReservation> reservation_;
     std::shared_ptr<const cluster::InferenceContext> models_;
     std::shared_ptr<const model::RequestReport> report_;
     bool report_hardware_ = false;
 };
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compressed messages of clients. gRPC would inflate them itself, without a bound. How to use: with
-// per-message decompression switched off, pass every message through inflate_message().
-// Thread safety: free functions.
+// Decompresses gzip messages within a size limit, which gRPC's own decompression lacks. Disable
+// per-message decompression in gRPC, and pass compressed messages to inflate_message().
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstddef>
@@ -12,11 +12,11 @@
 
 namespace qdrantd::grpc_api {
 
-/// No message of Protobuf begins with the mark of gzip: it would be a field of a type that does not
-/// exist.
+/// Detects the gzip magic number. No Protobuf message begins with it, because it would encode an
+/// invalid wire type.
 [[nodiscard]] bool is_compressed(const grpc::ByteBuffer& bytes);
 
-/// Errors: kFormat for broken data, kBadRequest for more than `limit` bytes.
+/// Errors: kFormat for corrupt data, and kBadRequest if the result exceeds `limit` bytes.
 Result<grpc::ByteBuffer> inflate_message(const grpc::ByteBuffer& bytes, std::size_t limit);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Memory for one decoded message. Small parts take up to two dozen times their bytes, so the size
-// of a message says little about what it takes. How to use: make an arena with message_arena_options(),
-// decode into it on this thread. Thread safety: a bound for each thread; the arena stays on it.
-// Errors: std::bad_alloc from decoding past the bound.
+// Bounds the memory of one decoded message. Small fields take up to 24 times their wire size, so a
+// limit on the wire size is not enough. Create an arena with message_arena_options() and decode
+// into it on the same thread.
+// Thread safety: the bound is per thread, so the arena must stay on its thread.
+// Errors: decoding throws std::bad_alloc when it exceeds the bound.
 #pragma once
 
 #include <google/protobuf/arena.h>
 
 namespace qdrantd::grpc_api {
 
-/// Levels of a message. Filters, formulas and payloads are as deep here as they may be in JSON,
-/// where one level is up to three messages.
+/// The nesting limit of a message. It allows filters, formulas and payloads the same depth as in
+/// JSON, where one level corresponds to as many as three messages.
 inline constexpr int kMessageDepthMax = 400;
 
-/// The options of an arena for the next message of this thread.
+/// Returns the arena options for this thread's next message, and resets the thread's byte count.
 google::protobuf::ArenaOptions message_arena_options();
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The unary methods by their paths, each with its message types. How to use: every family adds its
-// handlers when the server is made. Thread safety: add() before use, find() from any thread
-// afterwards. Ownership: the handlers borrow `services`.
+// Maps the path of each unary method to its handler and message types. Each group of handlers
+// registers itself when the server is constructed.
+// Thread safety: finish all add() calls first; find() is then safe from any thread.
+// Ownership: the handlers borrow `services`.
 #pragma once
 
 #include <functional>
@@ -15,9 +16,9 @@
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/model/config/config_checks.hpp>
 
+#include "api/grpc/method_table.hpp"
 #include "api/grpc/server/call.hpp"
 #include "api/grpc/server/message_arena.hpp"
-#include "api/grpc/method_table.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -31,32 +32,34 @@ class MethodRegistry {
   public:
     explicit MethodRegistry(const Services& services) : services_(services) {}
 
-    /// `path` as `/qdrant.Points/Upsert`.
+    /// `path` has the form `/qdrant.Points/Upsert`.
     template <typename Request, typename Response>
     void add(std::string path, Handler<Request, Response> handler) {
         const auto* info = find_method(path);
-        QD_ASSERT(info != nullptr);  // each has a row in the table
-        const auto right = info->right;
-        methods_.emplace(std::move(path), [&services = services_, handler, right](
-                                              CallContext& head, grpc::ByteBuffer& bytes, Send send) {
-            Responder<Response> answer(std::move(send), head.start);
-            google::protobuf::Arena arena(message_arena_options());
-            auto& request = *google::protobuf::Arena::CreateMessage<Request>(&arena);
-            if (auto parsed = parse(bytes, request); !parsed.ok()) {
-                return answer.error(std::move(parsed).error());
-            }
-            bytes.Clear();
-            if constexpr (requires { request.collection_name(); }) {
-                head.collection = request.collection_name();
-                const auto name = model::check_collection_name(request.collection_name());
-                if (!name.ok()) return answer.error(name.error());
-            }
-            if (auto allowed = access::check(*head.caller, right, head.collection); !allowed.ok())
-                return answer.error(std::move(allowed).error());
-            handler(services, head, request, std::move(answer));
-        });
+        QD_ASSERT(info != nullptr);  // every method must be listed in method_table.cpp
+        const auto permission = info->permission;
+        methods_.emplace(
+            std::move(path), [&services = services_, handler, permission](
+                                 CallContext& call, grpc::ByteBuffer& bytes, Send send) {
+                Responder<Response> responder(std::move(send), call.start);
+                google::protobuf::Arena arena(message_arena_options());
+                auto& request = *google::protobuf::Arena::CreateMessage<Request>(&arena);
+                if (auto parsed = parse(bytes, request); !parsed.ok()) {
+                    return responder.error(std::move(parsed).error());
+                }
+                bytes.Clear();
+                if constexpr (requires { request.collection_name(); }) {
+                    call.collection = request.collection_name();
+                    const auto name = model::check_collection_name(request.collection_name());
+                    if (!name.ok()) return responder.error(name.error());
+                }
+                if (auto allowed = access::check(*call.caller, permission, call.collection);
+                    !allowed.ok())
+                    return responder.error(std::move(allowed).error());
+                handler(services, call, request, std::move(responder));
+            });
     }
-    /// Null: there is none.
+    /// Returns null for an unknown method.
     [[nodiscard]] const Method* find(const std::string& path) const {
         const auto found = methods_.find(path);
         return found == methods_.end() ? nullptr : &found->second;
@@ -65,18 +68,18 @@ class MethodRegistry {
   private:
     static Status parse(grpc::ByteBuffer& bytes, google::protobuf::MessageLite& message) {
         grpc::ProtoBufferReader reader(&bytes);
-        const Error unreadable{ErrorCode::kFormat, "failed to decode Protobuf message"};
-        if (!reader.status().ok()) return unreadable;
+        const Error parse_error{ErrorCode::kFormat, "failed to decode Protobuf message"};
+        if (!reader.status().ok()) return parse_error;
         google::protobuf::io::CodedInputStream input(&reader);
         input.SetTotalBytesLimit(INT_MAX);
         input.SetRecursionLimit(kMessageDepthMax);
         try {
             const bool read = message.ParseFromCodedStream(&input) && input.ConsumedEntireMessage();
-            return read ? Status() : unreadable;
+            return read ? Status() : parse_error;
         } catch (const std::bad_alloc&) {
             return Error{ErrorCode::kBadRequest,
-                         "the message takes too much memory when it is decoded; send its parts one "
-                         "after the other"};
+                         "the message takes too much memory when it is decoded; split it into "
+                         "smaller requests"};
         }
     }
 
@@ -94,4 +97,4 @@ void add_search_methods(MethodRegistry& methods);
 void add_service_methods(MethodRegistry& methods);
 void add_snapshot_methods(MethodRegistry& methods);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

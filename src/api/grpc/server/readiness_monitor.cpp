@@ -53,4 +53,4 @@ void ReadinessMonitor::publish(bool ready) {
     });
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -10,8 +10,8 @@
 #include <memory>
 #include <mutex>
 
-#include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/cluster/services/cluster_service.hpp>
 
 namespace qdrantd::grpc_api {
 
@@ -37,4 +37,4 @@ class ReadinessMonitor : public std::enable_shared_from_this<ReadinessMonitor> {
     bool probe_scheduled_ = false;
 };
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -19,10 +19,10 @@ using google::protobuf::FileDescriptor;
 using grpc::reflection::v1::ServerReflectionRequest;
 using grpc::reflection::v1::ServerReflectionResponse;
 
-constexpr std::string_view kNewer = "grpc.reflection.v1.";
-constexpr std::string_view kOlder = "grpc.reflection.v1alpha.";
+constexpr std::string_view kV1Package = "grpc.reflection.v1.";
+constexpr std::string_view kV1AlphaPackage = "grpc.reflection.v1alpha.";
 
-/// The file and all that it imports, each once.
+/// Adds the file and its transitive imports, each once.
 // NOLINTNEXTLINE(misc-no-recursion): imports have no cycles.
 void add_file(const FileDescriptor& file, std::set<std::string>& added,
               grpc::reflection::v1::FileDescriptorResponse& response) {
@@ -34,12 +34,12 @@ void add_file(const FileDescriptor& file, std::set<std::string>& added,
         add_file(*file.dependency(i), added, response);
 }
 
-void answer_file(const FileDescriptor* file, const std::string& wanted,
-                 ServerReflectionResponse& response) {
+void respond_with_file(const FileDescriptor* file, const std::string& name,
+                       ServerReflectionResponse& response) {
     if (file == nullptr) {
         auto& error = *response.mutable_error_response();
         error.set_error_code(grpc::StatusCode::NOT_FOUND);
-        error.set_error_message("not found: " + wanted);
+        error.set_error_message("not found: " + name);
         return;
     }
     std::set<std::string> added;
@@ -64,29 +64,30 @@ void handle_reflection(const ServerReflectionRequest& request, ServerReflectionR
     *response.mutable_original_request() = request;
     switch (request.message_request_case()) {
         case ServerReflectionRequest::kFileByFilename:
-            return answer_file(pool.FindFileByName(request.file_by_filename()),
-                               request.file_by_filename(), response);
+            return respond_with_file(pool.FindFileByName(request.file_by_filename()),
+                                     request.file_by_filename(), response);
         case ServerReflectionRequest::kFileContainingSymbol: {
             auto symbol = request.file_containing_symbol();
-            if (symbol.starts_with(kOlder)) symbol.replace(0, kOlder.size(), kNewer);
-            return answer_file(pool.FindFileContainingSymbol(symbol), symbol, response);
+            if (symbol.starts_with(kV1AlphaPackage))
+                symbol.replace(0, kV1AlphaPackage.size(), kV1Package);
+            return respond_with_file(pool.FindFileContainingSymbol(symbol), symbol, response);
         }
         case ServerReflectionRequest::kAllExtensionNumbersOfType:
-            // Messages of proto3 have none.
+            // Proto3 messages have no extensions.
             response.mutable_all_extension_numbers_response()->set_base_type_name(
                 request.all_extension_numbers_of_type());
             return;
         case ServerReflectionRequest::kListServices:
             return list_services(response);
         case ServerReflectionRequest::kFileContainingExtension:
-            return answer_file(nullptr, request.file_containing_extension().containing_type(),
-                               response);
+            return respond_with_file(nullptr, request.file_containing_extension().containing_type(),
+                                     response);
         case ServerReflectionRequest::MESSAGE_REQUEST_NOT_SET:
             break;
     }
     auto& error = *response.mutable_error_response();
     error.set_error_code(grpc::StatusCode::INVALID_ARGUMENT);
-    error.set_error_message("the request asks nothing");
+    error.set_error_message("the reflection request is empty");
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

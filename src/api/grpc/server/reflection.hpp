@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What tools ask to list and call services without the .proto files (gRPC server reflection v1;
-// v1alpha is the same). Thread safety: free function.
+// gRPC server reflection (v1 and the identical v1alpha), which lets tools list and call the
+// services without the .proto files.
+// Thread safety: the function is stateless.
 #pragma once
 
 #include "standard/reflection.pb.h"
@@ -10,4 +11,4 @@ namespace qdrantd::grpc_api {
 void handle_reflection(const grpc::reflection::v1::ServerReflectionRequest& request,
                        grpc::reflection::v1::ServerReflectionResponse& response);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

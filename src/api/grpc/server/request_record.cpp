@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kUnknownMethod = "unknown";
 
-/// Of `ipv4:127.0.0.1:1234` or `ipv6:%5B::1%5D:1234`.
+/// Extracts the address from `ipv4:127.0.0.1:1234` or `ipv6:%5B::1%5D:1234`.
 std::string_view address_in(std::string_view peer) {
     constexpr std::string_view kOpened = "%5B";
     constexpr std::string_view kClosed = "%5D";
@@ -20,19 +20,19 @@ std::string_view address_in(std::string_view peer) {
     return peer.substr(0, peer.find(kClosed));
 }
 
-void record(audit::AuditLog& log, const RequestRecord& served) {
-    const auto* method = served.method;
+void write_audit_event(audit::AuditLog& log, const RequestRecord& record) {
+    const auto* method = record.method;
     auto event = audit::make_event(
         {method != nullptr ? method->operation : std::string_view(),
-         method != nullptr ? method->path : kUnknownMethod, *served.caller, served.collection,
-         address_in(served.client), served.forwarded, served.tracing_id, served.rejection},
+         method != nullptr ? method->path : kUnknownMethod, *record.caller, record.collection,
+         address_in(record.client), record.forwarded, record.tracing_id, record.rejection},
         log.options());
     if (event) log.record(*std::move(event));
 }
 
 }  // namespace
 
-void add_origin(const grpc::ServerContextBase& context, RequestRecord& served) {
+void add_origin(const grpc::ServerContextBase& context, RequestRecord& record) {
     const auto first = [&context](const auto& names) {
         for (const auto* name : names) {
             const auto found = context.client_metadata().find(name);
@@ -41,21 +41,22 @@ void add_origin(const grpc::ServerContextBase& context, RequestRecord& served) {
         }
         return std::string();
     };
-    served.tracing_id = first(audit::kTracingHeaders);
-    served.forwarded = first(audit::kForwardedHeaders);
+    record.tracing_id = first(audit::kTracingHeaders);
+    record.forwarded = first(audit::kForwardedHeaders);
 }
 
-void record_request(const Options& options, const RequestRecord& served) {
-    static auto& answers = counter("qdrantd_grpc_answers_total", "Calls answered by gRPC");
-    answers.add();
-    const auto endpoint = served.method != nullptr ? served.method->path : kUnknownMethod;
+void record_request(const Options& options, const RequestRecord& record) {
+    static auto& responses =
+        counter("qdrantd_grpc_answers_total", "gRPC responses over all endpoints");
+    responses.add();
+    const auto endpoint = record.method != nullptr ? record.method->path : kUnknownMethod;
     options.served->grpc.record({{},
                                  endpoint,
-                                 static_cast<int>(served.status),
-                                 served.status == grpc::StatusCode::OK,
-                                 served.collection,
-                                 served.latency});
-    if (options.audit) record(*options.audit, served);
+                                 static_cast<int>(record.status),
+                                 record.status == grpc::StatusCode::OK,
+                                 record.collection,
+                                 record.latency});
+    if (options.audit) write_audit_event(*options.audit, record);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is known of a call once it was answered, for statistics and logs: one place for all of
-// them, called once for each call. Thread safety: any thread. Ownership: values.
+// Records a completed call in the statistics and the audit log. The server calls record_request()
+// once per call.
+// Thread safety: safe from any thread.
 #pragma once
 
 #include <string>
@@ -8,25 +9,25 @@
 #include <grpcpp/server_context.h>
 #include <grpcpp/support/status.h>
 
-#include "api/grpc/server/call.hpp"
 #include "api/grpc/method_table.hpp"
+#include "api/grpc/server/call.hpp"
 
 namespace qdrantd::grpc_api {
 
 struct RequestRecord {
-    const MethodInfo* method = nullptr;  // null: one that the table of methods lacks
+    const MethodInfo* method = nullptr;  // null: an unlisted method
     access::CallerPtr caller;
-    std::string collection;  // as the message names it; empty: it names none
-    std::string client;      // its address, as gRPC writes it
-    std::string rejection;     // why the caller was not let in; empty: he was
+    std::string collection;  // empty if the request names no collection
+    std::string client;      // the client's address, in gRPC's notation
+    std::string rejection;   // why access was denied; empty if it was granted
     grpc::StatusCode status = grpc::StatusCode::OK;
     Duration latency{};
-    std::string tracing_id = {}, forwarded = {};  // of metadata, for the audit log
+    std::string tracing_id = {}, forwarded = {};  // from the metadata, for the audit log
 };
 
-/// What metadata tell of where the call comes from.
-void add_origin(const grpc::ServerContextBase& context, RequestRecord& served);
+/// Copies the tracing id and the forwarded address from the metadata.
+void add_origin(const grpc::ServerContextBase& context, RequestRecord& record);
 
-void record_request(const Options& options, const RequestRecord& served);
+void record_request(const Options& options, const RequestRecord& record);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -24,33 +24,34 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-/// Finds the handler of each call by its path: one place for all of them.
+/// Authenticates every call and dispatches it by its path.
 class AllMethods final : public grpc::CallbackGenericService {
   public:
-    AllMethods(const ServerState& door, OpenStreams& streams, ReadinessMonitor& readiness)
-        : door_(door), streams_(streams), readiness_(readiness) {}
+    AllMethods(const ServerState& state, OpenStreams& streams, ReadinessMonitor& readiness)
+        : state_(state), streams_(streams), readiness_(readiness) {}
 
     grpc::ServerGenericBidiReactor* CreateReactor(
         grpc::GenericCallbackServerContext* context) override {
         const auto& path = context->method();
-        auto caller = authenticate_call(door_.options, path, *context);
+        auto caller = authenticate_call(state_.options, path, *context);
         if (!caller.ok()) {
             const auto status = to_status(caller.error());
-            RequestRecord served{find_method(path),      access::unrestricted_caller(),    {}, context->peer(),
-                          caller.error().message, status.error_code(), {}};
-            if (door_.options.audit) add_origin(*context, served);
-            record_request(door_.options, served);
+            RequestRecord record{
+                find_method(path),      access::unrestricted_caller(), {}, context->peer(),
+                caller.error().message, status.error_code(),           {}};
+            if (state_.options.audit) add_origin(*context, record);
+            record_request(state_.options, record);
             return make_rejected_call(status);
         }
-        if (const auto* method = door_.methods.find(path)) {
-            return make_unary_call(door_, *method, *std::move(caller), *context);
+        if (const auto* method = state_.methods.find(path)) {
+            return make_unary_call(state_, *method, *std::move(caller), *context);
         }
         if (auto* stream = make_stream(path, streams_, readiness_)) return stream;
         return make_rejected_call({grpc::StatusCode::UNIMPLEMENTED, "unknown method " + path});
     }
 
   private:
-    const ServerState& door_;
+    const ServerState& state_;
     OpenStreams& streams_;
     ReadinessMonitor& readiness_;
 };
@@ -63,21 +64,21 @@ void apply_limits(const Options& options, grpc::ServerBuilder& builder) {
         std::min<std::size_t>(options.max_request_bytes, std::numeric_limits<int>::max())));
     builder.SetMaxSendMessageSize(kAnySize);
     builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, options.max_streams);
-    // Tokens for many collections are long; REST takes as much.
+    // A JWT that lists many collections is long. REST has the same limit on headers.
     builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, 32 * 1024);
-    // Clients connect again by themselves.
+    // Clients reconnect automatically.
     builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, 300'000);
-    // From the first byte to the first frame, TLS included.
+    // This covers the time from the first byte to the first frame, including the TLS handshake.
     builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeMs);
-    // Messages are inflated here, where their size has a limit.
+    // inflate_message() decompresses instead, because it enforces the size limit.
     builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
     builder.AddChannelArgument(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET,
                                static_cast<int>(kEncodings));
-    // Nobody asks for the history of connections, which every call would add to.
+    // Channelz is unused, and would add overhead to every call.
     builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
     builder.AddChannelArgument(GRPC_ARG_MAX_CHANNEL_TRACE_EVENT_MEMORY_PER_NODE, 0);
-    // Clients ping to keep their way through firewalls open, some without calls.
-    // Zero strikes means that no rate of pings ends the connection.
+    // Clients send keepalive pings to hold connections open through firewalls, even without calls.
+    // A strike limit of zero accepts pings at any rate.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
 }
@@ -105,19 +106,19 @@ void drain(grpc::Server& server, std::chrono::milliseconds timeout,
 }  // namespace
 
 struct Server::Impl {
-    Impl(Options given, cluster::PointService& points, cluster::QueryService& queries,
+    Impl(Options server_options, cluster::PointService& points, cluster::QueryService& queries,
          cluster::CollectionService& collections, cluster::SnapshotService& snapshots,
          cluster::ClusterService& cluster)
-        : options(std::move(given)),
+        : options(std::move(server_options)),
           response_budget(options.response_budget),
           services{points, queries, collections, snapshots, options, response_budget},
           methods(services),
           decoders(
               {.name = "grpc-decode", .threads = options.decode_threads, .queue_capacity = 256}),
-          door{options,  methods,     points, ByteBudget::make(options.max_decoded_bytes),
-               decoders, active_calls},
+          state{options,  methods,     points, ByteBudget::make(options.max_decoded_bytes),
+                decoders, active_calls},
           readiness(std::make_shared<ReadinessMonitor>(cluster)),
-          service(door, streams, *readiness),
+          service(state, streams, *readiness),
           port({.host = options.host,
                 .port = options.port,
                 .certificates = options.certificates,
@@ -139,9 +140,9 @@ struct Server::Impl {
     MethodRegistry methods;
     ThreadPool decoders;
     std::atomic<std::size_t> active_calls{0};
-    const ServerState door;
+    const ServerState state;
     const QueueGauge queue{"grpc_decode", decoders};
-    const MemoryGauge bytes{"grpc_requests", [decoded = door.decoded] { return decoded->used(); }};
+    const MemoryGauge bytes{"grpc_requests", [decoded = state.decoded] { return decoded->used(); }};
     OpenStreams streams;
     const std::shared_ptr<ReadinessMonitor> readiness;
     AllMethods service;
@@ -160,14 +161,14 @@ Server::~Server() { stop(); }
 Status Server::start() {
     auto& impl = *impl_;
     QD_TRY(impl.port.open());
-    // Debian's build looks for deadlocks at every lock, which costs a tenth of a small call.
+    // Debian's Abseil runs deadlock detection on every lock, which costs 10 % of a small call.
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     grpc::ServerBuilder builder;
     apply_limits(impl.options, builder);
     impl.port.attach(builder);
     builder.RegisterCallbackGenericService(&impl.service);
     impl.server = builder.BuildAndStart();
-    if (!impl.server) return Error{ErrorCode::kInternal, "gRPC cannot make its server"};
+    if (!impl.server) return Error{ErrorCode::kInternal, "failed to start the gRPC server"};
     return impl.port.start();
 }
 
@@ -185,4 +186,4 @@ void Server::stop() {
     impl.decoders.stop();
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -9,7 +9,7 @@ namespace qdrantd::grpc_api {
 
 namespace {
 
-/// Headers of HTTP/2 have room for little more.
+/// The status message travels in an HTTP/2 header, which cannot be much larger.
 constexpr std::size_t kTextMax = 2048;
 
 grpc::StatusCode code_of(ErrorCode code) {
@@ -51,8 +51,8 @@ grpc::StatusCode code_of(ErrorCode code) {
     return StatusCode::INTERNAL;
 }
 
-/// Whole characters only.
-std::string shortened(std::string text) {
+/// Truncates the text at a UTF-8 character boundary.
+std::string truncate_message(std::string text) {
     if (text.size() <= kTextMax) return text;
     auto end = kTextMax;
     while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U)
@@ -61,7 +61,7 @@ std::string shortened(std::string text) {
     return text;
 }
 
-/// Checks below the doors name the field only.
+/// Validation below the API front end names only the field, so this adds Qdrant's prefix.
 std::string text_of(const Error& error) {
     if (error.code != ErrorCode::kValidation) return client_error_message(error);
     if (error.reason == ErrorReason::kInvalidField) return error.message;
@@ -71,7 +71,7 @@ std::string text_of(const Error& error) {
 }  // namespace
 
 grpc::Status to_status(const Error& error) {
-    return {code_of(error.code), shortened(text_of(error))};
+    return {code_of(error.code), truncate_message(text_of(error))};
 }
 
 void add_error_metadata(const Error& error, grpc::ServerContextBase& context) {
@@ -83,4 +83,4 @@ void add_error_metadata(const Error& error, grpc::ServerContextBase& context) {
     }
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

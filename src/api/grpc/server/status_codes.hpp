@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How clients are told of errors: a status with a text, and metadata that say when to try again
-// (spec data.md §1.2). Thread safety: free functions.
+// Converts an error into a gRPC status, and into trailing metadata that says when to retry.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <grpcpp/server_context.h>
@@ -11,7 +11,7 @@
 namespace qdrantd::grpc_api {
 
 grpc::Status to_status(const Error& error);
-/// REQUIRES: the call is not finished yet.
+/// REQUIRES: the call has not finished.
 void add_error_metadata(const Error& error, grpc::ServerContextBase& context);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -27,17 +27,18 @@ void write_message(const Message& message, grpc::ByteBuffer& bytes) {
     if (!grpc::SerializationTraits<Message>::Serialize(message, &bytes, &owned).ok()) bytes.Clear();
 }
 
-const grpc::Status kUnreadable{grpc::StatusCode::INVALID_ARGUMENT,
-                               "failed to decode Protobuf message"};
+const grpc::Status kDecodeFailed{grpc::StatusCode::INVALID_ARGUMENT,
+                                 "failed to decode Protobuf message"};
 
 }  // namespace
 
-/// gRPC tells of reads, writes and the client's leaving on threads of its own, at the same time.
+/// The base of the streaming calls. gRPC reports reads, writes and cancellation concurrently, on
+/// its own threads.
 class Stream : public grpc::ServerGenericBidiReactor {
   public:
-    explicit Stream(OpenStreams& all) : all_(all) { all_.add(*this); }
+    explicit Stream(OpenStreams& streams) : streams_(streams) { streams_.add(*this); }
 
-    void OnReadDone(bool ok) final { taken(ok ? &in_ : nullptr); }
+    void OnReadDone(bool ok) final { on_message(ok ? &in_ : nullptr); }
     void OnWriteDone(bool ok) final {
         std::optional<grpc::Status> end;
         {
@@ -47,14 +48,14 @@ class Stream : public grpc::ServerGenericBidiReactor {
         }
         if (end) return Finish(*end);
         if (!ok) return this->end(grpc::Status::OK);
-        written();
+        on_written();
     }
     void OnCancel() final { end(grpc::Status::CANCELLED); }
     void OnDone() final {
-        all_.remove(*this);
+        streams_.remove(*this);
         delete this;
     }
-    /// Once; the status follows the message that is being written.
+    /// Ends the stream after any write in progress. Later calls have no effect.
     void end(const grpc::Status& status) {
         {
             const std::lock_guard lock(mutex_);
@@ -66,9 +67,9 @@ class Stream : public grpc::ServerGenericBidiReactor {
     }
 
   protected:
-    /// A message came; null: there are no more.
-    virtual void taken(grpc::ByteBuffer* bytes) = 0;
-    virtual void written() = 0;
+    /// Receives each message, and null after the last one.
+    virtual void on_message(grpc::ByteBuffer* bytes) = 0;
+    virtual void on_written() = 0;
     void read() {
         const std::lock_guard lock(mutex_);
         if (!end_) StartRead(&in_);
@@ -82,7 +83,7 @@ class Stream : public grpc::ServerGenericBidiReactor {
     }
 
   private:
-    OpenStreams& all_;
+    OpenStreams& streams_;
     grpc::ByteBuffer in_;
     grpc::ByteBuffer out_;
     std::mutex mutex_;
@@ -92,23 +93,23 @@ class Stream : public grpc::ServerGenericBidiReactor {
 
 namespace {
 
-const grpc::Status kStopping{grpc::StatusCode::UNAVAILABLE, "the server stops"};
+const grpc::Status kStopping{grpc::StatusCode::UNAVAILABLE, "the server is shutting down"};
 
-/// An answer to each message, in their order.
+/// Responds to each reflection request in order.
 class Reflection final : public Stream {
   public:
-    explicit Reflection(OpenStreams& all) : Stream(all) { read(); }
+    explicit Reflection(OpenStreams& streams) : Stream(streams) { read(); }
 
   private:
-    void taken(grpc::ByteBuffer* bytes) override {
+    void on_message(grpc::ByteBuffer* bytes) override {
         if (bytes == nullptr) return end(grpc::Status::OK);
         grpc::reflection::v1::ServerReflectionRequest request;
-        if (!parse_message(*bytes, request)) return end(kUnreadable);
+        if (!parse_message(*bytes, request)) return end(kDecodeFailed);
         grpc::reflection::v1::ServerReflectionResponse response;
         handle_reflection(request, response);
         write(response);
     }
-    void written() override { read(); }
+    void on_written() override { read(); }
 };
 
 bool is_served(const std::string& service) {
@@ -124,8 +125,8 @@ bool is_served(const std::string& service) {
 /// clients waits for.
 class Health final : public Stream {
   public:
-    Health(bool watches, OpenStreams& all, ReadinessMonitor& readiness)
-        : Stream(all), watches_(watches), readiness_(readiness) {
+    Health(bool watches, OpenStreams& streams, ReadinessMonitor& readiness)
+        : Stream(streams), watches_(watches), readiness_(readiness) {
         read();
     }
     ~Health() override { readiness_.unsubscribe(this); }
@@ -133,9 +134,9 @@ class Health final : public Stream {
   private:
     using Response = grpc::health::v1::HealthCheckResponse;
 
-    void taken(grpc::ByteBuffer* bytes) override {
+    void on_message(grpc::ByteBuffer* bytes) override {
         grpc::health::v1::HealthCheckRequest request;
-        if (bytes == nullptr || !parse_message(*bytes, request)) return end(kUnreadable);
+        if (bytes == nullptr || !parse_message(*bytes, request)) return end(kDecodeFailed);
         if (is_served(request.service())) {
             readiness_.subscribe(this, [this](bool ready) {
                 report(ready ? Response::SERVING : Response::NOT_SERVING);
@@ -154,7 +155,7 @@ class Health final : public Stream {
         response.set_status(status);
         write(response);
     }
-    void written() override {
+    void on_written() override {
         if (!watches_) return end(grpc::Status::OK);
         busy_ = false;
     }
@@ -170,7 +171,7 @@ class Health final : public Stream {
 void OpenStreams::end() {
     const std::lock_guard lock(mutex_);
     ended_ = true;
-    // gRPC never calls back from within, so none goes meanwhile.
+    // gRPC never invokes a reaction inline, so no stream is removed during this loop.
     for (auto* stream : open_)
         stream->end(kStopping);
 }
@@ -197,4 +198,4 @@ grpc::ServerGenericBidiReactor* make_stream(const std::string& method, OpenStrea
     return nullptr;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The calls with more than one message: server reflection, and health with its Watch. They stay
-// open until the client leaves, which may be never; so the server ends them when it stops.
-// Thread safety: all methods. Ownership: streams delete themselves when gRPC is done with them;
-// they borrow `readiness` and OpenStreams.
+// The streaming calls: server reflection and health checking. A client may keep them open
+// indefinitely, so the server ends them at shutdown.
+// Thread safety: all methods are thread-safe.
+// Ownership: a stream deletes itself when gRPC is done with it, and borrows `readiness` and
+// OpenStreams.
 #pragma once
 
 #include <mutex>
@@ -19,7 +20,7 @@ class Stream;
 
 class OpenStreams {
   public:
-    /// Ends all, and later ones at once.
+    /// Ends all open streams. Streams that open later are ended immediately.
     void end();
 
   private:
@@ -32,8 +33,8 @@ class OpenStreams {
     std::set<Stream*> open_;
 };
 
-/// Null: `method` is none of them.
+/// Returns null if `method` is not a streaming method.
 grpc::ServerGenericBidiReactor* make_stream(const std::string& method, OpenStreams& open,
                                             ReadinessMonitor& readiness);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

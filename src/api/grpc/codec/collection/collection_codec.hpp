@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whole requests for collections, and what is told of them (spec data.md §2). Thread safety: free
-// functions. Errors: those of config_codec.hpp, and all values out of range in one.
+// Decodes collection requests and encodes collection info.
+// Thread safety: all functions are stateless.
+// Errors: those of config_codec.hpp. All out-of-range values are reported in one error.
 #pragma once
 
 #include <vector>
@@ -18,4 +19,4 @@ Result<std::vector<cluster::AliasAction>> decode_alias_actions(
 
 Status encode(const cluster::CollectionInfo& info, qdrant::CollectionInfo& out);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

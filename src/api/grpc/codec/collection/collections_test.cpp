@@ -12,17 +12,18 @@ namespace qdrantd::grpc_api {
 namespace {
 
 template <typename Message>
-Message sent(const std::string& text) {
+Message from_text(const std::string& text) {
     Message parsed;
     EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &parsed)) << text;
     return parsed;
 }
 
-void expect_same(const google::protobuf::Message& told, const google::protobuf::Message& expected) {
+void expect_same(const google::protobuf::Message& actual,
+                 const google::protobuf::Message& expected) {
     google::protobuf::util::MessageDifferencer compare;
     std::string difference;
     compare.ReportDifferencesToString(&difference);
-    EXPECT_TRUE(compare.Compare(expected, told)) << difference;
+    EXPECT_TRUE(compare.Compare(expected, actual)) << difference;
 }
 
 constexpr const char* kHnsw =
@@ -68,8 +69,8 @@ std::string dense_vectors() {
         kHnsw);
 }
 
-TEST(GrpcCollections, TellWhatACollectionWasMadeWith) {
-    const auto request = sent<qdrant::CreateCollection>(fmt::format(
+TEST(GrpcCollections, InfoReportsCreationParameters) {
+    const auto request = from_text<qdrant::CreateCollection>(fmt::format(
         R"(collection_name: 'c' hnsw_config {{ {} }} wal_config {{ {} }} optimizers_config {{ {} }} shard_number: 3
         on_disk_payload: false vectors_config {{ {} }} replication_factor: 2 write_consistency_factor: 2
         quantization_config {{ turboquant {{ bits: Bits8 always_ram: false }} }} sharding_method: Custom
@@ -100,19 +101,19 @@ TEST(GrpcCollections, TellWhatACollectionWasMadeWith) {
     config.metadata_json = decoded->metadata_json;
     config.created_at = 1'700'000'000'123'456;
     info.status = cluster::CollectionStatus::kGrey;
-    info.optimizer_error = "no room in /var/lib/somewhere/segment";
+    info.optimizer_error = "no space in /var/lib/somewhere/segment";
     info.points_count = 6;
     info.indexed_vectors_count = 7;
     info.segments_count = 8;
     info.update_queue_length = 9;
     info.deferred_points = 4;
 
-    qdrant::CollectionInfo told;
-    ASSERT_TRUE(encode(info, told).ok());
+    qdrant::CollectionInfo actual;
+    ASSERT_TRUE(encode(info, actual).ok());
     expect_same(
-        told,
-        sent<qdrant::CollectionInfo>(fmt::format(
-            R"(status: Grey optimizer_status {{ ok: false error: 'no room in segment' }} segments_count: 8 points_count: 6
+        actual,
+        from_text<qdrant::CollectionInfo>(fmt::format(
+            R"(status: Grey optimizer_status {{ ok: false error: 'no space in segment' }} segments_count: 8 points_count: 6
             indexed_vectors_count: 7 update_queue {{ length: 9 deferred_points: 4 }} created_at {{ seconds: 1700000000 nanos: 123456000 }}
             config {{ params {{ shard_number: 3 on_disk_payload: false vectors_config {{ {} }} replication_factor: 2
                 write_consistency_factor: 2 read_fan_out_factor: 4 sharding_method: Custom sparse_vectors_config {{ {} }}
@@ -122,8 +123,8 @@ TEST(GrpcCollections, TellWhatACollectionWasMadeWith) {
             dense_vectors(), kSparse, kHnsw, kOptimizers, kWal, kLimits, kMetadata)));
 }
 
-TEST(GrpcCollections, LeaveOutWhatWasNotGiven) {
-    const auto request = sent<qdrant::CreateCollection>(
+TEST(GrpcCollections, InfoOmitsUnsetFields) {
+    const auto request = from_text<qdrant::CreateCollection>(
         "collection_name: 'c' vectors_config { params { size: 4 distance: Dot } }");
     const auto decoded = decode_create_collection(request);
     ASSERT_TRUE(decoded.ok()) << decoded.error().message;
@@ -133,13 +134,13 @@ TEST(GrpcCollections, LeaveOutWhatWasNotGiven) {
 
     cluster::CollectionInfo info;
     info.config.params.vectors = decoded->vectors;
-    qdrant::CollectionInfo told;
-    ASSERT_TRUE(encode(info, told).ok());
-    EXPECT_TRUE(told.optimizer_status().ok());
-    EXPECT_FALSE(told.has_created_at());
+    qdrant::CollectionInfo actual;
+    ASSERT_TRUE(encode(info, actual).ok());
+    EXPECT_TRUE(actual.optimizer_status().ok());
+    EXPECT_FALSE(actual.has_created_at());
     expect_same(
-        told.config(),
-        sent<qdrant::CollectionConfig>(
+        actual.config(),
+        from_text<qdrant::CollectionConfig>(
             R"(params { shard_number: 1 on_disk_payload: true vectors_config { params { size: 4 distance: Dot } }
                       replication_factor: 1 write_consistency_factor: 1 }
                     hnsw_config { m: 16 ef_construct: 100 full_scan_threshold: 10000 max_indexing_threads: 0 on_disk: false }
@@ -148,8 +149,8 @@ TEST(GrpcCollections, LeaveOutWhatWasNotGiven) {
                     wal_config { wal_capacity_mb: 32 wal_segments_ahead: 0 wal_retain_closed: 1 })"));
 }
 
-TEST(GrpcCollections, ReadChanges) {
-    const auto patch = decode_collection_patch(sent<qdrant::UpdateCollection>(
+TEST(GrpcCollections, DecodesCollectionPatch) {
+    const auto patch = decode_collection_patch(from_text<qdrant::UpdateCollection>(
         R"(collection_name: 'c' optimizers_config { max_optimization_threads { setting: Auto } }
         params { replication_factor: 2 read_fan_out_factor: 0 read_fan_out_delay_ms: 3 on_disk_payload: true
           payload { memory: Cold } id_tracker { memory: Pinned } }
@@ -173,7 +174,7 @@ TEST(GrpcCollections, ReadChanges) {
     EXPECT_EQ(patch->metadata_json, R"({"gone":null})");
 }
 
-TEST(GrpcCollections, TellIndexesAsTheyWereMade) {
+TEST(GrpcCollections, RoundTripsPayloadIndexParams) {
     const std::vector<std::pair<const char*, const char*>> kinds{
         {"FieldTypeKeyword",
          "keyword_index_params { is_tenant: true on_disk: false enable_hnsw: true prefix {} "
@@ -200,26 +201,26 @@ TEST(GrpcCollections, TellIndexesAsTheyWereMade) {
          "{} } }"}};
     for (const auto& [type, params] : kinds) {
         SCOPED_TRACE(params);
-        const auto request = sent<qdrant::CreateFieldIndexCollection>(fmt::format(
+        const auto request = from_text<qdrant::CreateFieldIndexCollection>(fmt::format(
             "field_name: 'f' field_type: {} field_index_params {{ {} }}", type, params));
         const auto schema = decode_field_schema(request);
         ASSERT_TRUE(schema.ok()) << schema.error().message;
-        qdrant::PayloadSchemaInfo told;
-        encode(*schema, told);
-        expect_same(told.params(), request.field_index_params());
-        EXPECT_EQ(fmt::format("FieldType{}", qdrant::PayloadSchemaType_Name(told.data_type())),
+        qdrant::PayloadSchemaInfo actual;
+        encode(*schema, actual);
+        expect_same(actual.params(), request.field_index_params());
+        EXPECT_EQ(fmt::format("FieldType{}", qdrant::PayloadSchemaType_Name(actual.data_type())),
                   type);
     }
     const auto plain = decode_field_schema(
-        sent<qdrant::CreateFieldIndexCollection>("field_name: 'f' field_type: FieldTypeUuid"));
+        from_text<qdrant::CreateFieldIndexCollection>("field_name: 'f' field_type: FieldTypeUuid"));
     ASSERT_TRUE(plain.ok());
-    qdrant::PayloadSchemaInfo told;
-    encode(*plain, told);
-    EXPECT_FALSE(told.has_params());
+    qdrant::PayloadSchemaInfo actual;
+    encode(*plain, actual);
+    EXPECT_FALSE(actual.has_params());
 }
 
-TEST(GrpcCollections, UnderstandLanguagesByTheirCodes) {
-    const auto schema = decode_field_schema(sent<qdrant::CreateFieldIndexCollection>(
+TEST(GrpcCollections, AcceptsLanguageCodes) {
+    const auto schema = decode_field_schema(from_text<qdrant::CreateFieldIndexCollection>(
         "field_type: FieldTypeText field_index_params { text_index_params { tokenizer: Word "
         "stopwords { languages: 'en' languages: 'english' } stemmer { snowball { language: 'de' } "
         "} } }"));
@@ -228,8 +229,8 @@ TEST(GrpcCollections, UnderstandLanguagesByTheirCodes) {
     EXPECT_EQ(schema->text.stemmer, "german");
 }
 
-TEST(GrpcCollections, SayWhatIsWrongWithACollection) {
-    const std::vector<std::pair<const char*, const char*>> wrong{
+TEST(GrpcCollections, RejectsInvalidCollectionConfig) {
+    const std::vector<std::pair<const char*, const char*>> cases{
         {"vectors_config { params { distance: Dot } }",
          "VectorParams size must be greater than zero"},
         {"vectors_config { params { size: 4 } }",
@@ -248,15 +249,15 @@ TEST(GrpcCollections, SayWhatIsWrongWithACollection) {
         {"payload { memory: Pinned }",
          "Validation error in body: [payload.memory: `pinned` memory placement is not supported "
          "for payload storage]"}};
-    for (const auto& [text, expected] : wrong) {
-        const auto decoded = decode_create_collection(sent<qdrant::CreateCollection>(text));
+    for (const auto& [text, expected] : cases) {
+        const auto decoded = decode_create_collection(from_text<qdrant::CreateCollection>(text));
         ASSERT_FALSE(decoded.ok()) << text;
         EXPECT_EQ(decoded.error().message, expected);
     }
 }
 
-TEST(GrpcCollections, SayWhatIsWrongWithAnIndex) {
-    const std::vector<std::pair<const char*, const char*>> wrong{
+TEST(GrpcCollections, RejectsInvalidPayloadIndex) {
+    const std::vector<std::pair<const char*, const char*>> cases{
         {"", "Can't auto-detect field type, please specify `field_schema` in the request"},
         {"field_index_params { bool_index_params {} }", "field type is missing"},
         {"field_type: FieldTypeKeyword field_index_params { bool_index_params {} }",
@@ -267,15 +268,16 @@ TEST(GrpcCollections, SayWhatIsWrongWithAnIndex) {
          "range: false } }",
          "Validation error in body: [the 'lookup' and 'range' capabilities can't be both "
          "disabled]"}};
-    for (const auto& [text, expected] : wrong) {
-        const auto schema = decode_field_schema(sent<qdrant::CreateFieldIndexCollection>(text));
+    for (const auto& [text, expected] : cases) {
+        const auto schema =
+            decode_field_schema(from_text<qdrant::CreateFieldIndexCollection>(text));
         ASSERT_FALSE(schema.ok()) << text;
         EXPECT_EQ(schema.error().message, expected);
     }
 }
 
-TEST(GrpcCollections, ReadVectorsForCollectionsThatAreThere) {
-    const auto dense = decode_new_vector(sent<qdrant::CreateVectorNameRequest>(
+TEST(GrpcCollections, DecodesNewNamedVectors) {
+    const auto dense = decode_new_vector(from_text<qdrant::CreateVectorNameRequest>(
         "dense_config { size: 3 distance: Euclid datatype: Turbo8 multivector_config {} }"));
     ASSERT_TRUE(dense.ok()) << dense.error().message;
     EXPECT_EQ(std::get<model::VectorParams>(*dense),
@@ -283,21 +285,22 @@ TEST(GrpcCollections, ReadVectorsForCollectionsThatAreThere) {
                                    .distance = model::Distance::kEuclid,
                                    .datatype = model::Datatype::kTurbo8,
                                    .multivector = true}));
-    const auto sparse = decode_new_vector(
-        sent<qdrant::CreateVectorNameRequest>("sparse_config { modifier: Idf datatype: Float16 }"));
+    const auto sparse = decode_new_vector(from_text<qdrant::CreateVectorNameRequest>(
+        "sparse_config { modifier: Idf datatype: Float16 }"));
     ASSERT_TRUE(sparse.ok()) << sparse.error().message;
     EXPECT_TRUE(std::get<model::SparseVectorParams>(*sparse).uses_idf());
     EXPECT_FALSE(decode_new_vector({}).ok());
-    EXPECT_EQ(
-        decode_new_vector(sent<qdrant::CreateVectorNameRequest>("dense_config { distance: Dot }"))
-            .error()
-            .code,
-        ErrorCode::kValidation);
+    EXPECT_EQ(decode_new_vector(
+                  from_text<qdrant::CreateVectorNameRequest>("dense_config { distance: Dot }"))
+                  .error()
+                  .code,
+              ErrorCode::kValidation);
 }
 
-TEST(GrpcCollections, ReadChangesOfShards) {
+TEST(GrpcCollections, DecodesClusterOperations) {
     const auto read = [](const char* text) {
-        return decode_cluster_operation(sent<qdrant::UpdateCollectionClusterSetupRequest>(text));
+        return decode_cluster_operation(
+            from_text<qdrant::UpdateCollectionClusterSetupRequest>(text));
     };
     const auto move =
         read("move_shard { shard_id: 1 from_peer_id: 2 to_peer_id: 3 method: WalDelta }");
@@ -314,11 +317,11 @@ TEST(GrpcCollections, ReadChangesOfShards) {
     EXPECT_EQ(create.key, model::ShardKey(std::uint64_t{7}));
     EXPECT_EQ(create.placement, std::vector<PeerId>{PeerId(5)});
     EXPECT_EQ(create.initial_state, "Partial");
-    const auto copy = read(
+    const auto replicate = read(
         "replicate_points { from_shard_key { keyword: 'a' } to_shard_key { keyword: 'b' } filter "
         "{} }");
-    ASSERT_TRUE(copy.ok()) << copy.error().message;
-    EXPECT_TRUE(std::get<cluster::ReplicatePoints>(*copy).filter.has_value());
+    ASSERT_TRUE(replicate.ok()) << replicate.error().message;
+    EXPECT_TRUE(std::get<cluster::ReplicatePoints>(*replicate).filter.has_value());
 
     EXPECT_EQ(read("").error().message, "operation is missing");
     EXPECT_EQ(read("replicate_shard { from_peer_id: 2 to_peer_id: 2 }").error().message,
@@ -327,4 +330,4 @@ TEST(GrpcCollections, ReadChangesOfShards) {
 }
 
 }  // namespace
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

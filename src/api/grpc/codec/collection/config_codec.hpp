@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Parts of a collection's configuration between messages and the model (spec data.md §2.2-2.6).
-// What was not given is not sent back. Thread safety: free functions. Errors: kFormat with the
-// texts of spec data.md §6; ranges are checked by checked.hpp.
+// Converts the sections of a collection's configuration between Protobuf and the model. Fields that
+// the client did not set are omitted from responses.
+// Thread safety: all functions are stateless.
+// Errors: kFormat with Qdrant's texts. Ranges are checked by validate_decoded.hpp.
 #pragma once
 
 #include <optional>
@@ -18,7 +19,7 @@ namespace qdrantd::grpc_api {
 
 Result<model::Memory> decode_memory(qdrant::Memory memory);
 qdrant::Memory encode_memory(model::Memory memory);
-/// Of any message that may have a `memory`.
+/// Accepts any message with an optional `memory` field.
 template <typename Message>
 Status decode_memory_field(const Message& from, std::optional<model::Memory>& to) {
     if (!from.has_memory()) return {};
@@ -30,7 +31,7 @@ void encode_memory_field(const std::optional<model::Memory>& from, Message& to) 
     if (from) to.set_memory(encode_memory(*from));
 }
 
-/// The double that is written as short as the float: 0.99 stays 0.99.
+/// Returns the double with the same shortest decimal form as the float, so 0.99 stays 0.99.
 double widen_float(float value);
 
 Result<model::HnswConfigDiff> decode_hnsw(const qdrant::HnswConfigDiff& hnsw);
@@ -44,7 +45,7 @@ Result<model::CollectionPatch::Quantization> decode_quantization_patch(
     const qdrant::QuantizationConfigDiff& config);
 void encode(const model::QuantizationConfig& config, qdrant::QuantizationConfig& out);
 
-/// JSON, as the model keeps it.
+/// Returns JSON, which is how the model stores the strict mode configuration.
 Result<std::string> decode_strict_mode(const qdrant::StrictModeConfig& config);
 Status encode_strict_mode(const std::string& json, qdrant::StrictModeConfig& out);
 
@@ -60,8 +61,8 @@ void encode(const std::map<std::string, model::SparseVectorParams>& vectors,
 
 Result<model::NewVector> decode_new_vector(const qdrant::CreateVectorNameRequest& request);
 
-/// Of a payload index; kBadRequest where there is no type at all.
+/// Decodes the schema of a payload index. Fails with kBadRequest if the request names no type.
 Result<model::FieldSchema> decode_field_schema(const qdrant::CreateFieldIndexCollection& request);
 void encode(const model::FieldSchema& schema, qdrant::PayloadSchemaInfo& out);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

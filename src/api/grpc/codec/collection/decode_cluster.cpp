@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/grpc/codec/collection/decode_cluster.hpp"
 
-#include "api/grpc/codec/validate_decoded.hpp"
 #include "api/grpc/codec/codec.hpp"
-#include "api/grpc/handlers/contexts.hpp"
-#include "api/grpc/codec/enum_mapping.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
+#include "api/grpc/codec/enum_mapping.hpp"
+#include "api/grpc/codec/validate_decoded.hpp"
+#include "api/grpc/handlers/contexts.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -21,11 +21,11 @@ constexpr EnumMapping<TransferMethod, qdrant::ShardTransferMethod, 4> kTransferM
      {TransferMethod::kReshardingStreamRecords, qdrant::ReshardingStreamRecords}}};
 
 Result<TransferMethod> decode_transfer_method(qdrant::ShardTransferMethod method) {
-    if (const auto own = from_proto(kTransferMethods, method)) return *own;
+    if (const auto decoded = from_proto(kTransferMethods, method)) return *decoded;
     return malformed(fmt::format("Unknown shard transfer method: {}", static_cast<int>(method)));
 }
 
-/// Of any message that names a transfer.
+/// Accepts any message that identifies a transfer.
 template <typename Message>
 Result<meta::TransferKey> decode_transfer(const Message& from) {
     meta::TransferKey key;
@@ -37,9 +37,9 @@ Result<meta::TransferKey> decode_transfer(const Message& from) {
     return key;
 }
 
-/// Of a MoveShard or a ReplicateShard.
+/// Accepts MoveShard and ReplicateShard.
 template <typename Message>
-Result<CollectionClusterOperation> decode_copying(const Message& from, bool keep_source) {
+Result<CollectionClusterOperation> decode_shard_transfer(const Message& from, bool keep_source) {
     cluster::TransferShard transfer;
     transfer.keep_source = keep_source;
     QD_ASSIGN(transfer.key, decode_transfer(from));
@@ -56,15 +56,15 @@ Result<CollectionClusterOperation> decode_restart(const qdrant::RestartTransfer&
     return CollectionClusterOperation(restart);
 }
 
-Result<CollectionClusterOperation> decode_points_copy(const qdrant::ReplicatePoints& from) {
-    cluster::ReplicatePoints copy;
-    QD_ASSIGN(copy.from, decode_shard_key(from.from_shard_key()));
-    QD_ASSIGN(copy.to, decode_shard_key(from.to_shard_key()));
-    QD_TRY(validate_decoded(copy));
+Result<CollectionClusterOperation> decode_replicate_points(const qdrant::ReplicatePoints& from) {
+    cluster::ReplicatePoints replicate;
+    QD_ASSIGN(replicate.from, decode_shard_key(from.from_shard_key()));
+    QD_ASSIGN(replicate.to, decode_shard_key(from.to_shard_key()));
+    QD_TRY(validate_decoded(replicate));
     if (from.has_filter()) {
-        QD_ASSIGN(copy.filter, decode_filter(from.filter()));
+        QD_ASSIGN(replicate.filter, decode_filter(from.filter()));
     }
-    return CollectionClusterOperation(std::move(copy));
+    return CollectionClusterOperation(std::move(replicate));
 }
 
 }  // namespace
@@ -77,7 +77,7 @@ Result<cluster::CreateShardingKey> decode_create_key(const qdrant::CreateShardKe
     if (!request.placement().empty())
         create.placement.emplace(request.placement().begin(), request.placement().end());
     if (request.has_initial_state()) {
-        // The names are those of the other door.
+        // The enumerators have the same names as the states in the REST API.
         create.initial_state = qdrant::ReplicaState_Name(request.initial_state());
         if (create.initial_state->empty()) {
             return malformed(fmt::format("Unknown replica state: {}",
@@ -99,9 +99,9 @@ Result<CollectionClusterOperation> decode_cluster_operation(
     using Kind = qdrant::UpdateCollectionClusterSetupRequest;
     switch (request.operation_case()) {
         case Kind::kMoveShard:
-            return decode_copying(request.move_shard(), false);
+            return decode_shard_transfer(request.move_shard(), false);
         case Kind::kReplicateShard:
-            return decode_copying(request.replicate_shard(), true);
+            return decode_shard_transfer(request.replicate_shard(), true);
         case Kind::kAbortTransfer: {
             QD_ASSIGN(const auto key, decode_transfer(request.abort_transfer()));
             return CollectionClusterOperation(cluster::AbortShardTransfer{key});
@@ -122,11 +122,11 @@ Result<CollectionClusterOperation> decode_cluster_operation(
         case Kind::kRestartTransfer:
             return decode_restart(request.restart_transfer());
         case Kind::kReplicatePoints:
-            return decode_points_copy(request.replicate_points());
+            return decode_replicate_points(request.replicate_points());
         case Kind::OPERATION_NOT_SET:
             break;
     }
     return malformed("operation is missing");
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

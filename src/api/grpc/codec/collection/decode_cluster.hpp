@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes of a collection's shards (spec cluster.md §2.6). Thread safety: free functions. Errors:
-// kFormat for what says nothing, kValidation as the other door.
+// Decodes operations on the shards of a collection.
+// Thread safety: all functions are stateless.
+// Errors: kFormat for a missing operation or shard key, and kValidation as in the REST API.
 #pragma once
 
-#include <qdrantd/cluster/services/collection_cluster.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/services/collection_cluster.hpp>
 
 #include "qdrant/collections.pb.h"
 
@@ -15,4 +16,4 @@ Result<cluster::DropShardingKey> decode_delete_key(const qdrant::DeleteShardKey&
 Result<cluster::CollectionClusterOperation> decode_cluster_operation(
     const qdrant::UpdateCollectionClusterSetupRequest& request);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

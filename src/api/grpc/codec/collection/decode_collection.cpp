@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/grpc/codec/validate_decoded.hpp"
 #include "api/grpc/codec/codec.hpp"
 #include "api/grpc/codec/collection/collection_codec.hpp"
 #include "api/grpc/codec/collection/config_codec.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
+#include "api/grpc/codec/validate_decoded.hpp"
 
 namespace qdrantd::grpc_api {
 
 namespace {
 
-/// Of a CreateCollection or an UpdateCollection: what both have, under the same names.
+/// Decodes the fields that CreateCollection and UpdateCollection share.
 template <typename Message, typename Request>
-Status take_sections(const Message& from, Request& to) {
+Status decode_shared_sections(const Message& from, Request& to) {
     if (from.has_hnsw_config()) {
         QD_ASSIGN(to.hnsw, decode_hnsw(from.hnsw_config()));
     }
@@ -30,9 +30,9 @@ Status take_sections(const Message& from, Request& to) {
     return {};
 }
 
-/// Of a CreateCollection or a CollectionParamsDiff, in the same way.
+/// Decodes the fields that CreateCollection and CollectionParamsDiff share.
 template <typename Message, typename Request>
-Status take_params(const Message& from, Request& to) {
+Status decode_shared_params(const Message& from, Request& to) {
     if (from.has_replication_factor()) to.replication_factor = from.replication_factor();
     if (from.has_write_consistency_factor())
         to.write_consistency_factor = from.write_consistency_factor();
@@ -64,26 +64,26 @@ Result<cluster::AliasAction> decode_action(const qdrant::AliasOperations& operat
 }  // namespace
 
 Result<model::CreateCollection> decode_create_collection(const qdrant::CreateCollection& request) {
-    model::CreateCollection own;
-    QD_ASSIGN(own.vectors, decode_vectors_config(request.vectors_config()));
+    model::CreateCollection decoded;
+    QD_ASSIGN(decoded.vectors, decode_vectors_config(request.vectors_config()));
     if (request.has_quantization_config()) {
-        QD_ASSIGN(own.quantization, decode_quantization(request.quantization_config()));
+        QD_ASSIGN(decoded.quantization, decode_quantization(request.quantization_config()));
     }
     if (request.has_sharding_method() &&
         !qdrant::ShardingMethod_IsValid(request.sharding_method())) {
         return malformed(fmt::format("Cannot convert sharding method: {}",
                                      static_cast<int>(request.sharding_method())));
     }
-    own.custom_sharding = request.sharding_method() == qdrant::ShardingMethod::Custom;
-    if (request.has_shard_number()) own.shard_number = request.shard_number();
+    decoded.custom_sharding = request.sharding_method() == qdrant::ShardingMethod::Custom;
+    if (request.has_shard_number()) decoded.shard_number = request.shard_number();
     const auto& wal = request.wal_config();
-    if (wal.has_wal_capacity_mb()) own.wal_capacity_mb = wal.wal_capacity_mb();
-    if (wal.has_wal_segments_ahead()) own.wal_segments_ahead = wal.wal_segments_ahead();
-    if (wal.has_wal_retain_closed()) own.wal_retain_closed = wal.wal_retain_closed();
-    QD_TRY(take_params(request, own));
-    QD_TRY(take_sections(request, own));
-    QD_TRY(validate_decoded(own));
-    return own;
+    if (wal.has_wal_capacity_mb()) decoded.wal_capacity_mb = wal.wal_capacity_mb();
+    if (wal.has_wal_segments_ahead()) decoded.wal_segments_ahead = wal.wal_segments_ahead();
+    if (wal.has_wal_retain_closed()) decoded.wal_retain_closed = wal.wal_retain_closed();
+    QD_TRY(decode_shared_params(request, decoded));
+    QD_TRY(decode_shared_sections(request, decoded));
+    QD_TRY(validate_decoded(decoded));
+    return decoded;
 }
 
 Result<model::CollectionPatch> decode_collection_patch(const qdrant::UpdateCollection& request) {
@@ -96,8 +96,8 @@ Result<model::CollectionPatch> decode_collection_patch(const qdrant::UpdateColle
     if (params.has_read_fan_out_factor()) patch.read_fan_out_factor = params.read_fan_out_factor();
     if (params.has_read_fan_out_delay_ms())
         patch.read_fan_out_delay_ms = params.read_fan_out_delay_ms();
-    QD_TRY(take_params(params, patch));
-    QD_TRY(take_sections(request, patch));
+    QD_TRY(decode_shared_params(params, patch));
+    QD_TRY(decode_shared_sections(request, patch));
     QD_TRY(validate_decoded(patch));
     return patch;
 }
@@ -112,4 +112,4 @@ Result<std::vector<cluster::AliasAction>> decode_alias_actions(
     return actions;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

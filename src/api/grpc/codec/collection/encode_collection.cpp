@@ -17,7 +17,8 @@ constexpr EnumMapping<cluster::CollectionStatus, qdrant::CollectionStatus, 4> kS
      {cluster::CollectionStatus::kGrey, qdrant::Grey},
      {cluster::CollectionStatus::kRed, qdrant::Red}}};
 
-void encode_params(const model::CollectionParams& params, qdrant::CollectionParams& out) {
+void encode_collection_params(const model::CollectionParams& params,
+                              qdrant::CollectionParams& out) {
     encode(params.vectors, *out.mutable_vectors_config());
     if (!params.sparse_vectors.empty())
         encode(params.sparse_vectors, *out.mutable_sparse_vectors_config());
@@ -29,11 +30,12 @@ void encode_params(const model::CollectionParams& params, qdrant::CollectionPara
     if (params.read_fan_out_delay_ms) out.set_read_fan_out_delay_ms(*params.read_fan_out_delay_ms);
     out.set_on_disk_payload(params.on_disk_payload);
     if (params.payload_memory) encode_memory_field(params.payload_memory, *out.mutable_payload());
-    if (params.id_tracker_memory) encode_memory_field(params.id_tracker_memory, *out.mutable_id_tracker());
+    if (params.id_tracker_memory)
+        encode_memory_field(params.id_tracker_memory, *out.mutable_id_tracker());
 }
 
 Status encode_config(const model::CollectionConfig& config, qdrant::CollectionConfig& out) {
-    encode_params(config.params, *out.mutable_params());
+    encode_collection_params(config.params, *out.mutable_params());
     model::HnswConfigDiff hnsw{config.hnsw.m, config.hnsw.ef_construct,
                                config.hnsw.full_scan_threshold, config.hnsw.max_indexing_threads,
                                config.hnsw.on_disk};
@@ -81,4 +83,4 @@ Status encode(const cluster::CollectionInfo& info, qdrant::CollectionInfo& out) 
     return encode_config(info.config, *out.mutable_config());
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Payload indexes (spec data.md §4, new-in-1.20.md §3.1, §4). Each type has a message of its own;
-// fields that several have are called alike in all of them.
-#include "api/grpc/codec/validate_decoded.hpp"
+// Converts payload index schemas. Each index type has its own message, and fields that several
+// types share have the same name in each.
 #include "api/grpc/codec/codec.hpp"
 #include "api/grpc/codec/collection/config_codec.hpp"
-#include "api/grpc/codec/enum_mapping.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
+#include "api/grpc/codec/enum_mapping.hpp"
+#include "api/grpc/codec/validate_decoded.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -23,7 +23,7 @@ constexpr EnumMapping<FieldType, qdrant::FieldType, 8> kTypes{
      {FieldType::kDatetime, qdrant::FieldTypeDatetime},
      {FieldType::kUuid, qdrant::FieldTypeUuid}}};
 
-constexpr EnumMapping<FieldType, qdrant::PayloadSchemaType, 8> kShownTypes{
+constexpr EnumMapping<FieldType, qdrant::PayloadSchemaType, 8> kSchemaTypes{
     {{FieldType::kKeyword, qdrant::PayloadSchemaType::Keyword},
      {FieldType::kInteger, qdrant::PayloadSchemaType::Integer},
      {FieldType::kFloat, qdrant::PayloadSchemaType::Float},
@@ -40,7 +40,7 @@ constexpr EnumMapping<text::Tokenizer, qdrant::TokenizerType, 5> kTokenizers{
      {text::Tokenizer::kMultilingual, qdrant::TokenizerType::Multilingual},
      {text::Tokenizer::kCode, qdrant::TokenizerType::Code}}};
 
-// --- from messages ---
+// Decoding.
 
 Result<text::Stopwords> decode_stopwords(const qdrant::StopwordsSet& set) {
     text::Stopwords words;
@@ -48,18 +48,19 @@ Result<text::Stopwords> decode_stopwords(const qdrant::StopwordsSet& set) {
         QD_TRY(model::add_stopword_language(words, language));
     for (const auto& word : set.custom())
         model::add_stopword(words, word);
-    // There is no other way to name one language alone.
+    // gRPC has no short form for a single language, so a list of one stands for it.
     words.plain = words.languages.size() == 1 && words.custom.empty();
     return words;
 }
 
 Result<std::string> decode_stemmer(const qdrant::StemmingAlgorithm& stemmer) {
     if (stemmer.has_disabled()) return std::string();
-    if (stemmer.has_snowball()) return model::resolve_stemmer_language(stemmer.snowball().language());
+    if (stemmer.has_snowball())
+        return model::resolve_stemmer_language(stemmer.snowball().language());
     return malformed("stemming algorithm is missing");
 }
 
-Status take_own(const qdrant::TextIndexParams& params, model::FieldSchema& schema) {
+Status decode_specific_params(const qdrant::TextIndexParams& params, model::FieldSchema& schema) {
     auto& text = schema.text;
     text.tokenizer = from_proto(kTokenizers, params.tokenizer());
     if (!text.tokenizer) return malformed("unknown tokenizer type");
@@ -80,19 +81,22 @@ Status take_own(const qdrant::TextIndexParams& params, model::FieldSchema& schem
     return {};
 }
 
-Status take_own(const qdrant::IntegerIndexParams& params, model::FieldSchema& schema) {
+Status decode_specific_params(const qdrant::IntegerIndexParams& params,
+                              model::FieldSchema& schema) {
     if (params.has_lookup()) schema.lookup = params.lookup();
     if (params.has_range()) schema.range = params.range();
     return {};
 }
 
-Status take_own(const qdrant::KeywordIndexParams& params, model::FieldSchema& schema) {
+Status decode_specific_params(const qdrant::KeywordIndexParams& params,
+                              model::FieldSchema& schema) {
     if (params.has_prefix()) schema.prefix = true;
     return {};
 }
 
-/// Types without parameters that no other one has.
-Status take_own(const google::protobuf::Message& /*params*/, model::FieldSchema& /*schema*/) {
+/// Matches the index types that have no specific parameters.
+Status decode_specific_params(const google::protobuf::Message& /*params*/,
+                              model::FieldSchema& /*schema*/) {
     return {};
 }
 
@@ -113,12 +117,12 @@ Result<model::FieldSchema> decode_index_params(FieldType type, const Params& par
     if (params.has_nested()) {
         QD_ASSIGN(schema.nested, decode_path(params.nested()));
     }
-    QD_TRY(take_own(params, schema));
+    QD_TRY(decode_specific_params(params, schema));
     return schema;
 }
 
-/// REQUIRES: one of the types is given.
-Result<model::FieldSchema> decode_any(const qdrant::PayloadIndexParams& params) {
+/// REQUIRES: one of the variants is set.
+Result<model::FieldSchema> decode_index_variant(const qdrant::PayloadIndexParams& params) {
     using Kind = qdrant::PayloadIndexParams;
     switch (params.index_params_case()) {
         case Kind::kTextIndexParams:
@@ -143,11 +147,11 @@ Result<model::FieldSchema> decode_any(const qdrant::PayloadIndexParams& params) 
     return malformed("field_index_params are missing");
 }
 
-// --- to messages ---
+// Encoding.
 
-void put_own(const model::FieldSchema& schema, qdrant::TextIndexParams& out) {
+void encode_specific_params(const model::FieldSchema& schema, qdrant::TextIndexParams& out) {
     const auto& text = schema.text;
-    // Not set: the field stays `Unknown`, as the other door leaves it out.
+    // Without a tokenizer the field stays `Unknown`, just as REST omits it.
     if (text.tokenizer) out.set_tokenizer(to_proto(kTokenizers, *text.tokenizer));
     if (text.min_token_len) out.set_min_token_len(*text.min_token_len);
     if (text.max_token_len) out.set_max_token_len(*text.max_token_len);
@@ -168,16 +172,17 @@ void put_own(const model::FieldSchema& schema, qdrant::TextIndexParams& out) {
     if (text.scoring) out.mutable_scoring()->set_type(qdrant::Bm25);
 }
 
-void put_own(const model::FieldSchema& schema, qdrant::IntegerIndexParams& out) {
+void encode_specific_params(const model::FieldSchema& schema, qdrant::IntegerIndexParams& out) {
     if (schema.lookup) out.set_lookup(*schema.lookup);
     if (schema.range) out.set_range(*schema.range);
 }
 
-void put_own(const model::FieldSchema& schema, qdrant::KeywordIndexParams& out) {
+void encode_specific_params(const model::FieldSchema& schema, qdrant::KeywordIndexParams& out) {
     if (schema.prefix.value_or(false)) out.mutable_prefix();
 }
 
-void put_own(const model::FieldSchema& /*schema*/, google::protobuf::Message& /*out*/) {}
+void encode_specific_params(const model::FieldSchema& /*schema*/,
+                            google::protobuf::Message& /*out*/) {}
 
 template <typename Params>
 void encode_index_params(const model::FieldSchema& schema, Params& out) {
@@ -191,10 +196,10 @@ void encode_index_params(const model::FieldSchema& schema, Params& out) {
     if (schema.enable_hnsw) out.set_enable_hnsw(*schema.enable_hnsw);
     encode_memory_field(schema.memory, out);
     if (schema.nested) out.set_nested(schema.nested->to_string());
-    put_own(schema, out);
+    encode_specific_params(schema, out);
 }
 
-void encode_any(const model::FieldSchema& schema, qdrant::PayloadIndexParams& out) {
+void encode_index_variant(const model::FieldSchema& schema, qdrant::PayloadIndexParams& out) {
     switch (schema.type) {
         case FieldType::kText:
             return encode_index_params(schema, *out.mutable_text_index_params());
@@ -231,18 +236,19 @@ Result<model::FieldSchema> decode_field_schema(const qdrant::CreateFieldIndexCol
     model::FieldSchema schema;
     schema.type = *type;
     if (!detailed) return schema;
-    QD_ASSIGN(schema, decode_any(request.field_index_params()));
+    QD_ASSIGN(schema, decode_index_variant(request.field_index_params()));
     if (schema.type != *type) {
-        return malformed(fmt::format("field_type ({}) and field_index_params do not match",
-                                     qdrant::PayloadSchemaType_Name(to_proto(kShownTypes, *type))));
+        return malformed(
+            fmt::format("field_type ({}) and field_index_params do not match",
+                        qdrant::PayloadSchemaType_Name(to_proto(kSchemaTypes, *type))));
     }
     QD_TRY(validate_decoded(schema));
     return schema;
 }
 
 void encode(const model::FieldSchema& schema, qdrant::PayloadSchemaInfo& out) {
-    out.set_data_type(to_proto(kShownTypes, schema.type));
-    if (schema.object_form) encode_any(schema, *out.mutable_params());
+    out.set_data_type(to_proto(kSchemaTypes, schema.type));
+    if (schema.object_form) encode_index_variant(schema, *out.mutable_params());
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The vectors of a collection, dense and sparse.
-#include "api/grpc/codec/validate_decoded.hpp"
+// Converts the dense and sparse vector configuration of a collection.
 #include "api/grpc/codec/collection/config_codec.hpp"
-#include "api/grpc/codec/enum_mapping.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
+#include "api/grpc/codec/enum_mapping.hpp"
+#include "api/grpc/codec/validate_decoded.hpp"
 
 namespace qdrantd::grpc_api {
 
@@ -27,9 +27,9 @@ constexpr EnumMapping<model::SparseModifier, qdrant::Modifier, 2> kModifiers{
     {{model::SparseModifier::kNone, qdrant::Modifier::None},
      {model::SparseModifier::kIdf, qdrant::Modifier::Idf}}};
 
-/// Of any message that may have a `datatype`.
+/// Accepts any message with an optional `datatype` field.
 template <typename Message>
-Status take_datatype(const Message& from, std::optional<model::Datatype>& to) {
+Status decode_datatype_field(const Message& from, std::optional<model::Datatype>& to) {
     if (!from.has_datatype() || from.datatype() == qdrant::Datatype::Default) return {};
     to = from_proto(kDatatypes, from.datatype());
     if (to) return {};
@@ -37,7 +37,7 @@ Status take_datatype(const Message& from, std::optional<model::Datatype>& to) {
 }
 
 template <typename Message>
-Status take_modifier(const Message& from, std::optional<model::SparseModifier>& to) {
+Status decode_modifier_field(const Message& from, std::optional<model::SparseModifier>& to) {
     if (!from.has_modifier()) return {};
     to = from_proto(kModifiers, from.modifier());
     if (to) return {};
@@ -45,9 +45,9 @@ Status take_modifier(const Message& from, std::optional<model::SparseModifier>& 
         fmt::format("Cannot convert sparse modifier: {}", static_cast<int>(from.modifier())));
 }
 
-/// What a vector cannot change later, of any message that says it.
+/// Decodes the immutable parameters of a dense vector, from any message that has them.
 template <typename Message>
-Result<model::VectorParams> decode_kind(const Message& from) {
+Result<model::VectorParams> decode_immutable_params(const Message& from) {
     model::VectorParams params;
     params.size = model::vector_size(from.size());
     const auto distance = from_proto(kDistances, from.distance());
@@ -56,16 +56,16 @@ Result<model::VectorParams> decode_kind(const Message& from) {
                                      static_cast<int>(from.distance())));
     }
     params.distance = *distance;
-    QD_TRY(take_datatype(from, params.datatype));
+    QD_TRY(decode_datatype_field(from, params.datatype));
     params.multivector = from.has_multivector_config();
     if (params.multivector && from.multivector_config().comparator() != qdrant::MaxSim)
         return malformed("Unknown multi vector comparator");
     return params;
 }
 
-Result<model::VectorParams> decode_params(const qdrant::VectorParams& vector) {
+Result<model::VectorParams> decode_vector_params(const qdrant::VectorParams& vector) {
     if (vector.size() == 0) return malformed("VectorParams size must be greater than zero");
-    QD_ASSIGN(auto params, decode_kind(vector));
+    QD_ASSIGN(auto params, decode_immutable_params(vector));
     if (vector.has_hnsw_config()) {
         QD_ASSIGN(params.hnsw_config, decode_hnsw(vector.hnsw_config()));
     }
@@ -77,7 +77,7 @@ Result<model::VectorParams> decode_params(const qdrant::VectorParams& vector) {
     return params;
 }
 
-void encode_params(const model::VectorParams& params, qdrant::VectorParams& out) {
+void encode_vector_params(const model::VectorParams& params, qdrant::VectorParams& out) {
     out.set_size(params.size);
     out.set_distance(to_proto(kDistances, params.distance));
     if (params.datatype) out.set_datatype(to_proto(kDatatypes, *params.datatype));
@@ -103,27 +103,28 @@ Result<model::CollectionPatch::VectorPatch> decode_patch(const qdrant::VectorPar
 
 Result<model::SparseVectorParams> decode_sparse_params(const qdrant::SparseVectorParams& vector) {
     model::SparseVectorParams params;
-    QD_TRY(take_modifier(vector, params.modifier));
+    QD_TRY(decode_modifier_field(vector, params.modifier));
     if (!vector.has_index()) return params;
     const auto& index = vector.index();
-    auto& own = params.index.emplace();
-    if (index.has_full_scan_threshold()) own.full_scan_threshold = index.full_scan_threshold();
-    if (index.has_on_disk()) own.on_disk = index.on_disk();
-    QD_TRY(decode_memory_field(index, own.memory));
-    QD_TRY(take_datatype(index, own.datatype));
+    auto& index_params = params.index.emplace();
+    if (index.has_full_scan_threshold())
+        index_params.full_scan_threshold = index.full_scan_threshold();
+    if (index.has_on_disk()) index_params.on_disk = index.on_disk();
+    QD_TRY(decode_memory_field(index, index_params.memory));
+    QD_TRY(decode_datatype_field(index, index_params.datatype));
     return params;
 }
 
-Result<model::NewVector> decode_new_kind(const qdrant::CreateVectorNameRequest& request) {
+Result<model::NewVector> decode_new_vector_params(const qdrant::CreateVectorNameRequest& request) {
     if (request.has_dense_config()) {
-        QD_ASSIGN(auto dense, decode_kind(request.dense_config()));
+        QD_ASSIGN(auto dense, decode_immutable_params(request.dense_config()));
         return model::NewVector(std::move(dense));
     }
     if (!request.has_sparse_config()) return malformed("Vector config is missing");
     model::SparseVectorParams sparse;
-    QD_TRY(take_modifier(request.sparse_config(), sparse.modifier));
+    QD_TRY(decode_modifier_field(request.sparse_config(), sparse.modifier));
     std::optional<model::Datatype> datatype;
-    QD_TRY(take_datatype(request.sparse_config(), datatype));
+    QD_TRY(decode_datatype_field(request.sparse_config(), datatype));
     if (datatype) sparse.index.emplace().datatype = datatype;
     return model::NewVector(std::move(sparse));
 }
@@ -134,11 +135,11 @@ Result<model::VectorsConfig> decode_vectors_config(const qdrant::VectorsConfig& 
     model::VectorsConfig vectors;
     if (config.has_params()) {
         vectors.single = true;
-        QD_ASSIGN(vectors.by_name[""], decode_params(config.params()));
+        QD_ASSIGN(vectors.by_name[""], decode_vector_params(config.params()));
         return vectors;
     }
     for (const auto& [name, vector] : config.params_map().map()) {
-        QD_ASSIGN(vectors.by_name[name], decode_params(vector));
+        QD_ASSIGN(vectors.by_name[name], decode_vector_params(vector));
     }
     return vectors;
 }
@@ -156,10 +157,10 @@ Result<std::map<std::string, model::CollectionPatch::VectorPatch>> decode_vector
 }
 
 void encode(const model::VectorsConfig& vectors, qdrant::VectorsConfig& out) {
-    if (vectors.single) return encode_params(vectors.by_name.at(""), *out.mutable_params());
+    if (vectors.single) return encode_vector_params(vectors.by_name.at(""), *out.mutable_params());
     auto& map = *out.mutable_params_map()->mutable_map();
     for (const auto& [name, params] : vectors.by_name)
-        encode_params(params, map[name]);
+        encode_vector_params(params, map[name]);
 }
 
 Result<std::map<std::string, model::SparseVectorParams>> decode_sparse_vectors(
@@ -178,18 +179,19 @@ void encode(const std::map<std::string, model::SparseVectorParams>& vectors,
         if (params.modifier) vector.set_modifier(to_proto(kModifiers, *params.modifier));
         if (!params.index) continue;
         auto& index = *vector.mutable_index();
-        const auto& own = *params.index;
-        if (own.full_scan_threshold) index.set_full_scan_threshold(*own.full_scan_threshold);
-        if (own.on_disk) index.set_on_disk(*own.on_disk);
-        if (own.datatype) index.set_datatype(to_proto(kDatatypes, *own.datatype));
-        encode_memory_field(own.memory, index);
+        const auto& index_params = *params.index;
+        if (index_params.full_scan_threshold)
+            index.set_full_scan_threshold(*index_params.full_scan_threshold);
+        if (index_params.on_disk) index.set_on_disk(*index_params.on_disk);
+        if (index_params.datatype) index.set_datatype(to_proto(kDatatypes, *index_params.datatype));
+        encode_memory_field(index_params.memory, index);
     }
 }
 
 Result<model::NewVector> decode_new_vector(const qdrant::CreateVectorNameRequest& request) {
-    QD_ASSIGN(auto vector, decode_new_kind(request));
+    QD_ASSIGN(auto vector, decode_new_vector_params(request));
     QD_TRY(validate_decoded(vector));
     return vector;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -111,7 +111,7 @@ Result<FieldClause> decode_geo_bounding_box(const qdrant::GeoBoundingBox& messag
     return FieldClause(box);
 }
 
-/// A closed line.
+/// Decodes a closed ring of a polygon.
 Result<std::vector<model::GeoPoint>> decode_ring(const qdrant::GeoLineString& line) {
     std::vector<model::GeoPoint> ring;
     ring.reserve(static_cast<std::size_t>(line.points_size()));
@@ -141,7 +141,7 @@ Result<FieldClause> decode_geo_polygon(const qdrant::GeoPolygon& message) {
     return FieldClause(std::move(polygon));
 }
 
-/// REQUIRES: there is exactly one clause; a range of numbers wins over one of times.
+/// REQUIRES: exactly one clause is set. A numeric range takes precedence over a datetime range.
 Result<FieldClause> decode_clause(const qdrant::FieldCondition& condition) {
     if (condition.has_match()) {
         QD_ASSIGN(auto match, decode_match(condition.match()));
@@ -185,8 +185,8 @@ Result<model::Condition> decode_field_condition(const qdrant::FieldCondition& co
                            condition.has_is_null()};
     const auto clauses = std::count(given.begin(), given.end(), true);
     if (clauses == 0) return invalid("field", "At least one field condition must be specified");
-    // Several are no AND where others serve them (spec data.md §5.2), though most who write them
-    // mean one. A guess could delete the wrong points.
+    // Qdrant does not combine several clauses with AND, although most users who write them expect
+    // that. Guessing could delete the wrong points, so the condition is rejected.
     if (clauses > 1) {
         return malformed("a field condition must have one clause only: write a condition for each");
     }
@@ -194,4 +194,4 @@ Result<model::Condition> decode_field_condition(const qdrant::FieldCondition& co
     return model::Condition(model::FieldCondition{std::move(key), std::move(clause)});
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The condition on one payload field: match, range, areas, counts (spec data.md §5.2-5.6).
-// Thread safety: free function. Errors: as codec.hpp.
+// Decodes a condition on one payload field: match, range, geo area or values count.
+// Thread safety: all functions are stateless.
+// Errors: as in codec.hpp.
 #pragma once
 
 #include "api/grpc/codec/codec.hpp"
@@ -9,4 +10,4 @@ namespace qdrantd::grpc_api {
 
 Result<model::Condition> decode_field_condition(const qdrant::FieldCondition& condition);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

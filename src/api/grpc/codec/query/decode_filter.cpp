@@ -2,17 +2,17 @@
 #include <algorithm>
 
 #include "api/grpc/codec/codec.hpp"
-#include "api/grpc/codec/query/decode_field.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
+#include "api/grpc/codec/query/decode_field.hpp"
 
 namespace qdrantd::grpc_api {
 
 namespace {
 
-/// Deeper filters would make evaluation recurse without bound.
+/// Bounds the recursion of filter evaluation.
 constexpr int kFilterDepthMax = 64;
 
-Result<model::Filter> decode_level(const qdrant::Filter& filter, int depth);
+Result<model::Filter> decode_filter_at(const qdrant::Filter& filter, int depth);
 
 Result<model::Condition> decode_has_id(const qdrant::HasIdCondition& condition) {
     QD_ASSIGN(auto ids, decode_ids(condition.has_id()));
@@ -27,8 +27,9 @@ Result<model::Condition> decode_slice(const qdrant::SliceCondition& slice) {
     return model::Condition(model::SliceCondition{slice.total(), slice.index()});
 }
 
-/// False: it says nothing, as clients know it. One of a kind that only a later version has must not
-/// count as nothing, or a deletion would take points that it spares.
+/// Returns false for an empty condition, which clients expect to be ignored. A condition of a kind
+/// that only a later version knows is an error: ignoring it would let a deletion remove points that
+/// the condition excludes.
 Result<bool> has_kind(const qdrant::Condition& condition) {
     if (condition.condition_one_of_case() != qdrant::Condition::CONDITION_ONE_OF_NOT_SET) {
         return true;
@@ -38,7 +39,7 @@ Result<bool> has_kind(const qdrant::Condition& condition) {
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): bounded by kFilterDepthMax.
-Result<model::Condition> decode_one(const qdrant::Condition& condition, int depth) {
+Result<model::Condition> decode_condition_at(const qdrant::Condition& condition, int depth) {
     using Case = qdrant::Condition;
     switch (condition.condition_one_of_case()) {
         case Case::kField:
@@ -61,7 +62,7 @@ Result<model::Condition> decode_one(const qdrant::Condition& condition, int dept
             const auto& nested = condition.nested();
             if (!nested.has_filter()) return malformed("Nested condition must have a filter");
             QD_ASSIGN(const auto key, decode_path(nested.key()));
-            QD_ASSIGN(auto filter, decode_level(nested.filter(), depth + 1));
+            QD_ASSIGN(auto filter, decode_filter_at(nested.filter(), depth + 1));
             return model::Condition(model::NestedCondition{
                 key.with_all_elements(), std::make_shared<const model::Filter>(std::move(filter))});
         }
@@ -69,7 +70,7 @@ Result<model::Condition> decode_one(const qdrant::Condition& condition, int dept
         case Case::CONDITION_ONE_OF_NOT_SET:
             break;
     }
-    QD_ASSIGN(auto filter, decode_level(condition.filter(), depth + 1));
+    QD_ASSIGN(auto filter, decode_filter_at(condition.filter(), depth + 1));
     return model::Condition(
         model::SubFilter{std::make_shared<const model::Filter>(std::move(filter))});
 }
@@ -78,16 +79,16 @@ Status decode_conditions(const google::protobuf::RepeatedPtrField<qdrant::Condit
                          int depth, std::vector<model::Condition>& out) {
     out.reserve(static_cast<std::size_t>(conditions.size()));
     for (const auto& condition : conditions) {
-        QD_ASSIGN(const bool told, has_kind(condition));
-        if (!told) continue;
-        QD_ASSIGN(auto decoded, decode_one(condition, depth));
+        QD_ASSIGN(const bool is_set, has_kind(condition));
+        if (!is_set) continue;
+        QD_ASSIGN(auto decoded, decode_condition_at(condition, depth));
         out.push_back(std::move(decoded));
     }
     return {};
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): bounded by kFilterDepthMax.
-Result<model::Filter> decode_level(const qdrant::Filter& filter, int depth) {
+Result<model::Filter> decode_filter_at(const qdrant::Filter& filter, int depth) {
     if (depth > kFilterDepthMax) {
         return malformed(
             fmt::format("filters must not be nested deeper than {} levels", kFilterDepthMax));
@@ -109,16 +110,16 @@ Result<model::Filter> decode_level(const qdrant::Filter& filter, int depth) {
 }  // namespace
 
 Result<model::Filter> decode_filter(const qdrant::Filter& filter) {
-    return decode_level(filter, 1);
+    return decode_filter_at(filter, 1);
 }
 
 Result<model::Filter> decode_condition(const qdrant::Condition& condition) {
-    QD_ASSIGN(const bool told, has_kind(condition));
-    if (!told) return malformed("Malformed condition: it is empty");
+    QD_ASSIGN(const bool is_set, has_kind(condition));
+    if (!is_set) return malformed("Malformed condition: it is empty");
     model::Filter filter;
-    QD_ASSIGN(auto decoded, decode_one(condition, 1));
+    QD_ASSIGN(auto decoded, decode_condition_at(condition, 1));
     filter.must.push_back(std::move(decoded));
     return filter;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

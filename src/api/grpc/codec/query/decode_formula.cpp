@@ -22,9 +22,9 @@ double as_written(float value) {
     if (!std::isfinite(value) || std::trunc(value) == value) return value;
     std::array<char, 32> digits{};
     const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value);
-    double widen_float = value;
-    std::from_chars(digits.data(), end.ptr, widen_float);
-    return widen_float;
+    double widened = value;
+    std::from_chars(digits.data(), end.ptr, widened);
+    return widened;
 }
 
 using List = model::ListExpression::Kind;
@@ -38,7 +38,7 @@ Result<model::ExpressionPtr> decode_operand(const qdrant::Expression& operand, i
     return std::make_shared<const model::Expression>(std::move(decoded));
 }
 
-/// `name` stands in the refusal of one that is not there.
+/// `name` identifies the operand in the error if it is missing.
 Result<model::ExpressionPtr> required_operand(bool given, const qdrant::Expression& operand,
                                               std::string_view name, int depth) {
     if (!given) return malformed(fmt::format("{} is missing", name));
@@ -55,8 +55,9 @@ Result<model::Expression> list_expression(List kind, const Expressions& parts, i
     return model::Expression{std::move(list)};
 }
 
-Result<model::Expression> unary_expression(Unary kind, const qdrant::Expression& of, int depth) {
-    QD_ASSIGN(auto operand, decode_operand(of, depth));
+Result<model::Expression> unary_expression(Unary kind, const qdrant::Expression& argument,
+                                           int depth) {
+    QD_ASSIGN(auto operand, decode_operand(argument, depth));
     return model::Expression{model::UnaryExpression{kind, std::move(operand)}};
 }
 
@@ -101,7 +102,8 @@ Result<model::Expression> distance_expression(const qdrant::GeoDistance& params)
 
 Result<model::Expression> variable_expression(const std::string& name) {
     QD_ASSIGN(auto variable, model::parse_formula_variable(name));
-    return std::visit([](auto& one) { return model::Expression{std::move(one)}; }, variable);
+    return std::visit([](auto& alternative) { return model::Expression{std::move(alternative)}; },
+                      variable);
 }
 
 Result<model::Expression> condition_expression(const qdrant::Condition& condition) {
@@ -189,4 +191,4 @@ Result<std::shared_ptr<const model::Formula>> decode_formula(const qdrant::Formu
     return std::shared_ptr<const model::Formula>(std::move(decoded));
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

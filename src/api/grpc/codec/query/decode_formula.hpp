@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Formulas of queries (spec search.md §2.9, new-in-1.20.md §7) into model::Formula. Thread safety:
-// free function. Errors: as codec.hpp; kBadInput for a variable that is none.
+// Decodes a score formula into model::Formula.
+// Thread safety: all functions are stateless.
+// Errors: as in codec.hpp; kBadInput for an invalid variable.
 #pragma once
 
 #include <memory>
@@ -13,4 +14,4 @@ namespace qdrantd::grpc_api {
 
 Result<std::shared_ptr<const model::Formula>> decode_formula(const qdrant::Formula& formula);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -11,14 +11,14 @@ namespace {
 using Prefetches = google::protobuf::RepeatedPtrField<qdrant::PrefetchQuery>;
 
 Status decode_prefetches(const Prefetches& prefetches, std::vector<model::QueryStage>& stages,
-                         model::SearchCountBudget& left);
+                         model::SearchCountBudget& budget);
 
-/// Of a request or a prefetch, whose fields have the same names.
-// NOLINTNEXTLINE(misc-no-recursion): as deep as a message may be.
+/// Accepts a request or a prefetch, which have the same field names.
+// NOLINTNEXTLINE(misc-no-recursion): bounded by kMessageDepthMax.
 template <typename Message>
-Result<model::QueryStage> decode_stage(const Message& message, model::SearchCountBudget& left) {
+Result<model::QueryStage> decode_stage(const Message& message, model::SearchCountBudget& budget) {
     model::QueryStage stage;
-    QD_TRY(decode_prefetches(message.prefetch(), stage.prefetch, left));
+    QD_TRY(decode_prefetches(message.prefetch(), stage.prefetch, budget));
     if (message.has_query()) {
         QD_ASSIGN(stage.query, in_field("query", decode_query_input(message.query())));
     }
@@ -29,22 +29,22 @@ Result<model::QueryStage> decode_stage(const Message& message, model::SearchCoun
     return stage;
 }
 
-// NOLINTNEXTLINE(misc-no-recursion): as deep as a message may be.
+// NOLINTNEXTLINE(misc-no-recursion): bounded by kMessageDepthMax.
 Status decode_prefetches(const Prefetches& prefetches, std::vector<model::QueryStage>& stages,
-                         model::SearchCountBudget& left) {
-    QD_TRY(left.take(static_cast<std::size_t>(prefetches.size())));
+                         model::SearchCountBudget& budget) {
+    QD_TRY(budget.take(static_cast<std::size_t>(prefetches.size())));
     stages.reserve(static_cast<std::size_t>(prefetches.size()));
     for (int i = 0; i < prefetches.size(); ++i) {
-        QD_ASSIGN(auto stage, in_field("prefetch", i, decode_stage(prefetches[i], left)));
+        QD_ASSIGN(auto stage, in_field("prefetch", i, decode_stage(prefetches[i], budget)));
         stages.push_back(std::move(stage));
     }
     return {};
 }
 
 template <typename Message>
-Result<model::Query> decode_request(const Message& message, model::SearchCountBudget& left) {
+Result<model::Query> decode_request(const Message& message, model::SearchCountBudget& budget) {
     model::Query query;
-    QD_ASSIGN(query.root, decode_stage(message, left));
+    QD_ASSIGN(query.root, decode_stage(message, budget));
     QD_TRY(model::check_prefetch_depth(query.root));
     QD_TRY(decode_result_options(message, query));
     return query;
@@ -53,20 +53,21 @@ Result<model::Query> decode_request(const Message& message, model::SearchCountBu
 }  // namespace
 
 Result<model::Query> decode_query(const qdrant::QueryPoints& request) {
-    model::SearchCountBudget left;
-    return decode_request(request, left);
+    model::SearchCountBudget budget;
+    return decode_request(request, budget);
 }
 
 Result<std::vector<model::Query>> decode_query_batch(const qdrant::QueryBatchPoints& batch) {
-    model::SearchCountBudget left;
-    return decode_searches("query_points", batch.query_points(),
-                           [&left](const auto& search) { return decode_request(search, left); });
+    model::SearchCountBudget budget;
+    return decode_searches("query_points", batch.query_points(), [&budget](const auto& search) {
+        return decode_request(search, budget);
+    });
 }
 
 Result<model::GroupsQuery> decode_query_groups(const qdrant::QueryPointGroups& request) {
-    model::SearchCountBudget left;
+    model::SearchCountBudget budget;
     model::GroupsQuery groups;
-    QD_ASSIGN(groups.query, decode_request(request, left));
+    QD_ASSIGN(groups.query, decode_request(request, budget));
     QD_TRY(decode_grouping(request, groups));
     return groups;
 }
@@ -85,7 +86,8 @@ Result<model::FacetRequest> decode_facet(const qdrant::FacetCounts& request) {
 Result<model::MatrixRequest> decode_matrix(const qdrant::SearchMatrixPoints& request) {
     model::MatrixRequest matrix;
     if (request.has_sample()) {
-        QD_ASSIGN(matrix.sample, check_bounds("sample", request.sample(), model::bounds::kMatrixSample));
+        QD_ASSIGN(matrix.sample,
+                  check_bounds("sample", request.sample(), model::bounds::kMatrixSample));
     }
     if (request.has_limit()) {
         QD_ASSIGN(matrix.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
@@ -97,4 +99,4 @@ Result<model::MatrixRequest> decode_matrix(const qdrant::SearchMatrixPoints& req
     return matrix;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

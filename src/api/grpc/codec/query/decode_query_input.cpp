@@ -10,10 +10,10 @@ namespace {
 
 using Inputs = google::protobuf::RepeatedPtrField<qdrant::VectorInput>;
 
-Error missing(std::string_view what) { return malformed(fmt::format("{} is missing", what)); }
+Error missing(std::string_view name) { return malformed(fmt::format("{} is missing", name)); }
 
-Error unknown_value(std::string_view what, int value) {
-    return malformed(fmt::format("invalid {} value {}", what, value));
+Error unknown_value(std::string_view name, int value) {
+    return malformed(fmt::format("invalid {} value {}", name, value));
 }
 
 template <typename Vector>
@@ -22,10 +22,10 @@ Result<model::VectorInput> as_input(Result<Vector> vector) {
     return model::VectorInput(model::VectorValue(*std::move(vector)));
 }
 
-/// `what` stands in the refusal of one that is not there.
+/// `name` identifies the input in the error if it is missing.
 Result<model::VectorInput> decode_input(bool given, const qdrant::VectorInput& input,
-                                        std::string_view what) {
-    if (!given) return missing(what);
+                                        std::string_view name) {
+    if (!given) return missing(name);
     switch (input.variant_case()) {
         case qdrant::VectorInput::kId: {
             QD_ASSIGN(const auto id, decode_id(input.id()));
@@ -67,20 +67,21 @@ Result<model::QueryInput> decode_nearest(const qdrant::VectorInput& input) {
     return model::QueryInput(std::move(nearest));
 }
 
-Result<model::QueryInput> decode_diverse(const qdrant::NearestInputWithMmr& input) {
+Result<model::QueryInput> decode_mmr(const qdrant::NearestInputWithMmr& input) {
     model::NearestInput nearest;
     QD_ASSIGN(nearest.vector, decode_input(input.has_nearest(), input.nearest(), "nearest vector"));
     if (!input.has_mmr()) return missing("mmr");
     nearest.mmr = model::NearestInput::Mmr{};
-    auto& wanted = *nearest.mmr;
+    auto& params = *nearest.mmr;
     const auto& mmr = input.mmr();
     if (mmr.has_diversity()) {
         QD_TRY(check_bounds("mmr.diversity", mmr.diversity(), model::bounds::kMmrDiversity));
-        wanted.diversity = mmr.diversity();
+        params.diversity = mmr.diversity();
     }
     if (mmr.has_candidates_limit()) {
-        QD_ASSIGN(wanted.candidates_limit, check_bounds("mmr.candidates_limit", mmr.candidates_limit(),
-                                                   model::bounds::kMmrCandidates));
+        QD_ASSIGN(params.candidates_limit,
+                  check_bounds("mmr.candidates_limit", mmr.candidates_limit(),
+                               model::bounds::kMmrCandidates));
     }
     return model::QueryInput(std::move(nearest));
 }
@@ -110,17 +111,17 @@ Result<model::QueryInput> decode_discovery(const qdrant::DiscoverInput& input) {
     model::DiscoverInput discover;
     QD_ASSIGN(discover.target,
               decode_input(input.has_target(), input.target(), "DiscoverInput target"));
-    // It may be empty.
+    // The context must be present, but may be empty.
     if (!input.has_context()) return missing("DiscoverInput context");
     QD_ASSIGN(discover.pairs, decode_pairs(input.context()));
     return model::QueryInput(std::move(discover));
 }
 
-Result<model::QueryInput> decode_fusion(qdrant::Fusion wanted) {
-    if (!qdrant::Fusion_IsValid(wanted)) return unknown_value("fusion", wanted);
+Result<model::QueryInput> decode_fusion(qdrant::Fusion kind) {
+    if (!qdrant::Fusion_IsValid(kind)) return unknown_value("fusion", kind);
     model::FusionInput fusion;
     using enum model::FusionInput::Kind;
-    fusion.kind = wanted == qdrant::DBSF ? kDbsf : kRrf;
+    fusion.kind = kind == qdrant::DBSF ? kDbsf : kRrf;
     return model::QueryInput(std::move(fusion));
 }
 
@@ -131,7 +132,7 @@ Result<model::QueryInput> decode_rrf(const qdrant::Rrf& rrf) {
     }
     for (const float weight : rrf.weights())
         QD_TRY(number("weights", weight));
-    // A message cannot tell an empty list from none.
+    // Protobuf cannot distinguish an empty list from an absent one.
     if (!rrf.weights().empty()) fusion.weights.emplace(rrf.weights().begin(), rrf.weights().end());
     return model::QueryInput(std::move(fusion));
 }
@@ -146,7 +147,8 @@ Result<model::QueryInput> decode_feedback(const qdrant::RelevanceFeedbackInput& 
                   decode_input(item.has_example(), item.example(), "feedback example"));
         QD_ASSIGN(added.score, number("feedback.score", item.score()));
     }
-    if (const auto fault = model::validation_issue(feedback.items)) return invalid("feedback", *fault);
+    if (const auto issue = model::validation_issue(feedback.items))
+        return invalid("feedback", *issue);
     if (!input.strategy().has_naive()) return missing("strategy");
     const auto& factors = input.strategy().naive();
     QD_TRY(check_bounds("strategy.naive.b", factors.b(), model::bounds::kFeedbackB));
@@ -211,7 +213,7 @@ Result<model::QueryInput> decode_query_input(const qdrant::Query& query) {
             return model::QueryInput(std::move(formula));
         }
         case qdrant::Query::kNearestWithMmr:
-            return in_field("nearest_with_mmr", decode_diverse(query.nearest_with_mmr()));
+            return in_field("nearest_with_mmr", decode_mmr(query.nearest_with_mmr()));
         case qdrant::Query::kRrf:
             return in_field("rrf", decode_rrf(query.rrf()));
         case qdrant::Query::kRelevanceFeedback:
@@ -224,4 +226,4 @@ Result<model::QueryInput> decode_query_input(const qdrant::Query& query) {
     return missing("Query variant");
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a stage of a query looks for (spec search.md §2; new-in-1.20.md §3.2). Thread safety: free
-// functions. Errors: as codec.hpp; those of a variant that was left out as spec search.md §1.3.
+// Decodes the `query` field of a query stage.
+// Thread safety: all functions are stateless.
+// Errors: as in codec.hpp; kFormat with Qdrant's text for a missing variant.
 #pragma once
 
 #include <qdrantd/model/query/query_tree.hpp>
@@ -12,4 +13,4 @@ namespace qdrantd::grpc_api {
 Result<model::QueryInput> decode_query_input(const qdrant::Query& query);
 Result<model::RecommendInput::Strategy> decode_strategy(qdrant::RecommendStrategy strategy);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

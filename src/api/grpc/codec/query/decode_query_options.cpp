@@ -11,7 +11,7 @@ namespace {
 
 template <typename T, typename Bounds>
 Result<T> within_bounds(std::string_view name, T value, const Bounds& bounds) {
-    if (const auto fault = model::validation_issue(value, bounds)) return invalid(name, *fault);
+    if (const auto issue = model::validation_issue(value, bounds)) return invalid(name, *issue);
     return value;
 }
 
@@ -20,19 +20,21 @@ Status decode_quantization_params(const qdrant::QuantizationSearchParams& quanti
     params.ignore_quantization = quantization.ignore();
     if (quantization.has_rescore()) params.rescore = quantization.rescore();
     if (!quantization.has_oversampling()) return {};
-    QD_ASSIGN(params.oversampling, check_bounds("quantization.oversampling", quantization.oversampling(),
-                                           model::bounds::kOversampling));
+    QD_ASSIGN(params.oversampling,
+              check_bounds("quantization.oversampling", quantization.oversampling(),
+                           model::bounds::kOversampling));
     return {};
 }
 
 }  // namespace
 
 Result<std::uint64_t> check_bounds(std::string_view name, std::uint64_t value,
-                              const model::CountBounds& bounds) {
+                                   const model::CountBounds& bounds) {
     return within_bounds(name, value, bounds);
 }
 
-Result<double> check_bounds(std::string_view name, double value, const model::NumberBounds& bounds) {
+Result<double> check_bounds(std::string_view name, double value,
+                            const model::NumberBounds& bounds) {
     return within_bounds(name, value, bounds);
 }
 
@@ -46,15 +48,17 @@ Result<model::SearchParams> decode_params(const qdrant::SearchParams& params) {
     decoded.exact = params.exact();
     decoded.indexed_only = params.indexed_only();
     if (params.has_hnsw_ef()) {
-        QD_ASSIGN(decoded.hnsw_ef, check_bounds("hnsw_ef", params.hnsw_ef(), model::bounds::kHnswEf));
+        QD_ASSIGN(decoded.hnsw_ef,
+                  check_bounds("hnsw_ef", params.hnsw_ef(), model::bounds::kHnswEf));
     }
     if (params.has_quantization()) {
         QD_TRY(decode_quantization_params(params.quantization(), decoded));
     }
-    // Checked alone: walks take two steps at once wherever few points match, asked or not.
+    // The value is only validated. Filtered search always uses ACORN expansion when few points
+    // match.
     if (params.acorn().has_max_selectivity()) {
         QD_TRY(check_bounds("acorn.max_selectivity", params.acorn().max_selectivity(),
-                       model::bounds::kAcornSelectivity));
+                            model::bounds::kAcornSelectivity));
     }
     if (params.idf().has_corpus()) {
         QD_ASSIGN(decoded.idf_corpus, in_field("idf.corpus", decode_filter(params.idf().corpus())));
@@ -84,4 +88,4 @@ Result<model::GroupsQuery::Lookup> decode_with_lookup(const qdrant::WithLookup& 
     return decoded;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the messages of all calls for queries have in common (spec search.md §1.2, §1.5, §6.1).
-// Fields of the same name mean the same in all of them. Thread safety: free functions. Errors: as
-// codec.hpp; paths lead to the field from the message that is decoded.
+// Decodes the options that all query messages share. A field name has the same meaning in every
+// message.
+// Thread safety: all functions are stateless.
+// Errors: as in codec.hpp. Field paths are relative to the message that is being decoded.
 #pragma once
 
 #include <optional>
@@ -17,7 +18,7 @@
 
 namespace qdrantd::grpc_api {
 
-/// What the field `name` was decoded to.
+/// Returns `decoded`, with `name` prepended to the field path of its error.
 template <typename T>
 Result<T> in_field(std::string_view name, Result<T> decoded) {
     if (decoded.ok()) return decoded;
@@ -29,18 +30,18 @@ Result<T> in_field(std::string_view name, int index, Result<T> decoded) {
     return with_parent_field(fmt::format("{}[{}]", name, index), std::move(decoded).error());
 }
 
-/// The value when it is within the bounds.
+/// Returns the value, or a validation error if it is out of bounds.
 Result<std::uint64_t> check_bounds(std::string_view name, std::uint64_t value,
-                              const model::CountBounds& bounds);
+                                   const model::CountBounds& bounds);
 Result<double> check_bounds(std::string_view name, double value, const model::NumberBounds& bounds);
-/// The value unless it is NaN, which JSON does not have either: it would order nothing.
+/// Returns the value, or a validation error for NaN, which has no order and cannot occur in JSON.
 Result<float> number(std::string_view name, float value);
 
 Result<model::SearchParams> decode_params(const qdrant::SearchParams& params);
 Result<model::LookupFrom> decode_lookup_from(const qdrant::LookupLocation& location);
 Result<model::GroupsQuery::Lookup> decode_with_lookup(const qdrant::WithLookup& lookup);
 
-/// All of a stage but its query, its prefetches and its limit.
+/// Decodes a stage except for its query, prefetches and limit.
 template <typename Message>
 Status decode_stage_options(const Message& message, model::QueryStage& stage) {
     if (message.has_filter()) {
@@ -63,7 +64,7 @@ Status decode_stage_options(const Message& message, model::QueryStage& stage) {
     return {};
 }
 
-/// What of the points an answer shows, and from which one on.
+/// Decodes the offset and the payload and vector selectors.
 template <typename Message>
 Status decode_result_options(const Message& message, model::Query& query) {
     if constexpr (requires { message.has_offset(); }) query.offset = message.offset();
@@ -76,7 +77,7 @@ Status decode_result_options(const Message& message, model::Query& query) {
     return {};
 }
 
-/// Into all but the query itself.
+/// Fills every field of `groups` except the query.
 template <typename Message>
 Status decode_grouping(const Message& message, model::GroupsQuery& groups) {
     QD_ASSIGN(groups.group_by, decode_path(message.group_by()));
@@ -92,7 +93,7 @@ Status decode_grouping(const Message& message, model::GroupsQuery& groups) {
     return {};
 }
 
-/// Each search of a batch, whose field is `name`.
+/// Decodes every search of a batch. `name` is the repeated field, for use in error paths.
 template <typename Search, typename Decode>
 Result<std::vector<model::Query>> decode_searches(
     std::string_view name, const google::protobuf::RepeatedPtrField<Search>& searches,
@@ -107,4 +108,4 @@ Result<std::vector<model::Query>> decode_searches(
     return queries;
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

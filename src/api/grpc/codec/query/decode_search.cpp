@@ -11,7 +11,7 @@ namespace {
 using ExampleVectors = google::protobuf::RepeatedPtrField<qdrant::Vector>;
 using ExampleIds = google::protobuf::RepeatedPtrField<qdrant::PointId>;
 
-/// Of searches and their groups.
+/// Accepts SearchPoints and SearchPointGroups.
 template <typename Message>
 Status decode_target(const Message& message, model::QueryStage& stage) {
     stage.using_vector = message.vector_name();
@@ -32,7 +32,7 @@ Status decode_target(const Message& message, model::QueryStage& stage) {
     return {};
 }
 
-/// Neither rows nor models.
+/// The legacy calls accept neither multivectors nor inference objects.
 Result<model::VectorInput> decode_example_vector(const qdrant::Vector& vector) {
     QD_ASSIGN(auto value, decode_vector(vector));
     if (std::holds_alternative<model::MultiVector>(value)) {
@@ -60,7 +60,7 @@ Result<std::vector<model::VectorInput>> decode_examples(const ExampleIds& ids,
     return examples;
 }
 
-/// Of recommendations and their groups.
+/// Accepts RecommendPoints and RecommendPointGroups.
 template <typename Message>
 Status decode_recommended(const Message& message, model::Query& query) {
     model::RecommendInput recommend;
@@ -72,18 +72,18 @@ Status decode_recommended(const Message& message, model::Query& query) {
     return {};
 }
 
-/// `what` stands in the refusal of one that is not there.
+/// `name` identifies the example in the error if it is missing.
 Result<model::VectorInput> decode_example(const qdrant::VectorExample& example,
-                                          std::string_view what) {
+                                          std::string_view name) {
     if (example.has_vector()) return decode_example_vector(example.vector());
-    if (!example.has_id()) return malformed(fmt::format("{} is missing", what));
+    if (!example.has_id()) return malformed(fmt::format("{} is missing", name));
     QD_ASSIGN(const auto id, decode_id(example.id()));
     return model::VectorInput(id);
 }
 
-/// All but what is searched for, and the limit.
+/// Decodes everything except the search target and the limit.
 template <typename Message>
-Status decode_older_options(const Message& message, model::Query& query) {
+Status decode_legacy_options(const Message& message, model::Query& query) {
     QD_TRY(decode_stage_options(message, query.root));
     return decode_result_options(message, query);
 }
@@ -92,7 +92,7 @@ Status decode_older_options(const Message& message, model::Query& query) {
 
 Result<model::Query> decode_search(const qdrant::SearchPoints& request) {
     model::Query query;
-    QD_TRY(decode_older_options(request, query));
+    QD_TRY(decode_legacy_options(request, query));
     QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     QD_TRY(decode_target(request, query.root));
     return query;
@@ -105,7 +105,7 @@ Result<std::vector<model::Query>> decode_search_batch(const qdrant::SearchBatchP
 Result<model::GroupsQuery> decode_search_groups(const qdrant::SearchPointGroups& request) {
     model::GroupsQuery groups;
     auto& query = groups.query;
-    QD_TRY(decode_older_options(request, query));
+    QD_TRY(decode_legacy_options(request, query));
     QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     QD_TRY(decode_target(request, query.root));
     QD_TRY(decode_grouping(request, groups));
@@ -114,7 +114,7 @@ Result<model::GroupsQuery> decode_search_groups(const qdrant::SearchPointGroups&
 
 Result<model::Query> decode_recommend(const qdrant::RecommendPoints& request) {
     model::Query query;
-    QD_TRY(decode_older_options(request, query));
+    QD_TRY(decode_legacy_options(request, query));
     query.root.limit = request.limit();
     QD_TRY(decode_recommended(request, query));
     return query;
@@ -128,7 +128,7 @@ Result<std::vector<model::Query>> decode_recommend_batch(
 Result<model::GroupsQuery> decode_recommend_groups(const qdrant::RecommendPointGroups& request) {
     model::GroupsQuery groups;
     auto& query = groups.query;
-    QD_TRY(decode_older_options(request, query));
+    QD_TRY(decode_legacy_options(request, query));
     QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     QD_TRY(decode_recommended(request, query));
     QD_TRY(decode_grouping(request, groups));
@@ -137,7 +137,7 @@ Result<model::GroupsQuery> decode_recommend_groups(const qdrant::RecommendPointG
 
 Result<model::Query> decode_discover(const qdrant::DiscoverPoints& request) {
     model::Query query;
-    QD_TRY(decode_older_options(request, query));
+    QD_TRY(decode_legacy_options(request, query));
     QD_ASSIGN(query.root.limit, check_bounds("limit", request.limit(), model::bounds::kLimit));
     model::DiscoverInput discover;
     if (request.has_target()) {
@@ -158,4 +158,4 @@ Result<std::vector<model::Query>> decode_discover_batch(const qdrant::DiscoverBa
     return decode_searches("discover_points", batch.discover_points(), decode_discover);
 }
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

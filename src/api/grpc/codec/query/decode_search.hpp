@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Messages of the older calls: search, recommend, discover, their batches and groups (spec
-// search.md §1.2, §2.2, §2.3) into model::Query. Thread safety: free functions. Errors: as
-// codec.hpp.
+// Decodes the legacy search, recommend and discover requests, with their batch and group forms,
+// into model::Query.
+// Thread safety: all functions are stateless.
+// Errors: as in codec.hpp.
 #pragma once
 
 #include <vector>
@@ -16,7 +17,7 @@ Result<model::Query> decode_search(const qdrant::SearchPoints& request);
 Result<std::vector<model::Query>> decode_search_batch(const qdrant::SearchBatchPoints& batch);
 Result<model::GroupsQuery> decode_search_groups(const qdrant::SearchPointGroups& request);
 
-/// Its limit may be 0.
+/// Accepts a limit of 0.
 Result<model::Query> decode_recommend(const qdrant::RecommendPoints& request);
 Result<std::vector<model::Query>> decode_recommend_batch(const qdrant::RecommendBatchPoints& batch);
 Result<model::GroupsQuery> decode_recommend_groups(const qdrant::RecommendPointGroups& request);
@@ -24,4 +25,4 @@ Result<model::GroupsQuery> decode_recommend_groups(const qdrant::RecommendPointG
 Result<model::Query> decode_discover(const qdrant::DiscoverPoints& request);
 Result<std::vector<model::Query>> decode_discover_batch(const qdrant::DiscoverBatchPoints& batch);
 
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Messages of queries and of the older calls: what they decode to, and what they are refused with.
+// Tests the decoding and validation of query messages and of the legacy search messages.
 #include <fmt/core.h>
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 namespace qdrantd::grpc_api {
 namespace {
 
-/// `text` as the text form of messages has it.
+/// `text` is in the Protobuf text format.
 template <typename Message, typename T>
 Result<T> decode(Result<T> (*decoder)(const Message&), const std::string& text) {
     Message message;
@@ -18,14 +18,14 @@ Result<T> decode(Result<T> (*decoder)(const Message&), const std::string& text) 
     return decoder(message);
 }
 
-/// "" when it decodes, else the message.
+/// Returns the error message, or "" on success.
 template <typename Message, typename T>
 std::string rejection(Result<T> (*decoder)(const Message&), const std::string& text) {
     const auto decoded = decode(decoder, text);
     return decoded.ok() ? "" : decoded.error().message;
 }
 
-std::string query_refusal(const std::string& query) {
+std::string query_error(const std::string& query) {
     return rejection(decode_query, "query {" + query + "}");
 }
 
@@ -37,13 +37,13 @@ template <typename T>
 T input_as(const std::string& query) {
     const auto decoded = decode(decode_query, "query {" + query + "}");
     EXPECT_TRUE(decoded.ok()) << query << ": " << decoded.error().message;
-    const auto* wanted =
+    const auto* typed =
         decoded.ok() && decoded->root.query ? std::get_if<T>(&*decoded->root.query) : nullptr;
-    EXPECT_NE(wanted, nullptr) << query;
-    return wanted == nullptr ? T{} : *wanted;
+    EXPECT_NE(typed, nullptr) << query;
+    return typed == nullptr ? T{} : *typed;
 }
 
-/// The vector of a query that names one.
+/// Decodes `input` as the vector of a nearest query.
 model::VectorValue vector_of(const std::string& input) {
     const auto nearest = input_as<model::NearestInput>("nearest {" + input + "}");
     const auto* value = std::get_if<model::VectorValue>(&nearest.vector);
@@ -51,7 +51,7 @@ model::VectorValue vector_of(const std::string& input) {
     return value == nullptr ? model::VectorValue() : *value;
 }
 
-TEST(QueryMessages, HaveTheDefaultsOfTheOtherDoor) {
+TEST(QueryMessages, UsesSameDefaultsAsRest) {
     const auto empty = decode(decode_query, "");
     ASSERT_TRUE(empty.ok()) << empty.error().message;
     EXPECT_TRUE(empty->root.limit == 10 && empty->offset == 0 && !empty->root.query);
@@ -68,10 +68,10 @@ TEST(QueryMessages, HaveTheDefaultsOfTheOtherDoor) {
     EXPECT_TRUE(matrix.ok() && matrix->sample == 10 && matrix->limit == 3);
 }
 
-TEST(QueryMessages, ReadVectorsInAllForms) {
+TEST(QueryMessages, DecodesEveryVectorForm) {
     EXPECT_EQ(std::get<model::DenseVector>(vector_of("dense { data: [1, 2.5] }")),
               (model::DenseVector{1, 2.5F}));
-    // Its dimension is judged behind the facade.
+    // The query service checks the dimension.
     EXPECT_TRUE(std::get<model::DenseVector>(vector_of("dense {}")).empty());
     EXPECT_EQ(std::get<model::SparseVector>(vector_of("sparse { indices: [5, 2] values: [1, 3] }")),
               (model::SparseVector{{2, 5}, {3, 1}}));
@@ -86,13 +86,13 @@ TEST(QueryMessages, ReadVectorsInAllForms) {
     EXPECT_FALSE(stored.mmr);
 }
 
-TEST(QueryMessages, ReadExamples) {
+TEST(QueryMessages, DecodesQueriesByExample) {
     const auto recommend = input_as<model::RecommendInput>(
         "recommend { positive { id { num: 1 } } positive { dense { data: 1 } } "
         "negative { id { num: 2 } } strategy: SumScores }");
     EXPECT_TRUE(recommend.positive.size() == 2 && recommend.negative.size() == 1);
     EXPECT_EQ(recommend.strategy, model::RecommendInput::Strategy::kSumScores);
-    // Without examples the facade refuses it, as the strategy wants.
+    // The query service rejects a query without examples, depending on the strategy.
     EXPECT_EQ(input_as<model::RecommendInput>("recommend {}").strategy,
               model::RecommendInput::Strategy::kAverageVector);
 
@@ -115,7 +115,7 @@ TEST(QueryMessages, ReadExamples) {
     EXPECT_EQ(feedback.a + 10 * feedback.b + 100 * feedback.c, 321.0F);
 }
 
-TEST(QueryMessages, ReadOtherOrders) {
+TEST(QueryMessages, DecodesMmrOrderByFusionAndText) {
     const auto mmr = input_as<model::NearestInput>(
         "nearest_with_mmr { nearest { id { num: 1 } } mmr { diversity: 0.25 candidates_limit: 9 "
         "} }");
@@ -130,9 +130,9 @@ TEST(QueryMessages, ReadOtherOrders) {
     EXPECT_EQ(input_as<model::FusionInput>("fusion: DBSF").kind, Kind::kDbsf);
     const auto plain = input_as<model::FusionInput>("fusion: RRF");
     EXPECT_TRUE(plain.kind == Kind::kRrf && plain.k == 2 && !plain.weights);
-    const auto weighed = input_as<model::FusionInput>("rrf { k: 60 weights: [3, 1] }");
-    EXPECT_TRUE(weighed.kind == Kind::kRrf && weighed.k == 60);
-    EXPECT_EQ(weighed.weights, (std::vector<float>{3, 1}));
+    const auto weighted = input_as<model::FusionInput>("rrf { k: 60 weights: [3, 1] }");
+    EXPECT_TRUE(weighted.kind == Kind::kRrf && weighted.k == 60);
+    EXPECT_EQ(weighted.weights, (std::vector<float>{3, 1}));
     EXPECT_FALSE(input_as<model::FusionInput>("rrf {}").weights.has_value());
     const auto text = input_as<model::TextScore>("text { query: 'time' }");
     EXPECT_TRUE(text.text == "time" && text.k == 1.2F && text.b == 0.75F);
@@ -140,67 +140,67 @@ TEST(QueryMessages, ReadOtherOrders) {
     EXPECT_TRUE(tuned.k == 0.0F && tuned.b == 0.75F);
 }
 
-TEST(QueryMessages, NameWhatIsMissing) {
-    EXPECT_EQ(query_refusal(""), "Query variant is missing");
-    EXPECT_EQ(query_refusal("nearest {}"), "VectorInput variant is missing");
-    EXPECT_EQ(query_refusal("nearest_with_mmr {}"), "nearest vector is missing");
-    EXPECT_EQ(query_refusal("nearest_with_mmr { nearest { id { num: 1 } } }"), "mmr is missing");
-    EXPECT_EQ(query_refusal("discover {}"), "DiscoverInput target is missing");
-    EXPECT_EQ(query_refusal("discover { target { id { num: 1 } } }"),
+TEST(QueryMessages, ReportsMissingFields) {
+    EXPECT_EQ(query_error(""), "Query variant is missing");
+    EXPECT_EQ(query_error("nearest {}"), "VectorInput variant is missing");
+    EXPECT_EQ(query_error("nearest_with_mmr {}"), "nearest vector is missing");
+    EXPECT_EQ(query_error("nearest_with_mmr { nearest { id { num: 1 } } }"), "mmr is missing");
+    EXPECT_EQ(query_error("discover {}"), "DiscoverInput target is missing");
+    EXPECT_EQ(query_error("discover { target { id { num: 1 } } }"),
               "DiscoverInput context is missing");
-    EXPECT_EQ(query_refusal("context { pairs {} }"), "ContextPair positive is missing");
-    EXPECT_EQ(query_refusal("relevance_feedback { target { id { num: 1 } } feedback { example { "
-                            "id { num: 2 } } } }"),
+    EXPECT_EQ(query_error("context { pairs {} }"), "ContextPair positive is missing");
+    EXPECT_EQ(query_error("relevance_feedback { target { id { num: 1 } } feedback { example { "
+                          "id { num: 2 } } } }"),
               "strategy is missing");
-    EXPECT_EQ(query_refusal("formula {}"), "Formula expression is missing");
-    EXPECT_EQ(query_refusal("formula { expression {} }"), "Expression variant is missing");
-    EXPECT_EQ(query_refusal("formula { expression { div { left { constant: 1 } } } }"),
+    EXPECT_EQ(query_error("formula {}"), "Formula expression is missing");
+    EXPECT_EQ(query_error("formula { expression {} }"), "Expression variant is missing");
+    EXPECT_EQ(query_error("formula { expression { div { left { constant: 1 } } } }"),
               "div right is missing");
 }
 
-TEST(QueryMessages, RefuseValuesOutOfRange) {
+TEST(QueryMessages, RejectsValuesOutOfRange) {
     const std::string too_small = ": value 0 invalid, must be 1 or larger";
     EXPECT_EQ(rejection(decode_query, "limit: 0"), out_of_range("limit" + too_small));
     EXPECT_EQ(rejection(decode_query, "prefetch {} prefetch { prefetch { limit: 0 } }"),
               out_of_range("prefetch[1].prefetch[0].limit" + too_small));
-    EXPECT_EQ(rejection(decode_query_batch, "query_points {} query_points { params { hnsw_ef: 0 } }"),
-              out_of_range("query_points[1].params.hnsw_ef" + too_small));
+    EXPECT_EQ(
+        rejection(decode_query_batch, "query_points {} query_points { params { hnsw_ef: 0 } }"),
+        out_of_range("query_points[1].params.hnsw_ef" + too_small));
     EXPECT_EQ(rejection(decode_query, "params { quantization { oversampling: 0.5 } }"),
               out_of_range("params.quantization.oversampling: value 0.5 invalid, must be 1.0 or "
                            "larger"));
     EXPECT_EQ(rejection(decode_query, "params { acorn { max_selectivity: 2 } }"),
               out_of_range("params.acorn.max_selectivity: value 2 invalid, must be from 0.0 to "
                            "1.0"));
-    EXPECT_EQ(query_refusal("rrf { k: 0 }"), out_of_range("query.rrf.k" + too_small));
+    EXPECT_EQ(query_error("rrf { k: 0 }"), out_of_range("query.rrf.k" + too_small));
     const std::string mmr = "nearest_with_mmr { nearest { id { num: 1 } } mmr { ";
-    EXPECT_EQ(query_refusal(mmr + "diversity: 1.1 } }"),
+    EXPECT_EQ(query_error(mmr + "diversity: 1.1 } }"),
               out_of_range("query.nearest_with_mmr.mmr.diversity: value 1.1 invalid, must be from "
                            "0.0 to 1.0"));
-    EXPECT_NE(query_refusal(mmr + "diversity: nan } }"), "");
+    EXPECT_NE(query_error(mmr + "diversity: nan } }"), "");
     EXPECT_EQ(rejection(decode_query, "score_threshold: nan"),
               out_of_range("score_threshold: value NaN invalid, must be a number"));
-    EXPECT_EQ(query_refusal("rrf { weights: [1, nan] }"),
+    EXPECT_EQ(query_error("rrf { weights: [1, nan] }"),
               out_of_range("query.rrf.weights: value NaN invalid, must be a number"));
-    EXPECT_EQ(query_refusal(mmr + "candidates_limit: 16385 } }"),
+    EXPECT_EQ(query_error(mmr + "candidates_limit: 16385 } }"),
               out_of_range("query.nearest_with_mmr.mmr.candidates_limit: value 16385 invalid, must "
                            "be 16384 or smaller"));
-    EXPECT_EQ(query_refusal("text { query: 'a' bm25 { k: -1 } }"),
+    EXPECT_EQ(query_error("text { query: 'a' bm25 { k: -1 } }"),
               out_of_range("query.text.bm25.k: value -1 invalid, must be 0.0 or larger"));
-    EXPECT_EQ(
-        query_refusal("relevance_feedback { target { id { num: 1 } } strategy { naive {} } }"),
-        out_of_range("query.relevance_feedback.feedback: feedback elements must be "
-                     "non-empty"));
+    EXPECT_EQ(query_error("relevance_feedback { target { id { num: 1 } } strategy { naive {} } }"),
+              out_of_range("query.relevance_feedback.feedback: feedback elements must be "
+                           "non-empty"));
     EXPECT_EQ(rejection(decode_query_groups, "group_by: 'a' group_size: 0"),
               out_of_range("group_size" + too_small));
     EXPECT_NE(rejection(decode_query_groups, ""), "");
     EXPECT_EQ(rejection(decode_matrix, "sample: 1"),
               out_of_range("sample: value 1 invalid, must be 2 or larger"));
     EXPECT_EQ(rejection(decode_matrix, "limit: 0"), out_of_range("limit" + too_small));
-    // Of facets it is an empty answer.
+    // A facet request with limit 0 is valid and returns no hits.
     EXPECT_EQ(rejection(decode_facet, "key: 'a' limit: 0"), "");
 }
 
-TEST(QueryMessages, RefuseUnknownWords) {
+TEST(QueryMessages, RejectsUnknownEnumValues) {
     qdrant::QueryPoints request;
     request.mutable_query()->set_fusion(static_cast<qdrant::Fusion>(7));
     EXPECT_EQ(decode_query(request).error().message, "invalid fusion value 7");
@@ -211,7 +211,7 @@ TEST(QueryMessages, RefuseUnknownWords) {
     EXPECT_EQ(decode_query(request).error().message, "invalid recommend strategy value 7");
 }
 
-TEST(QueryMessages, BoundPrefetches) {
+TEST(QueryMessages, LimitsPrefetchDepthAndCount) {
     const auto nested = [](int depth) {
         qdrant::QueryPoints request;
         auto* stage = request.add_prefetch();
@@ -220,9 +220,9 @@ TEST(QueryMessages, BoundPrefetches) {
         return decode_query(request);
     };
     EXPECT_TRUE(nested(64).ok());
-    const auto refused = nested(65);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error(),
+    const auto rejected = nested(65);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error(),
               (Error{ErrorCode::kBadInput,
                      "Validation failed: prefetches depth 65 exceeds max depth 64"}));
 
@@ -232,12 +232,12 @@ TEST(QueryMessages, BoundPrefetches) {
         for (int i = 0; i < 60'000; ++i)
             query.add_prefetch();
     }
-    // Neither of both has too many, all together do.
+    // Each query is within the limit, but the batch as a whole is not.
     EXPECT_TRUE(decode_query(batch.query_points(0)).ok());
     EXPECT_EQ(decode_query_batch(batch).error().message, "more than 100000 searches");
 }
 
-TEST(QueryMessages, ReadAllOptionsOfAStage) {
+TEST(QueryMessages, DecodesAllStageOptions) {
     const auto decoded = decode(
         decode_query,
         "prefetch { query { nearest { id { num: 1 } } } using: 'a' filter { must { is_null { key: "
@@ -278,12 +278,12 @@ std::shared_ptr<const model::Formula> formula(const std::string& expression) {
 template <typename T>
 T node(const std::string& expression) {
     const auto decoded = formula(expression);
-    const auto* wanted = decoded ? std::get_if<T>(&decoded->root.node) : nullptr;
-    EXPECT_NE(wanted, nullptr) << expression;
-    return wanted == nullptr ? T{} : *wanted;
+    const auto* typed = decoded ? std::get_if<T>(&decoded->root.node) : nullptr;
+    EXPECT_NE(typed, nullptr) << expression;
+    return typed == nullptr ? T{} : *typed;
 }
 
-TEST(FormulaMessages, HoldEveryExpression) {
+TEST(FormulaMessages, DecodesEveryExpression) {
     using List = model::ListExpression;
     using Unary = model::UnaryExpression;
     using Decay = model::Decay;
@@ -336,22 +336,22 @@ TEST(FormulaMessages, HoldEveryExpression) {
               1U);
 }
 
-TEST(FormulaMessages, NameDefaultsAsVariables) {
+TEST(FormulaMessages, NormalizesNamesOfDefaults) {
     const auto decoded = input_as<std::shared_ptr<const model::Formula>>(
         "formula { expression { constant: 1 } "
         "defaults { key: '$score[0]' value { double_value: 0.5 } } "
         "defaults { key: 'a.b' value { list_value { values { integer_value: 1 } } } } }");
     EXPECT_EQ(decoded->defaults,
               (std::map<std::string, std::string>{{"$score", "0.5"}, {"a.b", "[1]"}}));
-    EXPECT_EQ(query_refusal("formula { expression { constant: 1 } defaults { key: '$score' value { "
-                            "string_value: '1' } } }"),
+    EXPECT_EQ(query_error("formula { expression { constant: 1 } defaults { key: '$score' value { "
+                          "string_value: '1' } } }"),
               out_of_range("query.formula.defaults: the default of a score must be a number"));
 }
 
-TEST(FormulaMessages, AreRefusedAsInTheOtherDoor) {
-    EXPECT_EQ(query_refusal("formula { expression { variable: '$x' } }"),
+TEST(FormulaMessages, RejectsSameInputAsRest) {
+    EXPECT_EQ(query_error("formula { expression { variable: '$x' } }"),
               "Validation failed: failed to parse variable ID $x: Invalid reserved word: $x");
-    EXPECT_NE(query_refusal("formula { expression { datetime: 'soon' } }")
+    EXPECT_NE(query_error("formula { expression { datetime: 'soon' } }")
                   .find("does not match accepted datetime format"),
               std::string::npos);
     const auto nested = [](int depth) {
@@ -366,7 +366,7 @@ TEST(FormulaMessages, AreRefusedAsInTheOtherDoor) {
     EXPECT_EQ(nested(65).error().message, "expressions must not be nested deeper than 64 levels");
 }
 
-TEST(OlderMessages, AreQueries) {
+TEST(LegacyMessages, DecodeToQueries) {
     const auto search =
         decode(decode_search,
                "vector: [1, 2] sparse_indices { data: [5, 3] } vector_name: 'v' "
@@ -388,7 +388,7 @@ TEST(OlderMessages, AreQueries) {
     EXPECT_TRUE(examples.positive.size() == 2 && examples.negative.size() == 1);
     EXPECT_EQ(examples.strategy, model::RecommendInput::Strategy::kBestScore);
     EXPECT_TRUE(recommend->lenient_examples && recommend->root.using_vector == "v");
-    // Unlike in queries, the vector of the same name is not meant.
+    // Unlike Query, the legacy call does not default to the vector named by `using`.
     EXPECT_EQ(recommend->root.lookup_from->vector, "");
 
     const auto discover =
@@ -396,8 +396,8 @@ TEST(OlderMessages, AreQueries) {
                "target { single { id { num: 1 } } } context { positive { id { num: 2 } } negative "
                "{ vector { data: 3 } } } limit: 2");
     ASSERT_TRUE(discover.ok()) << discover.error().message;
-    const auto& wanted = std::get<model::DiscoverInput>(*discover->root.query);
-    EXPECT_TRUE(wanted.target && wanted.pairs.size() == 1 && discover->lenient_examples);
+    const auto& typed = std::get<model::DiscoverInput>(*discover->root.query);
+    EXPECT_TRUE(typed.target && typed.pairs.size() == 1 && discover->lenient_examples);
     EXPECT_FALSE(
         std::get<model::DiscoverInput>(*decode(decode_discover, "limit: 2")->root.query).target);
 
@@ -405,7 +405,7 @@ TEST(OlderMessages, AreQueries) {
         decode(decode_search_groups, "vector: 1 group_by: 'g' group_size: 2 limit: 3");
     EXPECT_TRUE(groups.ok() && groups->group_size == 2 && groups->query.root.limit == 3);
     EXPECT_EQ(rejection(decode_recommend_groups,
-                      "positive { num: 1 } group_by: 'g' group_size: 2 limit: 3"),
+                        "positive { num: 1 } group_by: 'g' group_size: 2 limit: 3"),
               "");
     EXPECT_EQ(decode(decode_search_batch, "search_points { vector: 1 limit: 1 }")->size(), 1U);
     EXPECT_EQ(decode(decode_recommend_batch, "recommend_points {} recommend_points {}")->size(),
@@ -413,7 +413,7 @@ TEST(OlderMessages, AreQueries) {
     EXPECT_EQ(decode(decode_discover_batch, "discover_points { limit: 1 }")->size(), 1U);
 }
 
-TEST(OlderMessages, NameWhatIsWrong) {
+TEST(LegacyMessages, ReportInvalidFields) {
     const std::string too_small = ": value 0 invalid, must be 1 or larger";
     EXPECT_EQ(rejection(decode_search, "vector: 1"), out_of_range("limit" + too_small));
     EXPECT_EQ(rejection(decode_search_batch, "search_points {}"),
@@ -424,16 +424,16 @@ TEST(OlderMessages, NameWhatIsWrong) {
     EXPECT_EQ(rejection(decode_search, "vector: 1 sparse_indices { data: 1 } limit: 1"),
               "Sparse vector must have a name specified");
     EXPECT_EQ(rejection(decode_recommend,
-                      "positive_vectors { multi_dense { vectors { data: 1 } } } limit: 1"),
+                        "positive_vectors { multi_dense { vectors { data: 1 } } } limit: 1"),
               "MultiDense vector is not supported in search request");
     EXPECT_NE(rejection(decode_recommend,
-                      "positive_vectors { document { text: 'a' model: 'm' } } limit: 1"),
+                        "positive_vectors { document { text: 'a' model: 'm' } } limit: 1"),
               "");
     EXPECT_EQ(rejection(decode_discover, "context { positive { id { num: 2 } } } limit: 1"),
               "context negative is missing");
-    // Unlike in all others, a limit of 0 is an empty answer.
+    // Recommend accepts a limit of 0 and returns no points, unlike the other legacy calls.
     EXPECT_EQ(rejection(decode_recommend, "positive { num: 1 }"), "");
 }
 
 }  // namespace
-}  // namespace qdrantd::rpc
+}  // namespace qdrantd::grpc_api
