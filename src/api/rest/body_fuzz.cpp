@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every decoder reads each body: what one refuses, another may take.
+// Passes each body to every decoder, because one may accept what another rejects.
 #include <qdrantd/model/wire.hpp>
 
 #include "api/rest/codec/collection/decode_cluster.hpp"
 #include "api/rest/codec/collection/decode_collection.hpp"
 #include "api/rest/codec/decode_common.hpp"
-#include "api/rest/codec/query/decode_filter.hpp"
 #include "api/rest/codec/point/decode_points.hpp"
-#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/point/decode_read.hpp"
+#include "api/rest/codec/query/decode_filter.hpp"
+#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/query/decode_search.hpp"
 #include "api/rest/json/json_text.hpp"
 #include "tests/support/fuzzing.hpp"
@@ -16,9 +16,10 @@
 namespace qdrantd::rest {
 namespace {
 
-/// What a body asks for reaches another peer as it was read, where it has a form for that.
+/// Checks that a decoded request survives the round trip through the peer wire format, if it has
+/// one.
 template <typename T>
-void pass_on(const T& value) {
+void check_wire_round_trip(const T& value) {
     if constexpr (std::is_same_v<T, model::UpdateOperation> ||
                   std::is_same_v<T, model::ScrollRequest> ||
                   std::is_same_v<T, model::CountRequest> ||
@@ -26,12 +27,12 @@ void pass_on(const T& value) {
                   std::is_same_v<T, model::RetrieveRequest>) {
         std::string bytes;
         append_wire(value, bytes);
-        const auto again = model::read_wire<T>(bytes);
-        // Vectors that a model is to make never get there.
-        if (!again.ok()) return;
-        std::string same;
-        append_wire(*again, same);
-        QD_HOLDS(same == bytes);
+        const auto reread = model::read_wire<T>(bytes);
+        // Pending inference vectors are never sent to peers.
+        if (!reread.ok()) return;
+        std::string rewritten;
+        append_wire(*reread, rewritten);
+        QD_HOLDS(rewritten == bytes);
     }
 }
 
@@ -40,7 +41,7 @@ void decode_each(const JsonValue& body, Result<T> (*... decoders)(const JsonValu
     const auto decode = [&body](auto decoder) {
         const auto decoded = decoder(body);
         if (decoded.ok()) {
-            pass_on(*decoded);
+            check_wire_round_trip(*decoded);
         } else {
             QD_HOLDS(!decoded.error().message.empty());
         }

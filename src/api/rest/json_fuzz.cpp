@@ -17,15 +17,15 @@ QD_FUZZ_TARGET(json_fuzz) {
         QD_HOLDS(is_utf8(written));
         return;
     }
-    // Both parsers agree on what is JSON.
+    // simdjson and the error locator must agree on what is valid JSON.
     QD_HOLDS(!locate_json_error(body, kMaxJsonDepth));
     root->append_text(written);
     std::string text = written;
-    const auto again = parser.parse(text, issues);
-    QD_HOLDS(again.ok());
-    std::string same;
-    if (again.ok()) again->append_text(same);
-    QD_HOLDS(same == written);
+    const auto reparsed = parser.parse(text, issues);
+    QD_HOLDS(reparsed.ok());
+    std::string rewritten;
+    if (reparsed.ok()) reparsed->append_text(rewritten);
+    QD_HOLDS(rewritten == written);
 }
 
 }  // namespace qdrantd::rest

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/http/query_params.hpp"
+#include "api/rest/json/json_text.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::rest {

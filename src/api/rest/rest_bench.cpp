@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decoding of upsert and search bodies against bare simdjson on the same bytes, and encoding.
+// Benchmarks the decoding of upsert and search bodies against bare simdjson, and the encoding of
+// results.
 #include <benchmark/benchmark.h>
 #include <fmt/core.h>
 #include <simdjson.h>
@@ -7,10 +8,10 @@
 #include <qdrantd/base/random.hpp>
 
 #include "api/rest/codec/point/decode_points.hpp"
-#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
-#include "api/rest/json/json_text.hpp"
+#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 namespace {
@@ -46,13 +47,13 @@ void decode_upserts(benchmark::State& state) {
         request.body.reserve(body.size() + kJsonPadding);
         request.body = body;
         auto decoded = decode_body(request, decode_upsert);
-        if (!decoded.ok()) state.SkipWithError("refused");
+        if (!decoded.ok()) state.SkipWithError("decoding failed");
         benchmark::DoNotOptimize(decoded);
     }
     state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(body.size()));
 }
 
-/// The floor: the same copy and the library's parse, with nothing made of it.
+/// The baseline: the same copy and simdjson's parse, without building a request.
 void parse_bare(benchmark::State& state) {
     const auto body = upsert_body(static_cast<std::size_t>(state.range(0)),
                                   static_cast<std::size_t>(state.range(1)));
@@ -63,7 +64,7 @@ void parse_bare(benchmark::State& state) {
         copy = body;
         simdjson::dom::element root;
         if (parser.parse(copy.data(), copy.size(), false).get(root) != simdjson::SUCCESS) {
-            state.SkipWithError("refused");
+            state.SkipWithError("decoding failed");
         }
         benchmark::DoNotOptimize(root);
     }
@@ -95,7 +96,7 @@ void encode_hits(benchmark::State& state) {
     }
     for (auto _ : state) {
         std::string out;
-        append_scored_points(out, hits);  // a copy, which it frees
+        append_scored_points(out, hits);  // takes a copy, because it frees its argument
         benchmark::DoNotOptimize(out);
     }
 }

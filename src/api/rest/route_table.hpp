@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What each route needs its caller to be allowed, and how logs name it (spec operations.md §9).
-// Thread safety: constants.
+// The permission that each route requires, and its operation name in the audit log.
+// Thread safety: the table is constant.
 #pragma once
 
 #include <span>
@@ -15,13 +15,13 @@ namespace qdrantd::rest {
 struct Route {
     Method method;
     std::string_view pattern;
-    access::Permission right;
-    /// In the audit log; empty: requests are not recorded there.
+    access::Permission permission;
+    /// The name in the audit log. If it is empty, requests are not audited.
     std::string_view operation;
 };
 
 std::span<const Route> all_routes();
-/// Null for a route that the table lacks; only those who may do everything get to it.
+/// Returns null for an unlisted route, which only callers with full access may use.
 const Route* find_route(Method method, std::string_view pattern);
 
 }  // namespace qdrantd::rest

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The settings of the log of this process, as GET and POST /logger show and change them. Thread
-// safety: all methods. Errors: kBadRequest for a word that is none, and nothing is changed then.
+// Reads and changes the logging configuration of this process, for GET and POST /logger.
+// Thread safety: all methods are thread-safe.
+// Errors: kBadRequest for an unknown value, in which case nothing changes.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +12,12 @@
 
 namespace qdrantd::rest {
 
-/// Of a log that is shown: all that is set. Of a change: what is to be another.
+/// config() fills in every setting that has a value. In a change, only the fields that are set take
+/// effect.
 struct LogConfig {
     struct File {
         std::optional<bool> enabled;
-        std::optional<std::string> log_file;  // no change sets it
+        std::optional<std::string> log_file;  // read-only
         std::optional<std::string> log_level, format;
         std::optional<std::uint64_t> buffer_size_bytes;
     };
@@ -28,8 +30,8 @@ class LogControl {
   public:
     virtual ~LogControl() = default;
     [[nodiscard]] virtual LogConfig config() const = 0;
-    /// At once, and until the process ends.
-    virtual Status change(const LogConfig& wanted) = 0;
+    /// Applies the change immediately. It lasts until the process exits.
+    virtual Status change(const LogConfig& update) = 0;
 };
 
 }  // namespace qdrantd::rest

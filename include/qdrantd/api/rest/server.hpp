@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The REST door: HTTP/1.1 and JSON in front of the facade. Make it, start(), and stop() before the
-// facade goes away.
-// Thread safety: start() and stop() from one thread; port() after start() from any.
-// Ownership: borrows the services, which must outlive it. Owns its threads and connections.
-// Errors: start() gives those of net::Listener::open().
-// Limits: every buffer, time and number of connections is bounded by Options.
+// The REST front end, which serves HTTP/1.1 and JSON on top of the cluster services. Construct it,
+// call start(), and call stop() before the services are destroyed.
+// Thread safety: call start() and stop() from one thread; port() is safe from any thread after
+// start().
+// Ownership: borrows the services, which must outlive it, and owns its threads and connections.
+// Errors: start() returns the errors of net::Listener::open().
+// Limits: Options bounds every buffer, every wait and the number of connections.
 #pragma once
 
 #include <chrono>
@@ -17,23 +18,23 @@
 #include <qdrantd/access/authenticator.hpp>
 #include <qdrantd/api/rest/log_control.hpp>
 #include <qdrantd/audit/audit_log.hpp>
+#include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/result.hpp>
 #include <qdrantd/cluster/services/audit_service.hpp>
 #include <qdrantd/cluster/services/backup_service.hpp>
 #include <qdrantd/cluster/services/cluster_health.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
-#include <qdrantd/cluster/services/usage_service.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 #include <qdrantd/cluster/services/snapshot_service.hpp>
-#include <qdrantd/base/memory/response_budget.hpp>
-#include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/services/usage_service.hpp>
 #include <qdrantd/metrics/request_statistics.hpp>
 #include <qdrantd/net/certificates.hpp>
 
 namespace qdrantd::rest {
 
-/// Settings of the cluster that GET /telemetry shows and nothing here acts on.
+/// Cluster settings that GET /telemetry reports. The REST front end does not act on them.
 struct ReportedClusterSettings {
     std::uint64_t grpc_timeout_ms = 60'000;
     std::uint32_t connection_pool_size = 2;
@@ -43,7 +44,7 @@ struct ReportedClusterSettings {
     bool resharding_enabled = false;
 };
 
-/// Other settings that it shows.
+/// Other settings that GET /telemetry reports.
 struct ReportedSettings {
     std::optional<bool> jwt_rbac, hide_jwt_dashboard;
     std::optional<std::uint64_t> max_collections;
@@ -53,89 +54,90 @@ struct ReportedSettings {
 };
 
 struct Options {
-    std::shared_ptr<const access::Authenticator> authenticator;  // null: anyone may do everything
-    /// Of both doors, who share it.
+    std::shared_ptr<const access::Authenticator> authenticator;  // null: authentication is off
+    /// Request statistics, shared with the gRPC front end.
     std::shared_ptr<metrics::ApiStatistics> served = std::make_shared<metrics::ApiStatistics>();
     std::shared_ptr<const net::Certificates> certificates;  // null: plain HTTP
-    /// Where requests are recorded, and who looks for them; null: nowhere, and nobody.
+    /// The audit log and the service that searches it. Both are null if auditing is off.
     std::shared_ptr<audit::AuditLog> audit;
     cluster::AuditService* audit_search = nullptr;
-    bool audit_configured = false;    // the operator said whether there is an audit log
-    std::shared_ptr<LogControl> log;  // null: it can be neither shown nor changed
+    bool audit_configured = false;    // the configuration enables or disables auditing
+    std::shared_ptr<LogControl> log;  // null: /logger is not implemented
     std::string host = "0.0.0.0";
-    std::uint16_t port = 6333;  // 0: any free one
-    std::size_t threads = 2;    // 0: one for each core
-    /// Of a body, after decompression.
+    std::uint16_t port = 6333;  // 0: any free port
+    std::size_t threads = 2;    // 0: one per CPU
+    /// Limit on the size of a request body after decompression.
     std::size_t max_request_bytes = std::size_t{32} * 1024 * 1024;
     std::size_t max_header_bytes = std::size_t{32} * 1024;
-    /// Of all bodies being received at once; past it a request is answered 503.
+    /// Limit on all request bodies that are being received. A request beyond it gets 503.
     std::size_t max_buffered_bytes = std::size_t{512} * 1024 * 1024;
-    /// Bodies above this are decoded on threads of their own, as many at once as their parsed
-    /// documents, which take far more than their text, stay under max_parsing_bytes; one alone may
-    /// pass it.
+    /// Larger bodies are decoded on a separate pool. A parsed document takes far more memory than
+    /// its text, so max_parsing_bytes limits how many are decoded at once. A single document may
+    /// exceed that limit.
     std::size_t inline_decode_bytes = std::size_t{256} * 1024;
     std::size_t decode_threads = 2;
     std::size_t max_parsing_bytes = std::size_t{512} * 1024 * 1024;
-    /// Of all decoded requests that are not answered yet; past it a request is answered 503.
+    /// Memory budget for all decoded requests in progress. A request beyond it gets 503.
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;
-    /// Of points in answers, from the reading of the first until the client has them all: one that
-    /// is too large is answered 400, one that finds no room beside others 503.
+    /// Memory budget for the points in responses, from the first read until the response is sent. A
+    /// response that is too large by itself gets 400; one that does not fit beside the others gets
+    /// 503.
     ResponseReservation::Limits response_budget;
-    /// Past it new connections wait in the system's queue.
+    /// Further connections wait in the kernel's accept queue.
     std::size_t max_connections = 25'000;
     std::chrono::milliseconds keep_alive_timeout{5000};
-    std::chrono::milliseconds header_timeout{5000};  // and of a handshake of TLS
-    /// A body or an answer may take this long, longer only at min_bytes_per_sec or more, and may
-    /// never stand still this long.
+    std::chrono::milliseconds header_timeout{5000};  // also limits the TLS handshake
+    /// Time limit for transferring a request body or a response. A transfer may take longer if it
+    /// averages min_bytes_per_sec, but it may never stall for this long.
     std::chrono::milliseconds transfer_timeout{10'000};
     std::size_t min_bytes_per_sec = 4096;
-    /// How long a refused client may go on sending before it is cut.
+    /// How long a client may keep sending after a rejection before its connection is closed.
     std::chrono::milliseconds disconnect_timeout{5000};
     std::chrono::milliseconds drain_timeout{30'000};
-    /// While stopping, a request that is still being received may not stand still this long.
+    /// During shutdown, a connection is closed if its incomplete request stalls for this long.
     std::chrono::milliseconds drain_stall_timeout{1000};
     std::chrono::milliseconds read_timeout{60'000};
     bool enable_cors = true;
-    /// Answers below this are sent as they are.
+    /// Smaller responses are not compressed.
     std::size_t compress_min_bytes = std::size_t{32} * 1024;
-    std::string version = "1.20.3";  // of the API, as clients check it
+    std::string version = "1.20.3";  // the API version, which clients check
     ReportedClusterSettings cluster;
     ReportedSettings reported;
-    std::string commit;  // 40 hex digits; empty: not told
-    /// Answers about points tell what they cost (`usage.hardware`).
+    std::string commit;  // 40 hex digits; empty: not reported
+    /// Whether responses to point requests include `usage.hardware`.
     bool hardware_reporting = false;
-    std::string metrics_prefix;  // put before the name of every metric
-    /// Serves the web page at /dashboard: what is in this folder, or else the one built in.
+    std::string metrics_prefix;  // prepended to every metric name
+    /// Serves the web UI at /dashboard, from web_ui_dir if that holds one, and otherwise from the
+    /// built-in assets.
     bool enable_web_ui = true;
     std::string web_ui_dir;
-    /// Serves GET /metrics, and nothing else.
+    /// Serves only GET /metrics.
     bool metrics_only = false;
 };
 
 class Server {
   public:
-    /// Without `snapshots`, `health`, `backups` or `costs` their requests are answered as not
-    /// served.
+    /// If `snapshots`, `health`, `backups` or `usage_service` is null, its routes are not served.
     Server(Options options, cluster::PointService& points, cluster::QueryService& queries,
            cluster::CollectionService& collections, cluster::ClusterService& cluster,
            cluster::SnapshotService* snapshots = nullptr, cluster::HealthService* health = nullptr,
-           cluster::BackupService* backups = nullptr, cluster::UsageService* costs = nullptr);
+           cluster::BackupService* backups = nullptr,
+           cluster::UsageService* usage_service = nullptr);
     ~Server();
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
     Status start();
-    /// The port in use. REQUIRES: started.
+    /// Returns the bound port. REQUIRES: start() has succeeded.
     [[nodiscard]] std::uint16_t port() const;
-    /// Stops accepting, and goes on serving, but every answer closes its connection: so clients
-    /// leave by themselves, and a later stop() cuts no request that is on its way. REQUIRES:
-    /// started.
+    /// Begins a graceful shutdown. The server stops accepting and keeps serving, but every response
+    /// closes its connection. Clients thus leave on their own, and a later stop() interrupts no
+    /// request in flight. REQUIRES: start() has succeeded.
     void part();
-    /// Stops accepting, closes idle connections and those whose request stands still, lets running
-    /// requests end for at most drain_timeout, then cuts what is left. May be called more than
-    /// once.
+    /// Stops accepting, closes idle and stalled connections, waits up to drain_timeout for running
+    /// requests, and closes the remaining connections. It may be called more than once.
     void stop();
-    /// As stop(), without waiting for running requests.
+    /// Like stop(), but does not wait for running requests.
     void stop_now();
 
   private:

@@ -16,8 +16,8 @@ Result<model::PointId> decode_point_id(const JsonValue& value) {
     }
     std::string text;
     value.append_text(text);
-    constexpr std::size_t kShown = 128;
-    if (text.size() > kShown) text.resize(kShown);
+    constexpr std::size_t kQuotedBytesMax = 128;
+    if (text.size() > kQuotedBytesMax) text.resize(kQuotedBytesMax);
     return value.fail("value " + text +
                       " is not a valid point ID, valid values are either an unsigned integer or a "
                       "UUID");
@@ -144,8 +144,8 @@ Result<std::optional<std::uint64_t>> optional_u64(const JsonValue* value) {
 }
 
 Result<std::optional<std::uint64_t>> optional_u64_at_least(const JsonValue* value,
-                                                       std::uint64_t least) {
-    return optional_within(value, model::CountBounds{least});
+                                                           std::uint64_t minimum) {
+    return optional_within(value, model::CountBounds{minimum});
 }
 
 Result<std::optional<double>> optional_number(const JsonValue* value) {
@@ -158,7 +158,7 @@ Result<std::optional<std::uint64_t>> optional_within(const JsonValue* value,
                                                      const model::CountBounds& bounds) {
     QD_ASSIGN(const auto number, optional_u64(value));
     if (!number) return number;
-    if (const auto fault = model::validation_issue(*number, bounds)) value->issue(*fault);
+    if (const auto issue = model::validation_issue(*number, bounds)) value->issue(*issue);
     return number;
 }
 
@@ -166,12 +166,12 @@ Result<std::optional<double>> optional_within(const JsonValue* value,
                                               const model::NumberBounds& bounds) {
     QD_ASSIGN(const auto number, optional_number(value));
     if (!number) return number;
-    if (const auto fault = model::validation_issue(*number, bounds)) value->issue(*fault);
+    if (const auto issue = model::validation_issue(*number, bounds)) value->issue(*issue);
     return number;
 }
 
 Error unknown_variant(const JsonValue& value, std::string_view word,
-                   std::span<const std::string_view> known) {
+                      std::span<const std::string_view> known) {
     auto text = fmt::format("unknown variant `{}`, expected ", word);
     if (known.size() == 2)
         return value.fail(text + fmt::format("`{}` or `{}`", known[0], known[1]));
@@ -185,8 +185,8 @@ Error missing_field(const JsonValue& object, std::string_view name) {
     return object.fail(fmt::format("missing field `{}`", name));
 }
 
-Error unsupported(std::string_view what) {
-    return {ErrorCode::kUnsupported, fmt::format("{} is not supported by this version", what)};
+Error unsupported(std::string_view feature) {
+    return {ErrorCode::kUnsupported, fmt::format("{} is not supported by this version", feature)};
 }
 
 Result<model::ShardKey> decode_shard_key(const JsonValue& value) {
@@ -260,7 +260,7 @@ Result<std::vector<model::ShardKeySelector>> shard_keys_of_operations(const Json
         auto& keys = all.emplace_back();
         std::string_view name;
         JsonValue body;
-        // One of its fields is the operation.
+        // The operation is one of the element's fields.
         for (JsonObject object(element); object.next(name, body);) {
             if (!body.is(JsonValue::Kind::kObject)) continue;
             QD_ASSIGN(auto found, shard_keys_of_request(body));

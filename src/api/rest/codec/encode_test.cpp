@@ -8,22 +8,22 @@
 namespace qdrantd::rest {
 namespace {
 
-TEST(Encode, ShowsVectorsInTheirShapes) {
-    const auto shown = [](const model::NamedVectors& vectors) {
+TEST(Encode, EncodesEveryVectorShape) {
+    const auto encoded = [](const model::NamedVectors& vectors) {
         std::string out;
         append_vectors(out, vectors);
         return out;
     };
-    EXPECT_EQ(shown({{"", model::DenseVector{0.1F, 2}}}), "[0.1,2.0]");
-    EXPECT_EQ(shown({{"a", model::DenseVector{1}}, {"", model::DenseVector{2}}}),
+    EXPECT_EQ(encoded({{"", model::DenseVector{0.1F, 2}}}), "[0.1,2.0]");
+    EXPECT_EQ(encoded({{"a", model::DenseVector{1}}, {"", model::DenseVector{2}}}),
               R"({"a":[1.0],"":[2.0]})");
-    EXPECT_EQ(shown({{"s", model::SparseVector{{3, 9}, {0.5F, 1}}}}),
+    EXPECT_EQ(encoded({{"s", model::SparseVector{{3, 9}, {0.5F, 1}}}}),
               R"({"s":{"indices":[3,9],"values":[0.5,1.0]}})");
-    EXPECT_EQ(shown({{"", model::MultiVector{2, {1, 2, 3, 4}}}}), "[[1.0,2.0],[3.0,4.0]]");
-    EXPECT_EQ(shown({}), "{}");
+    EXPECT_EQ(encoded({{"", model::MultiVector{2, {1, 2, 3, 4}}}}), "[[1.0,2.0],[3.0,4.0]]");
+    EXPECT_EQ(encoded({}), "{}");
 }
 
-TEST(Encode, SplicesPayloadsAndLeavesOutWhatWasNotAsked) {
+TEST(Encode, CopiesPayloadsAndOmitsUnrequestedFields) {
     std::string out;
     append_records(out, {{model::PointId(1), R"({"a":1})", std::nullopt, std::nullopt},
                          {model::PointId(2), std::nullopt, std::nullopt, std::int64_t{7}},
@@ -44,7 +44,7 @@ TEST(Encode, SplicesPayloadsAndLeavesOutWhatWasNotAsked) {
     EXPECT_EQ(out, R"({"points":[],"next_page_offset":9})");
 }
 
-TEST(Encode, ShowsGroups) {
+TEST(Encode, EncodesGroups) {
     std::vector<model::PointGroup> groups(3);
     groups[0].id = "a";
     groups[0].hits.resize(1);
@@ -58,7 +58,7 @@ TEST(Encode, ShowsGroups) {
                    R"({"hits":[],"id":18446744073709551615}]})");
 }
 
-TEST(Encode, ShowsDistancesAndCounts) {
+TEST(Encode, EncodesMatricesAndFacets) {
     const model::DistanceMatrix matrix{{model::PointId(3), model::PointId(8)},
                                        {{0, 1, 0.5F}, {1, 0, 0.5F}}};
     std::string out;
@@ -73,21 +73,21 @@ TEST(Encode, ShowsDistancesAndCounts) {
                    R"({"value":true,"count":1}]})");
 }
 
-TEST(Encode, ShowsUpdateResults) {
-    const auto shown = [](model::UpdateResult result) {
+TEST(Encode, EncodesUpdateResults) {
+    const auto encoded = [](model::UpdateResult result) {
         std::string out;
         append_update_result(out, result);
         return out;
     };
-    EXPECT_EQ(shown({5, model::UpdateStatus::kCompleted}),
+    EXPECT_EQ(encoded({5, model::UpdateStatus::kCompleted}),
               R"({"operation_id":5,"status":"completed"})");
-    EXPECT_EQ(shown({std::nullopt, model::UpdateStatus::kAcknowledged}),
+    EXPECT_EQ(encoded({std::nullopt, model::UpdateStatus::kAcknowledged}),
               R"({"status":"acknowledged"})");
-    EXPECT_EQ(shown({1, model::UpdateStatus::kWaitTimeout}),
+    EXPECT_EQ(encoded({1, model::UpdateStatus::kWaitTimeout}),
               R"({"operation_id":1,"status":"wait_timeout"})");
 }
 
-TEST(Encode, ShowsCollections) {
+TEST(Encode, EncodesCollections) {
     cluster::CollectionInfo info;
     info.status = cluster::CollectionStatus::kYellow;
     info.points_count = 3;

@@ -28,13 +28,13 @@ TEST(JsonValue, NamesLineAndColumnOfMalformedText) {
               "Format error in JSON body: number out of range at line 1 column 7");
 }
 
-TEST(JsonValue, TakesManyDigitsBehindThePointForASmallNumber) {
+TEST(JsonValue, TreatsLongFractionAsUnderflow) {
     const auto tiny = "0." + std::string(400, '0') + "1";
     EXPECT_FALSE(locate_json_error("[" + tiny + "]", kMaxJsonDepth));
     EXPECT_TRUE(locate_json_error("[1" + std::string(400, '0') + "]", kMaxJsonDepth));
 }
 
-TEST(JsonValue, BlanksACommaBehindTheLastValueOnly) {
+TEST(JsonValue, BlanksOnlyTrailingCommas) {
     const auto blanked = [](std::string text) {
         blank_trailing_commas(text);
         return text;
@@ -45,7 +45,7 @@ TEST(JsonValue, BlanksACommaBehindTheLastValueOnly) {
         EXPECT_EQ(blanked(text), text);
 }
 
-TEST(JsonValue, RefusesWhatIsNoUnicode) {
+TEST(JsonValue, RejectsInvalidUnicode) {
     EXPECT_NE(error_of("[\"\\ud800\"]"), "");
     EXPECT_NE(error_of("[\"\\udc00\"]"), "");
     EXPECT_NE(error_of("[\"\\ud800\\u0041\"]"), "");
@@ -54,7 +54,7 @@ TEST(JsonValue, RefusesWhatIsNoUnicode) {
     EXPECT_NE(error_of("[\"\xed\xa0\x80\"]"), "");
 }
 
-TEST(JsonValue, ReadsUtf8WithItsMarkAndNamesOtherEncodings) {
+TEST(JsonValue, AcceptsUtf8BomAndNamesOtherEncodings) {
     using namespace std::string_literals;
     EXPECT_EQ(error_of("\xEF\xBB\xBF{\"a\":1}"), "");
     const std::string wide = "Format error in JSON body: the text is UTF-16, but JSON is UTF-8";
@@ -65,12 +65,12 @@ TEST(JsonValue, ReadsUtf8WithItsMarkAndNamesOtherEncodings) {
     EXPECT_NE(error_of("{\0\0\0}\0\0\0"s).find("UTF-32"), std::string::npos);
     EXPECT_NE(error_of("[\"caf\xE9 au lait\"]").find("windows-1252) at line 1 column 6"),
               std::string::npos);
-    // Cut within a character, and half of a pair.
+    // A truncated character and a lone surrogate do not suggest another encoding.
     EXPECT_EQ(error_of("[\"\xE4\xB8").find("windows"), std::string::npos);
     EXPECT_EQ(error_of("[\"\xED\xA0\x80\"]").find("windows"), std::string::npos);
 }
 
-TEST(JsonValue, BoundsTheDepthAsTheLocatorDoes) {
+TEST(JsonValue, ParserAndLocatorShareDepthLimit) {
     const auto nested = [](std::size_t depth) {
         return std::string(depth, '[') + "1" + std::string(depth, ']');
     };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of every family: what they decode to, and what they are refused with.
+// Tests the decoding and validation of update, filter, read and collection bodies.
 #include <cstdlib>
 
 #include <gtest/gtest.h>
@@ -7,10 +7,10 @@
 #include <qdrantd/base/random.hpp>
 
 #include "api/rest/codec/collection/decode_collection.hpp"
-#include "api/rest/codec/query/decode_filter.hpp"
 #include "api/rest/codec/point/decode_points.hpp"
-#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/point/decode_read.hpp"
+#include "api/rest/codec/query/decode_filter.hpp"
+#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/query/decode_search.hpp"
 #include "api/rest/testing/decode_text.hpp"
 
@@ -60,7 +60,7 @@ TEST(DecodeUpsert, ReadsTheColumnarForm) {
               "!= 0)]");
 }
 
-TEST(DecodeUpsert, OfAColumnThatIsGivenTwiceTheLastOneCounts) {
+TEST(DecodeUpsert, LastDuplicateColumnWins) {
     const auto decoded =
         decode(decode_upsert, R"({"batch":{"ids":[1],"vectors":{"a":[[1]],"a":[[2]]}}})");
     ASSERT_TRUE(decoded.ok()) << decoded.error().message;
@@ -69,7 +69,7 @@ TEST(DecodeUpsert, OfAColumnThatIsGivenTwiceTheLastOneCounts) {
     EXPECT_EQ(std::get<model::DenseVector>(point.vectors.front().value), model::DenseVector{2});
 }
 
-TEST(DecodeUpsert, NamesWhatIsWrong) {
+TEST(DecodeUpsert, ReportsInvalidInput) {
     const auto upsert = [](std::string body) { return rejection(decode_upsert, std::move(body)); };
     EXPECT_EQ(upsert("{}"), "Format error in JSON body: Invalid PointInsertOperations format");
     EXPECT_EQ(upsert(R"({"points":[{"vector":[1]}]})"),
@@ -109,7 +109,7 @@ TEST(DecodeUpsert, NamesWhatIsWrong) {
     EXPECT_EQ(code(shard_keys_of_request, R"({"shard_key":{"target":1}})"), ErrorCode::kFormat);
 }
 
-TEST(DecodeUpsert, ReadsWhatModelsMakeVectorsFrom) {
+TEST(DecodeUpsert, ReadsInferenceObjects) {
     const auto vectors = [](const std::string& body) {
         const auto decoded = decode(decode_upsert, body);
         EXPECT_TRUE(decoded.ok()) << body << ": " << decoded.error().message;
@@ -140,7 +140,7 @@ TEST(DecodeUpsert, ReadsColumnsOfEveryKind) {
               (model::SparseVector{{1, 2}, {2, 1}}));
     EXPECT_EQ(std::get<model::MultiVector>(*find_vector(points[1].vectors, "m")),
               (model::MultiVector{1, {3}}));
-    // Sparse vectors exist by name only.
+    // A sparse vector must have a name.
     EXPECT_EQ(
         code(decode_upsert, R"({"batch":{"ids":[1],"vectors":[{"indices":[1],"values":[1]}]}})"),
         ErrorCode::kFormat);
@@ -190,14 +190,14 @@ TEST(DecodeUpdate, ReadsEveryOperationOfABatch) {
     ASSERT_EQ(decoded->size(), 8U);
     for (std::size_t i = 0; i < decoded->size(); ++i)
         EXPECT_EQ((*decoded)[i].index(), (std::array<std::size_t, 8>{0, 1, 4, 5, 6, 7, 2, 3})[i]);
-    // Ids win over a filter.
+    // Ids take precedence over a filter.
     EXPECT_EQ(std::get<model::DeletePoints>((*decoded)[1]).selector.index(), 0U);
     EXPECT_EQ(std::get<model::SetPayload>((*decoded)[2]).key->to_string(), "x.y");
     const auto& removal = std::get<model::DeleteVectors>((*decoded)[7]);
     EXPECT_TRUE(removal.ids.has_value() && removal.filter.has_value());
 }
 
-TEST(DecodeUpdate, NamesWhatIsWrong) {
+TEST(DecodeUpdate, ReportsInvalidInput) {
     EXPECT_EQ(rejection(decode_set_payload, R"({"payload":{}})"),
               "Format error in JSON body: Either list of point ids or filter must be provided");
     EXPECT_EQ(rejection(decode_set_payload, R"({"payload":[],"points":[1]})"),
@@ -237,19 +237,21 @@ TEST(DecodeFilter, ReadsEveryForm) {
     EXPECT_EQ(decoded->min_should->min_count, 1U);
 }
 
-TEST(DecodeFilter, RefusesWhatItDoesNotKnow) {
-    const auto refused = [](std::string body) { return rejection(decode_filter, std::move(body)); };
-    EXPECT_EQ(refused(R"({"mast":[]})"),
+TEST(DecodeFilter, RejectsUnknownAndMalformedConditions) {
+    const auto error_for = [](std::string body) {
+        return rejection(decode_filter, std::move(body));
+    };
+    EXPECT_EQ(error_for(R"({"mast":[]})"),
               "Format error in JSON body: unknown field `mast`, expected one of `must`, `should`, "
               "`must_not`, `min_should`");
-    EXPECT_NE(refused(R"({"must":[{"x":1}]})").find("must[0]: Expected some form of condition, "),
+    EXPECT_NE(error_for(R"({"must":[{"x":1}]})").find("must[0]: Expected some form of condition, "),
               std::string::npos);
-    EXPECT_NE(refused(R"({"must":[null]})").find("Expected some form of condition"),
+    EXPECT_NE(error_for(R"({"must":[null]})").find("Expected some form of condition"),
               std::string::npos);
-    EXPECT_EQ(refused(R"({"must":[{"key":5,"match":{"value":1}}]})"),
+    EXPECT_EQ(error_for(R"({"must":[{"key":5,"match":{"value":1}}]})"),
               "Format error in JSON body: must[0]: Filter condition 'key' must be a string");
     EXPECT_EQ(
-        refused(R"({"must":[{"key":"a"}]})"),
+        error_for(R"({"must":[{"key":"a"}]})"),
         "Validation error in JSON body: [must[0]: At least one field condition must be specified]");
     EXPECT_EQ(code(decode_filter, R"({"must":[{"key":"a","match":{"value":1.5}}]})"),
               ErrorCode::kFormat);
@@ -272,7 +274,7 @@ TEST(DecodeFilter, RefusesWhatItDoesNotKnow) {
     std::string deep = "{}";
     for (int i = 0; i < 70; ++i)
         deep = fmt::format(R"({{"must":{}}})", deep);
-    EXPECT_NE(refused(deep).find("nested deeper than 64"), std::string::npos);
+    EXPECT_NE(error_for(deep).find("nested deeper than 64"), std::string::npos);
 }
 
 TEST(DecodeRead, ReadsScrollRetrieveAndCount) {
@@ -390,11 +392,11 @@ TEST(DecodeCollection, ReadsIndexesOfEveryType) {
         "max_token_len]");
 }
 
-TEST(DecodeCollection, NamesWhatIsWrong) {
-    const auto refused = [](std::string body) {
+TEST(DecodeCollection, ReportsInvalidInput) {
+    const auto error_for = [](std::string body) {
         return rejection(decode_create_collection, std::move(body));
     };
-    EXPECT_EQ(refused(R"({"vectors":{"size":65537,"distance":"Dot"}})"),
+    EXPECT_EQ(error_for(R"({"vectors":{"size":65537,"distance":"Dot"}})"),
               "Validation error in JSON body: [vectors.size: value 65537 invalid, must be from 1 "
               "to 65536]");
     EXPECT_EQ(code(decode_create_collection, R"({"vectors":{"size":0,"distance":"Dot"}})"),
@@ -402,12 +404,12 @@ TEST(DecodeCollection, NamesWhatIsWrong) {
     EXPECT_EQ(code(decode_create_collection, R"({"vectors":{"size":4,"distance":"dot"}})"),
               ErrorCode::kFormat);
     EXPECT_EQ(
-        refused(R"({"shard_number":0})"),
+        error_for(R"({"shard_number":0})"),
         "Validation error in JSON body: [shard_number: value 0 invalid, must be 1 or larger]");
-    EXPECT_EQ(refused(R"({"hnsw_config":{"ef_construct":3}})"),
+    EXPECT_EQ(error_for(R"({"hnsw_config":{"ef_construct":3}})"),
               "Validation error in JSON body: [hnsw_config.ef_construct: value 3 invalid, must be "
               "4 or larger]");
-    EXPECT_EQ(refused(R"({"quantization_config":{"scalar":{"type":"int8","quantile":0.4}}})"),
+    EXPECT_EQ(error_for(R"({"quantization_config":{"scalar":{"type":"int8","quantile":0.4}}})"),
               "Validation error in JSON body: [quantization_config.scalar.quantile: value 0.4 "
               "invalid, must be from 0.5 to 1.0]");
     for (const auto* body :
@@ -430,7 +432,7 @@ TEST(DecodeCollection, NamesWhatIsWrong) {
               ErrorCode::kFormat);
 }
 
-/// Runs one text through every decoder; what comes out does not matter, that it comes out does.
+/// Runs every decoder on the text and counts those that accept it. The point is that none crashes.
 std::size_t decode_with_all(const std::string& text) {
     std::size_t accepted = 0;
     accepted += decode(decode_upsert, text).ok() ? 1U : 0U;
@@ -496,7 +498,7 @@ TEST(Decoders, SurviveMutatedBodies) {
         }
         accepted += decode_with_all(text);
     }
-    // Untouched texts among them decode.
+    // The texts that were not mutated must still decode.
     EXPECT_GT(accepted, 1000U);
 }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Backups of the whole cluster (docs/backups.md); ours.
-#include "api/rest/http/error_response.hpp"
-#include "api/rest/json/json_text.hpp"
-#include "api/rest/http/query_params.hpp"
+// Handlers for cluster backups, a qdrantd extension (docs/operations/backups.md).
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/http/error_response.hpp"
+#include "api/rest/http/query_params.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -19,23 +19,24 @@ void append_number(std::string& out, std::string_view name, std::uint64_t value)
     out += fmt::format(",\"{}\":{}", name, value);
 }
 
-void append_work(std::string& out, const BackupJobStatus& work) {
+void append_job(std::string& out, const BackupJobStatus& job) {
     constexpr std::array<std::string_view, 3> kKinds{"make", "verify", "restore"};
     constexpr std::array<std::string_view, 3> kStates{"running", "done", "failed"};
-    out += fmt::format(R"({{"kind":"{}","state":"{}")", kKinds[static_cast<std::size_t>(work.kind)],
-                       kStates[static_cast<std::size_t>(work.state)]);
-    append_number(out, "done_bytes", work.done);
-    append_number(out, "all_bytes", work.total);
-    if (!work.error.empty()) {
+    out += fmt::format(R"({{"kind":"{}","state":"{}")", kKinds[static_cast<std::size_t>(job.kind)],
+                       kStates[static_cast<std::size_t>(job.state)]);
+    append_number(out, "done_bytes", job.done);
+    append_number(out, "all_bytes", job.total);
+    if (!job.error.empty()) {
         out += R"(,"error":)";
-        append_json_string(out, work.error);
+        append_json_string(out, job.error);
     }
     out.push_back('}');
 }
 
 std::string_view state_of(const BackupDescription& backup) {
     if (backup.complete) return "complete";
-    return backup.work && backup.work->state == BackupJobStatus::State::kRunning ? "running" : "failed";
+    return backup.work && backup.work->state == BackupJobStatus::State::kRunning ? "running"
+                                                                                 : "failed";
 }
 
 void append_backup(std::string& out, const BackupDescription& backup) {
@@ -62,7 +63,7 @@ void append_backup(std::string& out, const BackupDescription& backup) {
     }
     out += R"(,"work":)";
     if (backup.work) {
-        append_work(out, *backup.work);
+        append_job(out, *backup.work);
     } else {
         out += "null";
     }
@@ -102,8 +103,8 @@ Reply<BackupDescription> reply_backup(Responder responder) {
     };
 }
 
-/// It takes long: who wants to wait says so.
-Result<bool> waits(const Request& request) {
+/// Backup jobs take long, so `wait` defaults to false.
+Result<bool> backup_wait_param(const Request& request) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     return params.flag("wait", false);
 }
@@ -130,29 +131,29 @@ Result<std::set<std::string>> decode_create_backup(const JsonValue& root) {
 
 Result<cluster::BackupRestoreOptions> decode_restore(const JsonValue& root) {
     constexpr std::array<Field, 3> kNames{{{"collections"}, {"rename"}, {"overwrite"}}};
-    // A slip in the name of one would bring back more than is wanted.
+    // Unknown fields are rejected, because a misspelled one could restore more than intended.
     QD_ASSIGN(const auto fields,
               read_fields(root, kNames, "struct RestoreBackup", UnknownFields::kReject));
-    cluster::BackupRestoreOptions how;
+    cluster::BackupRestoreOptions options;
     if (fields[0] != nullptr) {
-        QD_ASSIGN(how.collections, decode_collection_names(*fields[0]));
+        QD_ASSIGN(options.collections, decode_collection_names(*fields[0]));
     }
     if (fields[1] != nullptr) {
         if (!fields[1]->is(JsonValue::Kind::kObject)) return fields[1]->wrong_type("a map");
         JsonObject names(*fields[1], true);
         std::string_view from;
         for (JsonValue to; names.next(from, to);) {
-            QD_ASSIGN(how.renamed[std::string(from)], decode_string(to));
+            QD_ASSIGN(options.renamed[std::string(from)], decode_string(to));
         }
     }
     if (fields[2] != nullptr) {
-        QD_ASSIGN(how.overwrite, fields[2]->boolean());
+        QD_ASSIGN(options.overwrite, fields[2]->boolean());
     }
-    return how;
+    return options;
 }
 
-void make_backup(const Services& services, Request& request, Responder responder) {
-    const auto wait = waits(request);
+void create_backup(const Services& services, Request& request, Responder responder) {
+    const auto wait = backup_wait_param(request);
     if (!wait.ok()) return responder.reject(wait.error());
     std::set<std::string> collections;
     if (!request.body.empty()) {
@@ -165,13 +166,13 @@ void make_backup(const Services& services, Request& request, Responder responder
 
 void list_backups(const Services& services, Request& /*request*/, Responder responder) {
     services.backups->list(
-        [responder = std::move(responder)](Result<std::vector<BackupDescription>> found) mutable {
-            if (!found.ok()) return responder.error(found.error());
+        [responder = std::move(responder)](Result<std::vector<BackupDescription>> backups) mutable {
+            if (!backups.ok()) return responder.error(backups.error());
             responder.ok([&](std::string& out) {
                 out += R"({"backups":[)";
-                for (std::size_t i = 0; i < found->size(); ++i) {
+                for (std::size_t i = 0; i < backups->size(); ++i) {
                     if (i > 0) out.push_back(',');
-                    append_summary(out, (*found)[i]);
+                    append_summary(out, (*backups)[i]);
                 }
                 out += "]}";
             });
@@ -187,21 +188,21 @@ void remove_backup(const Services& services, Request& request, Responder respond
 }
 
 void verify_backup(const Services& services, Request& request, Responder responder) {
-    const auto wait = waits(request);
+    const auto wait = backup_wait_param(request);
     if (!wait.ok()) return responder.reject(wait.error());
     services.backups->verify(request.params.back(), *wait, reply_backup(std::move(responder)));
 }
 
 void restore_backup(const Services& services, Request& request, Responder responder) {
-    const auto wait = waits(request);
+    const auto wait = backup_wait_param(request);
     if (!wait.ok()) return responder.reject(wait.error());
-    cluster::BackupRestoreOptions how;
+    cluster::BackupRestoreOptions options;
     if (!request.body.empty()) {
         auto decoded = decode_body(request, decode_restore);
         if (!decoded.ok()) return responder.reject(decoded.error());
-        how = *std::move(decoded);
+        options = *std::move(decoded);
     }
-    services.backups->restore(request.params.back(), std::move(how), *wait,
+    services.backups->restore(request.params.back(), std::move(options), *wait,
                               reply_backup(std::move(responder)));
 }
 
@@ -209,7 +210,7 @@ void restore_backup(const Services& services, Request& request, Responder respon
 
 void add_backup_routes(Router& router, const Services& services) {
     const std::string named = "/backups/{backup_name}";
-    add_route(router, services, Method::kPost, "/backups", make_backup);
+    add_route(router, services, Method::kPost, "/backups", create_backup);
     add_route(router, services, Method::kGet, "/backups", list_backups);
     add_route(router, services, Method::kGet, named, find_backup);
     add_route(router, services, Method::kDelete, named, remove_backup);

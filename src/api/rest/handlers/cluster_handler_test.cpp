@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The cluster's endpoints over a facade that keeps what it was asked (spec cluster.md §2.2-2.4).
+// Tests the cluster endpoints against fake services.
 #include <gtest/gtest.h>
 
 #include <qdrantd/api/rest/server.hpp>
@@ -25,11 +25,11 @@ class ClusterHandlerTest : public testing::Test {
         ASSERT_TRUE(started.ok()) << started.error().message;
     }
 
-    /// A follower of three.
+    /// Makes this peer a follower in a cluster.
     void enable() {
-        cluster_.told.enabled = true;
-        cluster_.told.peers = {{PeerId(5), "http://a:6335/"}, {PeerId(9), "http://b:6335/"}};
-        auto& status = cluster_.told.consensus;
+        cluster_.status.enabled = true;
+        cluster_.status.peers = {{PeerId(5), "http://a:6335/"}, {PeerId(9), "http://b:6335/"}};
+        auto& status = cluster_.status.consensus;
         status.identity = {PeerId(5), 77, "http://a:6335/"};
         status.term = 3;
         status.commit = 40;
@@ -43,32 +43,36 @@ class ClusterHandlerTest : public testing::Test {
         status.last_update_unix_ms = kInstant;
     }
 
-    /// One shard on both peers, and one on the other.
-    void give_copies() {
+    /// Places one shard on both peers, and another only on the remote peer.
+    void add_replicas() {
         collections_.names = {"things"};
         auto& shards = collections_.shards;
-        const PeerId here(5);
-        const PeerId there(9);
-        shards.peer = here;
+        const PeerId local_peer(5);
+        const PeerId remote_peer(9);
+        shards.peer = local_peer;
         shards.shard_count = 2;
-        shards.local = {{ShardId(1), model::ShardKey("a"), here, "Active", 12}};
-        shards.remote = {{ShardId(1), model::ShardKey("a"), there, "Partial"},
-                         {ShardId(2), model::ShardKey(std::uint64_t{7}), there, "Active"}};
-        shards.transfers = {
-            {{ShardId(1), std::nullopt, here, there}, true, meta::TransferMethod::kSnapshot, ""}};
+        shards.local = {{ShardId(1), model::ShardKey("a"), local_peer, "Active", 12}};
+        shards.remote = {{ShardId(1), model::ShardKey("a"), remote_peer, "Partial"},
+                         {ShardId(2), model::ShardKey(std::uint64_t{7}), remote_peer, "Active"}};
+        shards.transfers = {{{ShardId(1), std::nullopt, local_peer, remote_peer},
+                             true,
+                             meta::TransferMethod::kSnapshot,
+                             ""}};
     }
 
-    RawResponse ask(std::string_view method, std::string_view path, std::string_view body = "") {
-        return RawClient(server_->port()).ask(method, path, body);
+    RawResponse request(std::string_view method, std::string_view path,
+                        std::string_view body = "") {
+        return RawClient(server_->port()).request(method, path, body);
     }
-    /// The JSON between `"result":` and `,"status"`.
+    /// Sends a request and returns the JSON of the response's `result`.
     std::string result(std::string_view method, std::string_view path, std::string_view body = "") {
-        const auto answer = ask(method, path, body);
-        EXPECT_EQ(answer.status, 200) << path << " " << answer.body;
-        const auto end = answer.body.rfind(R"(,"status":"ok","time":)");
-        constexpr std::string_view kHead = R"({"result":)";
-        if (!answer.body.starts_with(kHead) || end == std::string::npos) return answer.body;
-        return answer.body.substr(kHead.size(), end - kHead.size());
+        const auto response = request(method, path, body);
+        EXPECT_EQ(response.status, 200) << path << " " << response.body;
+        const auto end = response.body.rfind(R"(,"status":"ok","time":)");
+        constexpr std::string_view kResultPrefix = R"({"result":)";
+        if (!response.body.starts_with(kResultPrefix) || end == std::string::npos)
+            return response.body;
+        return response.body.substr(kResultPrefix.size(), end - kResultPrefix.size());
     }
 
     FakePoints points_;
@@ -90,24 +94,25 @@ TEST_F(ClusterHandlerTest, ShowsEveryFieldOfTheCluster) {
         R"("message_send_failures":{}})");
 }
 
-TEST_F(ClusterHandlerTest, ShowsTroubleOfTheConsensusLaneAndOfSending) {
+TEST_F(ClusterHandlerTest, ReportsConsensusErrorsAndSendFailures) {
     enable();
-    auto& status = cluster_.told.consensus;
+    auto& status = cluster_.status.consensus;
     status.role.reset();
     status.lane = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
     status.lane_error = "attempt 2: disk \"full\"";
-    cluster_.told.send_failures["http://b:6335/"] = {4, "refused", kInstant};
-    const auto shown = result("GET", "/cluster");
-    EXPECT_NE(shown.find(R"("leader":null,"role":null)"), std::string::npos) << shown;
+    cluster_.status.send_failures["http://b:6335/"] = {4, "refused", kInstant};
+    const auto body_json = result("GET", "/cluster");
+    EXPECT_NE(body_json.find(R"("leader":null,"role":null)"), std::string::npos) << body_json;
     EXPECT_NE(
-        shown.find(
+        body_json.find(
             R"({"consensus_thread_status":"stopped_with_err","err":"attempt 2: disk \"full\""})"),
         std::string::npos)
-        << shown;
-    EXPECT_NE(shown.find(R"("message_send_failures":{"http://b:6335/":{"count":4,"latest_error":)"
-                         R"("refused","latest_error_timestamp":"2023-11-14T22:13:20.123Z"}})"),
-              std::string::npos)
-        << shown;
+        << body_json;
+    EXPECT_NE(
+        body_json.find(R"("message_send_failures":{"http://b:6335/":{"count":4,"latest_error":)"
+                       R"("refused","latest_error_timestamp":"2023-11-14T22:13:20.123Z"}})"),
+        std::string::npos)
+        << body_json;
     status.lane = consensus::ConsensusStatus::ThreadState::kStopped;
     EXPECT_NE(result("GET", "/cluster").find(R"({"consensus_thread_status":"stopped"})"),
               std::string::npos);
@@ -124,19 +129,19 @@ TEST_F(ClusterHandlerTest, RemovesPeers) {
     EXPECT_TRUE(cluster_.forced);
     EXPECT_LE(cluster_.time_left, std::chrono::seconds(3));
 
-    EXPECT_EQ(ask("DELETE", "/cluster/peer/7?timeout=0").status, 422);
-    EXPECT_EQ(ask("DELETE", "/cluster/peer/7?force=yes").status, 400);
-    EXPECT_EQ(ask("DELETE", "/cluster/peer/-7").status, 400);
-    EXPECT_EQ(ask("DELETE", "/cluster/peer/18446744073709551616").status, 400);
+    EXPECT_EQ(request("DELETE", "/cluster/peer/7?timeout=0").status, 422);
+    EXPECT_EQ(request("DELETE", "/cluster/peer/7?force=yes").status, 400);
+    EXPECT_EQ(request("DELETE", "/cluster/peer/-7").status, 400);
+    EXPECT_EQ(request("DELETE", "/cluster/peer/18446744073709551616").status, 400);
     cluster_.failure =
         Error{ErrorCode::kBadRequest, "Cannot remove peer 7 as there are shards on it"};
-    const auto refused = ask("DELETE", "/cluster/peer/7");
-    EXPECT_EQ(refused.status, 400);
-    EXPECT_NE(refused.body.find("Cannot remove peer 7 as there are shards on it"),
+    const auto rejected = request("DELETE", "/cluster/peer/7");
+    EXPECT_EQ(rejected.status, 400);
+    EXPECT_NE(rejected.body.find("Cannot remove peer 7 as there are shards on it"),
               std::string::npos);
 }
 
-TEST_F(ClusterHandlerTest, KeepsMetadataUnderKeys) {
+TEST_F(ClusterHandlerTest, StoresMetadataKeys) {
     EXPECT_EQ(result("PUT", "/cluster/metadata/keys/a%20b", R"({ "x" : [1, null] })"), "true");
     EXPECT_FALSE(cluster_.waited);
     EXPECT_EQ(cluster_.keys["a b"], R"({"x":[1,null]})");
@@ -150,10 +155,10 @@ TEST_F(ClusterHandlerTest, KeepsMetadataUnderKeys) {
     EXPECT_EQ(result("DELETE", "/cluster/metadata/keys/a%20b?wait=true"), "true");
     EXPECT_EQ(result("GET", "/cluster/metadata/keys"), "[]");
 
-    EXPECT_EQ(ask("PUT", "/cluster/metadata/keys/c?wait=maybe", "1").status, 400);
-    EXPECT_EQ(ask("PUT", "/cluster/metadata/keys/c", "{").status, 400);
-    const auto large = ask("PUT", "/cluster/metadata/keys/c",
-                           "\"" + std::string(std::size_t{2} * 1024 * 1024, 'x') + "\"");
+    EXPECT_EQ(request("PUT", "/cluster/metadata/keys/c?wait=maybe", "1").status, 400);
+    EXPECT_EQ(request("PUT", "/cluster/metadata/keys/c", "{").status, 400);
+    const auto large = request("PUT", "/cluster/metadata/keys/c",
+                               "\"" + std::string(std::size_t{2} * 1024 * 1024, 'x') + "\"");
     EXPECT_EQ(large.status, 413);
     EXPECT_TRUE(cluster_.keys.empty());
 }
@@ -176,15 +181,15 @@ TEST_F(ClusterHandlerTest, LinearizableReadsPassABarrierFirst) {
         result("GET", std::string(read) + "?linearizable=true&timeout=4");
         EXPECT_EQ(cluster_.barriers, 1U) << read;
         EXPECT_LE(cluster_.time_left, std::chrono::seconds(4)) << read;
-        EXPECT_EQ(ask("GET", std::string(read) + "?linearizable=1").status, 400) << read;
-        EXPECT_EQ(ask("GET", std::string(read) + "?linearizable=true&timeout=0").status, 422)
+        EXPECT_EQ(request("GET", std::string(read) + "?linearizable=1").status, 400) << read;
+        EXPECT_EQ(request("GET", std::string(read) + "?linearizable=true&timeout=0").status, 422)
             << read;
     }
     cluster_.failure = Error{ErrorCode::kTimeout, "no leader"};
-    EXPECT_EQ(ask("GET", "/collections?linearizable=true").status, 408);
+    EXPECT_EQ(request("GET", "/collections?linearizable=true").status, 408);
 }
 
-TEST_F(ClusterHandlerTest, AnswersStandaloneCallsWith405) {
+TEST_F(ClusterHandlerTest, Returns405InStandaloneMode) {
     cluster_.failure = Error{ErrorCode::kStandalone, ""};
     for (const auto& [method, path] :
          std::vector<std::pair<std::string, std::string>>{{"POST", "/cluster/recover"},
@@ -193,14 +198,14 @@ TEST_F(ClusterHandlerTest, AnswersStandaloneCallsWith405) {
                                                           {"GET", "/cluster/metadata/keys/a"},
                                                           {"PUT", "/cluster/metadata/keys/a"},
                                                           {"DELETE", "/cluster/metadata/keys/a"}}) {
-        const auto answer = ask(method, path, method == "PUT" ? "1" : "");
-        EXPECT_EQ(answer.status, 405) << method << path;
-        EXPECT_NE(answer.body.find("Qdrant is running in standalone mode"), std::string::npos);
+        const auto response = request(method, path, method == "PUT" ? "1" : "");
+        EXPECT_EQ(response.status, 405) << method << path;
+        EXPECT_NE(response.body.find("Qdrant is running in standalone mode"), std::string::npos);
     }
-    EXPECT_EQ(ask("GET", "/cluster/telemetry").status, 500);
+    EXPECT_EQ(request("GET", "/cluster/telemetry").status, 500);
 }
 
-TEST_F(ClusterHandlerTest, RecoverIsTrueAtOnce) {
+TEST_F(ClusterHandlerTest, RecoverReturnsImmediately) {
     EXPECT_EQ(result("POST", "/cluster/recover"), "true");
 }
 
@@ -234,15 +239,16 @@ TEST_F(ClusterHandlerTest, TelemetryGrowsWithItsLevel) {
     EXPECT_NE(
         cluster_part("?details_level=3").find(R"("peer_metadata":{"5":{"version":"1.19.0"}})"),
         std::string::npos);
-    EXPECT_EQ(ask("GET", "/telemetry?details_level=x").status, 400);
+    EXPECT_EQ(request("GET", "/telemetry?details_level=x").status, 400);
 }
 
-TEST_F(ClusterHandlerTest, ClusterTelemetryTellsOfEveryPeer) {
+TEST_F(ClusterHandlerTest, ClusterTelemetryCoversEveryPeer) {
     enable();
     collections_.names = {"things"};
     cluster_.health[PeerId(9)] = {"http://b:6335/", false, {}};
-    EXPECT_NE(ask("GET", "/cluster/telemetry").body.find("Could not get telemetry from cluster"),
-              std::string::npos);
+    EXPECT_NE(
+        request("GET", "/cluster/telemetry").body.find("Could not get telemetry from cluster"),
+        std::string::npos);
     consensus::PeerReport report;
     report.id = PeerId(5);
     report.version = "1.19.0";
@@ -253,7 +259,7 @@ TEST_F(ClusterHandlerTest, ClusterTelemetryTellsOfEveryPeer) {
     report.is_voter = true;
     report.last_update_unix_ms = kInstant;
     cluster_.health[PeerId(5)] = {"http://a:6335/", true, report};
-    give_copies();
+    add_replicas();
     collections_.shards.remote.back().stats = {20, 21, 22, 23, 24, "green"};
     EXPECT_EQ(
         result("GET", "/cluster/telemetry?details_level=0&timeout=5"),
@@ -269,10 +275,10 @@ TEST_F(ClusterHandlerTest, ClusterTelemetryTellsOfEveryPeer) {
         R"("9":{"uri":"http://b:6335/","responsive":false}}}})");
 }
 
-TEST_F(ClusterHandlerTest, MetricsShowTheCopies) {
+TEST_F(ClusterHandlerTest, MetricsReportReplicas) {
     enable();
-    give_copies();
-    auto text = ask("GET", "/metrics").body;
+    add_replicas();
+    auto text = request("GET", "/metrics").body;
     for (const auto* line :
          {"\ncollection_active_replicas_min 1\n", "\ncollection_active_replicas_max 1\n",
           "\ncollection_dead_replicas 1\n",
@@ -280,22 +286,22 @@ TEST_F(ClusterHandlerTest, MetricsShowTheCopies) {
           "\ncollection_shard_transfer_outgoing{id=\"things\"} 1\n"}) {
         EXPECT_NE(text.find(line), std::string::npos) << line << text;
     }
-    collections_.shards.remote.pop_back();  // a shard that no peer has
-    text = ask("GET", "/metrics").body;
+    collections_.shards.remote.pop_back();  // shard 2 now has no replica
+    text = request("GET", "/metrics").body;
     EXPECT_NE(text.find("\ncollection_active_replicas_min 0\n"), std::string::npos) << text;
     EXPECT_NE(text.find("\ncollection_dead_replicas 2\n"), std::string::npos) << text;
     collections_.failure = Error{ErrorCode::kNotFound, "gone meanwhile"};
-    text = ask("GET", "/metrics").body;
+    text = request("GET", "/metrics").body;
     EXPECT_NE(text.find("\ncollection_active_replicas_min 0\n"), std::string::npos) << text;
     EXPECT_EQ(text.find("things"), std::string::npos) << text;
 }
 
 TEST_F(ClusterHandlerTest, MetricsShowTheCluster) {
-    auto text = ask("GET", "/metrics").body;
+    auto text = request("GET", "/metrics").body;
     EXPECT_NE(text.find("\ncluster_enabled 0\n"), std::string::npos) << text;
     EXPECT_EQ(text.find("cluster_term"), std::string::npos);
     enable();
-    text = ask("GET", "/metrics").body;
+    text = request("GET", "/metrics").body;
     for (const auto* line :
          {"\ncluster_enabled 1\n", "\ncluster_peers_total 2\n", "\n# TYPE cluster_term counter\n",
           "\ncluster_term 3\n", "\ncluster_commit{peer_id=\"5\"} 40\n",
@@ -305,18 +311,18 @@ TEST_F(ClusterHandlerTest, MetricsShowTheCluster) {
           "\ncluster_working_state{state=\"stopped\"} 0\n"}) {
         EXPECT_NE(text.find(line), std::string::npos) << line << text;
     }
-    cluster_.told.consensus.lane = consensus::ConsensusStatus::ThreadState::kStopped;
-    text = ask("GET", "/metrics").body;
+    cluster_.status.consensus.lane = consensus::ConsensusStatus::ThreadState::kStopped;
+    text = request("GET", "/metrics").body;
     EXPECT_NE(text.find("\ncluster_working_state{state=\"stopped\"} 1\n"), std::string::npos);
     EXPECT_EQ(text.find("cluster_last_update"), std::string::npos);
 }
 
-/// One shard of a collection with a name that JSON must escape.
+/// Returns a finding for a collection whose name needs JSON escaping.
 cluster::ClusterHealth degraded() {
     cluster::Finding finding;
     finding.kind = cluster::FindingKind::kReplicasMissing;
     finding.severity = cluster::Severity::kDegraded;
-    finding.message = "Shard 3 of `a\nb` has 2 of 3 copies.";
+    finding.message = "Shard 3 of `a\nb` has 2 of 3 replicas.";
     finding.action = "Make one.";
     finding.collection = "a\nb";
     finding.shard = ShardId(3);
@@ -334,40 +340,40 @@ cluster::ClusterHealth degraded() {
     return health;
 }
 
-TEST_F(ClusterHandlerTest, HealthIsToldInWordsAndFields) {
-    health_.told = degraded();
+TEST_F(ClusterHandlerTest, HealthHasMessagesAndStructuredFields) {
+    health_.health = degraded();
     EXPECT_EQ(
         result("GET", "/cluster/health"),
         R"({"verdict":"degraded","summary":"Look.","peer_id":5,)"
         R"("checked_at":"2023-11-14T22:13:20.123000Z","number_of_peers":3,"silent_peers":[9],)"
         R"("number_of_findings":1,"findings":[{"kind":"copies_missing","severity":"degraded",)"
-        R"("since":"2023-11-14T22:13:20.123000Z","message":"Shard 3 of `a\nb` has 2 of 3 copies.",)"
+        R"("since":"2023-11-14T22:13:20.123000Z","message":"Shard 3 of `a\nb` has 2 of 3 replicas.",)"
         R"("next":null,"action":"Make one.","collection":"a\nb","shard_id":3,"copies":2,)"
         R"("copies_wanted":3}]})");
 }
 
-TEST_F(ClusterHandlerTest, HealthFailsProbesOnlyWhereTheyAskForIt) {
-    health_.told = degraded();
-    EXPECT_EQ(ask("GET", "/cluster/health?fail_on=unavailable").status, 200);
-    EXPECT_EQ(ask("GET", "/cluster/health?fail_on=at_risk").status, 200);
-    EXPECT_EQ(ask("GET", "/cluster/health?fail_on=degraded").status, 503);
-    EXPECT_EQ(ask("GET", "/cluster/health?fail_on=ok").status, 400);
+TEST_F(ClusterHandlerTest, HealthReturns503OnlyWithFailOn) {
+    health_.health = degraded();
+    EXPECT_EQ(request("GET", "/cluster/health?fail_on=unavailable").status, 200);
+    EXPECT_EQ(request("GET", "/cluster/health?fail_on=at_risk").status, 200);
+    EXPECT_EQ(request("GET", "/cluster/health?fail_on=degraded").status, 503);
+    EXPECT_EQ(request("GET", "/cluster/health?fail_on=ok").status, 400);
 }
 
 TEST_F(ClusterHandlerTest, ReadinessAndMetricsAgreeWithHealth) {
-    health_.told = degraded();
-    auto ready = ask("GET", "/readyz");
+    health_.health = degraded();
+    auto ready = request("GET", "/readyz");
     EXPECT_EQ(ready.body, "all shards are ready");
-    auto text = ask("GET", "/metrics").body;
+    auto text = request("GET", "/metrics").body;
     for (const auto* line : {"\nqdrantd_cluster_health{verdict=\"ok\"} 0\n",
                              "\nqdrantd_cluster_health{verdict=\"degraded\"} 1\n",
                              "\nqdrantd_cluster_findings{kind=\"copies_missing\"} 1\n",
                              "\nqdrantd_cluster_findings{kind=\"shard_lost\"} 0\n"}) {
         EXPECT_NE(text.find(line), std::string::npos) << line << text;
     }
-    // It still takes requests, but not all can be answered.
-    health_.told.verdict = cluster::Severity::kUnavailable;
-    ready = ask("GET", "/readyz");
+    // The peer still accepts requests, although some of them will fail.
+    health_.health.verdict = cluster::Severity::kUnavailable;
+    ready = request("GET", "/readyz");
     EXPECT_EQ(ready.status, 200);
     EXPECT_EQ(ready.body, "some shards are not ready");
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Shards of collections over a facade that keeps what it was asked (spec cluster.md §2.5-2.6).
+// Tests the shard and replica endpoints against fake services.
 #include <gtest/gtest.h>
 
 #include <qdrantd/api/rest/server.hpp>
@@ -20,16 +20,19 @@ class CollectionClusterRestTest : public testing::Test {
         const auto started = server_->start();
         ASSERT_TRUE(started.ok()) << started.error().message;
     }
-    RawResponse ask(std::string_view method, std::string_view path, std::string_view body = "") {
-        return RawClient(server_->port()).ask(method, path, body);
+    RawResponse request(std::string_view method, std::string_view path,
+                        std::string_view body = "") {
+        return RawClient(server_->port()).request(method, path, body);
     }
     template <typename T>
-    const T& asked(std::string_view body) {
-        const auto answer = ask("POST", "/collections/c/cluster?timeout=3", body);
-        EXPECT_EQ(answer.status, 200) << answer.body;
+    const T& proposed(std::string_view body) {
+        const auto response = request("POST", "/collections/c/cluster?timeout=3", body);
+        EXPECT_EQ(response.status, 200) << response.body;
         return std::get<T>(collections_.operation.value());
     }
-    int status(std::string_view body) { return ask("POST", "/collections/c/cluster", body).status; }
+    int status(std::string_view body) {
+        return request("POST", "/collections/c/cluster", body).status;
+    }
 
     FakePoints points_;
     FakeQueries queries_;
@@ -38,7 +41,7 @@ class CollectionClusterRestTest : public testing::Test {
     std::optional<Server> server_;
 };
 
-TEST_F(CollectionClusterRestTest, ShowsCopiesAndTransfers) {
+TEST_F(CollectionClusterRestTest, ReportsReplicasAndTransfers) {
     auto& shards = collections_.shards;
     shards.peer = PeerId(5);
     shards.shard_count = 2;
@@ -48,106 +51,109 @@ TEST_F(CollectionClusterRestTest, ShowsCopiesAndTransfers) {
                          true,
                          meta::TransferMethod::kWalDelta,
                          ""}};
-    const auto answer = ask("GET", "/collections/c/cluster");
+    const auto response = request("GET", "/collections/c/cluster");
     EXPECT_NE(
-        answer.body.find(
+        response.body.find(
             R"({"peer_id":5,"shard_count":2,"local_shards":[{"shard_id":1,"shard_key":"a",)"
             R"("points_count":12,"state":"Active"}],"remote_shards":[{"shard_id":2,"shard_key":7,)"
             R"("peer_id":9,"state":"Partial"}],"shard_transfers":[{"shard_id":2,"from":5,"to":9,)"
             R"("sync":true,"method":"wal_delta"}]})"),
         std::string::npos)
-        << answer.body;
+        << response.body;
     shards.comments = {"transferring (1.50s) | Transferring records (3/12), ETA: 4.50s"};
-    EXPECT_NE(ask("GET", "/collections/c/cluster")
+    EXPECT_NE(request("GET", "/collections/c/cluster")
                   .body.find(R"("method":"wal_delta","comment":"transferring (1.50s) | )"
                              R"(Transferring records (3/12), ETA: 4.50s"}])"),
               std::string::npos);
-    EXPECT_FALSE(collections_.asked_digests);
+    EXPECT_FALSE(collections_.digests_requested);
     shards.local[0].digest = shard::StateDigest{OpSeq(40), 12, {0xab, 0xcd}};
-    const auto with_digests = ask("GET", "/collections/c/cluster?digests=true");
-    EXPECT_TRUE(collections_.asked_digests);
+    const auto with_digests = request("GET", "/collections/c/cluster?digests=true");
+    EXPECT_TRUE(collections_.digests_requested);
     EXPECT_NE(
         with_digests.body.find(
             R"("state":"Active","digest":{"sequence":40,"points":12,"sum":"00000000000000ab00000000000000cd"}})"),
         std::string::npos)
         << with_digests.body;
-    EXPECT_EQ(ask("GET", "/collections/c/cluster?digests=1").status, 400);
+    EXPECT_EQ(request("GET", "/collections/c/cluster?digests=1").status, 400);
     collections_.failure = Error{ErrorCode::kNotFound, "Collection `c` doesn't exist!"};
-    EXPECT_EQ(ask("GET", "/collections/c/cluster").status, 404);
+    EXPECT_EQ(request("GET", "/collections/c/cluster").status, 404);
 }
 
-TEST_F(CollectionClusterRestTest, AsksTheCopyOfOneShardHere) {
+TEST_F(CollectionClusterRestTest, ShardRoutesReadTheLocalReplica) {
     points_.points = 3;
-    EXPECT_NE(ask("POST", "/collections/c/shards/4/points/count", "{}").body.find(R"({"count":3})"),
-              std::string::npos);
+    EXPECT_NE(
+        request("POST", "/collections/c/shards/4/points/count", "{}").body.find(R"({"count":3})"),
+        std::string::npos);
     EXPECT_EQ(points_.read_context.local_replica, ShardId(4));
-    EXPECT_EQ(ask("POST", "/collections/c/points/count", "{}").status, 200);
+    EXPECT_EQ(request("POST", "/collections/c/points/count", "{}").status, 200);
     EXPECT_FALSE(points_.read_context.local_replica);
-    EXPECT_EQ(ask("POST", "/collections/c/shards/4/points", R"({"ids":[1]})").status, 200);
-    EXPECT_EQ(ask("POST", "/collections/c/shards/4/points/scroll", "{}").status, 200);
-    EXPECT_EQ(ask("POST", "/collections/c/shards/x/points/scroll", "{}").status, 400);
-    EXPECT_NE(ask("POST", "/collections/c/shards/4/cleanup?wait=true").body.find(R"("completed")"),
-              std::string::npos);
+    EXPECT_EQ(request("POST", "/collections/c/shards/4/points", R"({"ids":[1]})").status, 200);
+    EXPECT_EQ(request("POST", "/collections/c/shards/4/points/scroll", "{}").status, 200);
+    EXPECT_EQ(request("POST", "/collections/c/shards/x/points/scroll", "{}").status, 400);
+    EXPECT_NE(
+        request("POST", "/collections/c/shards/4/cleanup?wait=true").body.find(R"("completed")"),
+        std::string::npos);
     EXPECT_EQ(points_.cleaned, ShardId(4));
     EXPECT_TRUE(points_.write_context.wait);
 }
 
 TEST_F(CollectionClusterRestTest, ListsShardKeys) {
-    EXPECT_NE(ask("GET", "/collections/c/shards").body.find(R"({"shard_keys":null})"),
+    EXPECT_NE(request("GET", "/collections/c/shards").body.find(R"({"shard_keys":null})"),
               std::string::npos);
     collections_.keys = {std::uint64_t{1}, "1"};
-    EXPECT_NE(
-        ask("GET", "/collections/c/shards").body.find(R"({"shard_keys":[{"key":1},{"key":"1"}]})"),
-        std::string::npos);
+    EXPECT_NE(request("GET", "/collections/c/shards")
+                  .body.find(R"({"shard_keys":[{"key":1},{"key":"1"}]})"),
+              std::string::npos);
 }
 
 TEST_F(CollectionClusterRestTest, DecodesTransfers) {
-    const auto& move = asked<cluster::TransferShard>(
+    const auto& move = proposed<cluster::TransferShard>(
         R"({"move_shard":{"shard_id":3,"from_peer_id":5,"to_peer_id":18446744073709551615}})");
     EXPECT_EQ(move.key.shard, ShardId(3));
     EXPECT_EQ(move.key.to, PeerId(UINT64_MAX));
     EXPECT_FALSE(move.keep_source);
     EXPECT_FALSE(move.method);
-    const auto& replicate = asked<cluster::TransferShard>(
+    const auto& replicate = proposed<cluster::TransferShard>(
         R"({"replicate_shard":{"shard_id":3,"from_peer_id":5,"to_peer_id":6,"method":"snapshot"}})");
     EXPECT_TRUE(replicate.keep_source);
     EXPECT_EQ(replicate.method, meta::TransferMethod::kSnapshot);
-    EXPECT_EQ(asked<cluster::AbortShardTransfer>(
+    EXPECT_EQ(proposed<cluster::AbortShardTransfer>(
                   R"({"abort_transfer":{"shard_id":3,"from_peer_id":5,"to_peer_id":6}})")
                   .key.from,
               PeerId(5));
-    EXPECT_EQ(asked<cluster::RestartShardTransfer>(
+    EXPECT_EQ(proposed<cluster::RestartShardTransfer>(
                   R"({"restart_transfer":{"shard_id":3,"from_peer_id":5,"to_peer_id":6,)"
                   R"("method":"wal_delta"}})")
                   .method,
               meta::TransferMethod::kWalDelta);
     EXPECT_EQ(
-        asked<cluster::DropShardReplica>(R"({"drop_replica":{"shard_id":3,"peer_id":5}})").peer,
+        proposed<cluster::DropShardReplica>(R"({"drop_replica":{"shard_id":3,"peer_id":5}})").peer,
         PeerId(5));
-    EXPECT_TRUE(asked<cluster::ReshardCollection>(R"({"start_resharding":{"direction":"up"}})").up);
-    const auto& down = asked<cluster::ReshardCollection>(
+    EXPECT_TRUE(
+        proposed<cluster::ReshardCollection>(R"({"start_resharding":{"direction":"up"}})").up);
+    const auto& down = proposed<cluster::ReshardCollection>(
         R"({"start_resharding":{"direction":"down","peer_id":5,"shard_key":"a",)"
         R"("uuid":"9AC0C2A4-7B6E-4B8E-9F0E-2F5A3B1C0D1E"}})");
     EXPECT_FALSE(down.up);
     EXPECT_EQ(down.peer, PeerId(5));
     EXPECT_EQ(down.key, model::ShardKey("a"));
     EXPECT_EQ(down.uuid, "9ac0c2a4-7b6e-4b8e-9f0e-2f5a3b1c0d1e");
-    EXPECT_EQ(asked<cluster::ReshardingStep>(R"({"finish_resharding":{}})"),
+    EXPECT_EQ(proposed<cluster::ReshardingStep>(R"({"finish_resharding":{}})"),
               cluster::ReshardingStep::kFinish);
-    EXPECT_EQ(asked<cluster::ReshardingStep>(R"({"finish_migrating_points":{"shard_id":1}})"),
+    EXPECT_EQ(proposed<cluster::ReshardingStep>(R"({"finish_migrating_points":{"shard_id":1}})"),
               cluster::ReshardingStep::kFinishMigratingPoints);
-    const auto forced = asked<cluster::ForcePromoteReplica>(
+    const auto forced = proposed<cluster::ForcePromoteReplica>(
         R"({"force_promote_replica":{"shard_id":3,"peer_id":5,"accept_data_loss":true}})");
     EXPECT_EQ(forced.shard, ShardId(3));
     EXPECT_EQ(forced.peer, PeerId(5));
     EXPECT_TRUE(forced.accept_data_loss);
-    EXPECT_FALSE(asked<cluster::ForcePromoteReplica>(
+    EXPECT_FALSE(proposed<cluster::ForcePromoteReplica>(
                      R"({"force_promote_replica":{"shard_id":3,"peer_id":5}})")
                      .accept_data_loss);
 }
 
 TEST_F(CollectionClusterRestTest, DecodesShardKeys) {
-    const auto& create = asked<cluster::CreateShardingKey>(
+    const auto& create = proposed<cluster::CreateShardingKey>(
         R"({"create_sharding_key":{"shard_key":"a","shard_number":2,"replication_factor":3,)"
         R"("placement":[5,6],"initial_state":"Active"}})");
     EXPECT_EQ(create.key, model::ShardKey("a"));
@@ -155,17 +161,17 @@ TEST_F(CollectionClusterRestTest, DecodesShardKeys) {
     EXPECT_EQ(create.replication_factor, 3U);
     EXPECT_EQ(create.placement, (std::vector{PeerId(5), PeerId(6)}));
     EXPECT_EQ(create.initial_state, "Active");
-    EXPECT_EQ(ask("PUT", "/collections/c/shards", R"({"shard_key":7})").status, 200);
+    EXPECT_EQ(request("PUT", "/collections/c/shards", R"({"shard_key":7})").status, 200);
     EXPECT_EQ(std::get<cluster::CreateShardingKey>(*collections_.operation).key,
               model::ShardKey(std::uint64_t{7}));
-    EXPECT_EQ(ask("POST", "/collections/c/shards/delete", R"({"shard_key":7})").status, 200);
+    EXPECT_EQ(request("POST", "/collections/c/shards/delete", R"({"shard_key":7})").status, 200);
     EXPECT_EQ(std::get<cluster::DropShardingKey>(*collections_.operation).key,
               model::ShardKey(std::uint64_t{7}));
-    EXPECT_EQ(ask("PUT", "/collections/c/shards", R"({"shard_key":-7})").status, 400);
-    EXPECT_EQ(ask("PUT", "/collections/c/shards", R"({})").status, 400);
+    EXPECT_EQ(request("PUT", "/collections/c/shards", R"({"shard_key":-7})").status, 400);
+    EXPECT_EQ(request("PUT", "/collections/c/shards", R"({})").status, 400);
 }
 
-TEST_F(CollectionClusterRestTest, RefusesWhatMakesNoSense) {
+TEST_F(CollectionClusterRestTest, RejectsInvalidOperations) {
     EXPECT_EQ(status(R"({"move_shard":{"shard_id":3,"from_peer_id":5,"to_peer_id":5}})"), 422);
     EXPECT_EQ(status(R"({"replicate_shard":{"shard_id":3,"from_peer_id":5,"to_peer_id":5}})"), 422);
     EXPECT_EQ(status(R"({"replicate_points":{"from_shard_key":1,"to_shard_key":1}})"), 422);

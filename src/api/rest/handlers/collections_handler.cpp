@@ -7,17 +7,17 @@
 #include "api/rest/codec/collection/decode_vector_config.hpp"
 #include "api/rest/codec/collection/encode_collection.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
-#include "api/rest/json/json_diagnostics.hpp"
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/metadata_read.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_diagnostics.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
 namespace {
 
-/// Of those that the caller may see by both names.
+/// Lists only the aliases for which the caller may see both the alias and its collection.
 Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
                                                      Responder responder) {
     return [caller = std::move(caller), responder = std::move(responder)](
@@ -43,34 +43,35 @@ Result<Deadline> admin_deadline(const Request& request) {
     return params.admin_deadline();
 }
 
-void list(const Services& services, Request& request, Responder responder) {
-    const auto read = [&services, caller = request.caller](Responder to) {
-        services.collections.list([caller, to = std::move(to)](
-                                      Result<std::vector<std::string>> names) mutable {
-            if (!names.ok()) return to.error(names.error());
-            std::erase_if(*names, [&](const auto& name) { return !access::can_see(*caller, name); });
-            to.ok([&](std::string& out) { append_collection_list(out, *names); });
-        });
-    };
-    read_metadata(services, request, std::move(responder), read);
-}
-
-void get(const Services& services, Request& request, Responder responder) {
-    const auto read = [&services, name = request.params[0]](Responder to) {
-        services.collections.get(
-            name, [to = std::move(to)](Result<cluster::CollectionInfo> info) mutable {
-                if (!info.ok()) return to.error(info.error());
-                to.ok([&](std::string& out) { append_collection_info(out, *info); });
+void list_collections(const Services& services, Request& request, Responder responder) {
+    const auto read = [&services, caller = request.caller](Responder reply) {
+        services.collections.list(
+            [caller, reply = std::move(reply)](Result<std::vector<std::string>> names) mutable {
+                if (!names.ok()) return reply.error(names.error());
+                std::erase_if(*names,
+                              [&](const auto& name) { return !access::can_see(*caller, name); });
+                reply.ok([&](std::string& out) { append_collection_list(out, *names); });
             });
     };
     read_metadata(services, request, std::move(responder), read);
 }
 
-void exists(const Services& services, Request& request, Responder responder) {
-    const auto read = [&services, name = request.params[0]](Responder to) {
-        services.collections.exists(name, [to = std::move(to)](Result<bool> found) mutable {
-            if (!found.ok()) return to.error(found.error());
-            to.ok([&](std::string& out) {
+void get_collection(const Services& services, Request& request, Responder responder) {
+    const auto read = [&services, name = request.params[0]](Responder reply) {
+        services.collections.get(
+            name, [reply = std::move(reply)](Result<cluster::CollectionInfo> info) mutable {
+                if (!info.ok()) return reply.error(info.error());
+                reply.ok([&](std::string& out) { append_collection_info(out, *info); });
+            });
+    };
+    read_metadata(services, request, std::move(responder), read);
+}
+
+void collection_exists(const Services& services, Request& request, Responder responder) {
+    const auto read = [&services, name = request.params[0]](Responder reply) {
+        services.collections.exists(name, [reply = std::move(reply)](Result<bool> found) mutable {
+            if (!found.ok()) return reply.error(found.error());
+            reply.ok([&](std::string& out) {
                 out += *found ? R"({"exists":true})" : R"({"exists":false})";
             });
         });
@@ -79,27 +80,28 @@ void exists(const Services& services, Request& request, Responder responder) {
 }
 
 void list_aliases(const Services& services, Request& request, Responder responder) {
-    const auto read = [&services, caller = request.caller](Responder to) {
-        services.collections.list_aliases(reply_aliases(caller, std::move(to)));
+    const auto read = [&services, caller = request.caller](Responder reply) {
+        services.collections.list_aliases(reply_aliases(caller, std::move(reply)));
     };
     read_metadata(services, request, std::move(responder), read);
 }
 
 void list_collection_aliases(const Services& services, Request& request, Responder responder) {
-    const auto read = [&services, name = request.params[0], caller = request.caller](Responder to) {
-        services.collections.list_collection_aliases(name, reply_aliases(caller, std::move(to)));
+    const auto read = [&services, name = request.params[0],
+                       caller = request.caller](Responder reply) {
+        services.collections.list_collection_aliases(name, reply_aliases(caller, std::move(reply)));
     };
     read_metadata(services, request, std::move(responder), read);
 }
 
-void create(const Services& services, Request& request, Responder responder) {
+void create_collection(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
     if (!deadline.ok()) return responder.reject(deadline.error());
     if (const auto name = model::validate_collection_name(request.params[0]); !name.ok()) {
         return responder.reject(name.error());
     }
     auto decoded = decode_body(request, decode_create_collection);
-    // Examples for users have them, and are pasted as they are.
+    // Published examples contain trailing commas, and users paste them unchanged.
     if (!decoded.ok() && blank_trailing_commas(request.body))
         decoded = decode_body(request, decode_create_collection);
     if (!decoded.ok()) return responder.reject(decoded.error());
@@ -107,7 +109,7 @@ void create(const Services& services, Request& request, Responder responder) {
                                 reply_bool(std::move(responder)));
 }
 
-void patch(const Services& services, Request& request, Responder responder) {
+void patch_collection(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
     if (!deadline.ok()) return responder.reject(deadline.error());
     auto decoded = decode_body(request, decode_collection_patch);
@@ -116,7 +118,7 @@ void patch(const Services& services, Request& request, Responder responder) {
                                reply_bool(std::move(responder)));
 }
 
-void remove(const Services& services, Request& request, Responder responder) {
+void delete_collection(const Services& services, Request& request, Responder responder) {
     const auto deadline = admin_deadline(request);
     if (!deadline.ok()) return responder.reject(deadline.error());
     services.collections.remove(std::move(request.params[0]), *deadline,
@@ -132,13 +134,13 @@ void update_aliases(const Services& services, Request& request, Responder respon
                                         reply_bool(std::move(responder)));
 }
 
-Result<cluster::WriteContext> write_context(const Request& request) {
+Result<cluster::WriteContext> schema_write_context(const Request& request) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     return params.write_context();
 }
 
 void create_index(const Services& services, Request& request, Responder responder) {
-    const auto context = write_context(request);
+    const auto context = schema_write_context(request);
     if (!context.ok()) return responder.reject(context.error());
     auto decoded = decode_body(request, decode_field_index);
     if (!decoded.ok()) return responder.reject(decoded.error());
@@ -148,7 +150,7 @@ void create_index(const Services& services, Request& request, Responder responde
 }
 
 void delete_index(const Services& services, Request& request, Responder responder) {
-    const auto context = write_context(request);
+    const auto context = schema_write_context(request);
     if (!context.ok()) return responder.reject(context.error());
     auto path = model::JsonPath::parse(request.params[1]);
     if (!path.ok()) {
@@ -162,7 +164,7 @@ void delete_index(const Services& services, Request& request, Responder responde
 }
 
 void create_vector(const Services& services, Request& request, Responder responder) {
-    const auto context = write_context(request);
+    const auto context = schema_write_context(request);
     if (!context.ok()) return responder.reject(context.error());
     if (const auto length = model::check_vector_name_length(request.params[1]); !length.ok())
         return responder.reject(length.error());
@@ -174,7 +176,7 @@ void create_vector(const Services& services, Request& request, Responder respond
 }
 
 void delete_vector(const Services& services, Request& request, Responder responder) {
-    const auto context = write_context(request);
+    const auto context = schema_write_context(request);
     if (!context.ok()) return responder.reject(context.error());
     if (const auto length = model::check_vector_name_length(request.params[1]); !length.ok())
         return responder.reject(length.error());
@@ -189,15 +191,15 @@ void add_collection_routes(Router& router, const Services& services) {
     const auto add = [&](Method method, std::string_view pattern, ServiceHandler handler) {
         add_route(router, services, method, pattern, handler);
     };
-    add(Method::kGet, "/collections", list);
+    add(Method::kGet, "/collections", list_collections);
     add(Method::kGet, "/aliases", list_aliases);
     add(Method::kGet, "/collections/{collection_name}/aliases", list_collection_aliases);
     add(Method::kPost, "/collections/aliases", update_aliases);
-    add(Method::kGet, "/collections/{collection_name}", get);
-    add(Method::kPut, "/collections/{collection_name}", create);
-    add(Method::kPatch, "/collections/{collection_name}", patch);
-    add(Method::kDelete, "/collections/{collection_name}", remove);
-    add(Method::kGet, "/collections/{collection_name}/exists", exists);
+    add(Method::kGet, "/collections/{collection_name}", get_collection);
+    add(Method::kPut, "/collections/{collection_name}", create_collection);
+    add(Method::kPatch, "/collections/{collection_name}", patch_collection);
+    add(Method::kDelete, "/collections/{collection_name}", delete_collection);
+    add(Method::kGet, "/collections/{collection_name}/exists", collection_exists);
     add(Method::kPut, "/collections/{collection_name}/vectors/{vector_name}", create_vector);
     add(Method::kDelete, "/collections/{collection_name}/vectors/{vector_name}", delete_vector);
     add(Method::kPut, "/collections/{collection_name}/index", create_index);

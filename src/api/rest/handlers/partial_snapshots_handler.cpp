@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Snapshots of a shard that hold only what another copy lacks (spec operations.md §3.7).
+// Handlers for partial snapshots, which contain only what another replica of the shard lacks.
 #include <array>
 
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
 #include "api/rest/handlers/snapshots_request.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -17,49 +17,50 @@ void manifest(const Services& services, Request& request, Responder responder) {
     const auto subject = snapshot_subject(Scope::kShard, request);
     if (!subject.ok()) return responder.reject(subject.error());
     services.snapshots->manifest(
-        *subject, [responder = std::move(responder)](const Result<std::string>& made) mutable {
-            if (!made.ok()) return responder.error(made.error());
-            responder.ok([&](std::string& out) { out += *made; });
+        *subject, [responder = std::move(responder)](const Result<std::string>& result) mutable {
+            if (!result.ok()) return responder.error(result.error());
+            responder.ok([&](std::string& out) { out += *result; });
         });
 }
 
-/// Errors of this body are plain text (spec operations.md §7).
+/// Like Qdrant, this endpoint reports errors as plain text.
 void create_partial(const Services& services, Request& request, Responder responder) {
     const auto subject = snapshot_subject(Scope::kShard, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
     if (request.body.size() > kManifestMax) {
-        auto refused = plain_error(
+        auto too_large = plain_error(
             {ErrorCode::kBadRequest,
              fmt::format("JSON payload ({} bytes) is larger than allowed (limit: {} bytes).",
                          request.body.size(), kManifestMax)});
-        refused.status = 413;
-        return responder.send(std::move(refused));
+        too_large.status = 413;
+        return responder.send(std::move(too_large));
     }
     services.snapshots->create_partial(
         *subject, std::string(std::string_view(request.body)),
         [responder =
-             std::move(responder)](Result<std::optional<cluster::StoredSnapshot>> made) mutable {
-            if (!made.ok()) return responder.send(plain_error(made.error()));
-            if (*made) return responder.send(temp_file_response(**made));
-            Response same;
-            same.status = 304;
-            same.content_type = {};
-            responder.send(std::move(same));
+             std::move(responder)](Result<std::optional<cluster::StoredSnapshot>> result) mutable {
+            if (!result.ok()) return responder.send(plain_error(result.error()));
+            if (*result) return responder.send(temp_file_response(**result));
+            Response not_modified;
+            not_modified.status = 304;
+            not_modified.content_type = {};
+            responder.send(std::move(not_modified));
         });
 }
 
 Reply<cluster::PartialRecoveryOutcome> reply_partial(bool wait, Responder responder) {
     if (!wait) return accept<cluster::PartialRecoveryOutcome>(responder);
-    return [responder = std::move(responder)](Result<cluster::PartialRecoveryOutcome> done) mutable {
-        if (!done.ok()) return responder.error(done.error());
-        if (*done == cluster::PartialRecoveryOutcome::kAlreadyRunning) {
+    return [responder =
+                std::move(responder)](Result<cluster::PartialRecoveryOutcome> outcome) mutable {
+        if (!outcome.ok()) return responder.error(outcome.error());
+        if (*outcome == cluster::PartialRecoveryOutcome::kAlreadyRunning) {
             Response busy;
             busy.status = 503;
             busy.body = R"({"status":"already_in_progress","time":0.0})";
             return responder.send(std::move(busy));
         }
         responder.ok([&](std::string& out) {
-            out += *done == cluster::PartialRecoveryOutcome::kDone ? "true" : "false";
+            out += *outcome == cluster::PartialRecoveryOutcome::kDone ? "true" : "false";
         });
     };
 }
@@ -69,8 +70,8 @@ void recover_partial(const Services& services, Request& request, Responder respo
     if (!decoded.ok()) return responder.reject(decoded.error());
     const auto name = request.upload->name();
     services.snapshots->recover_partial(decoded->subject, {request.upload->take(), name},
-                                           std::move(decoded->how),
-                                           reply_partial(decoded->wait, std::move(responder)));
+                                        std::move(decoded->options),
+                                        reply_partial(decoded->wait, std::move(responder)));
 }
 
 struct Source {
@@ -96,8 +97,9 @@ void recover_partial_from(const Services& services, Request& request, Responder 
     if (!wait.ok()) return responder.reject(wait.error());
     auto source = decode_body(request, decode_source);
     if (!source.ok()) return responder.reject(source.error());
-    services.snapshots->recover_partial_from(*subject, std::move(source->url), std::move(source->api_key),
-                                     reply_partial(*wait, std::move(responder)));
+    services.snapshots->recover_partial_from(*subject, std::move(source->url),
+                                             std::move(source->api_key),
+                                             reply_partial(*wait, std::move(responder)));
 }
 
 }  // namespace

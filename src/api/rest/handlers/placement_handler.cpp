@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where copies of shards are kept: emptying a peer, and the autopilot (docs/cluster.md).
+// Handlers for replica placement: draining a peer, and the autopilot
+// (docs/operations/placement.md).
 #include <qdrantd/cluster/services/placement_service.hpp>
 
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -16,7 +17,7 @@ using cluster::PlacementStep;
 using cluster::StepKind;
 using cluster::StepReason;
 
-/// By the names of the operations that would do it by hand.
+/// Returns the name of the cluster operation that performs the same step manually.
 std::string_view action_name(StepKind kind) {
     switch (kind) {
         case StepKind::kReplicate:
@@ -86,14 +87,14 @@ void append_obstacle(std::string& out, const cluster::PlacementObstacle& obstacl
     out.push_back('}');
 }
 
-/// `"name":[…]` of those that `is_shown`.
-template <typename T, typename IsShown, typename Append>
-void append_shown(std::string& out, std::string_view name, const std::vector<T>& items,
-                  IsShown is_shown, Append append) {
+/// Appends `"name":[…]` with the items for which `matches` is true.
+template <typename T, typename Predicate, typename Append>
+void append_matching(std::string& out, std::string_view name, const std::vector<T>& items,
+                     Predicate matches, Append append) {
     out += fmt::format(R"("{}":[)", name);
     std::string_view comma;
     for (const auto& item : items) {
-        if (!is_shown(item)) continue;
+        if (!matches(item)) continue;
         out += comma;
         append(item);
         comma = ",";
@@ -101,7 +102,7 @@ void append_shown(std::string& out, std::string_view name, const std::vector<T>&
     out.push_back(']');
 }
 
-void append_place(std::string& out, const cluster::PeerPlacement& peer) {
+void append_peer_placement(std::string& out, const cluster::PeerPlacement& peer) {
     out += fmt::format(R"("{}":{{"zone":)", peer.peer.value);
     if (peer.zone.empty()) {
         out += "null";
@@ -109,8 +110,8 @@ void append_place(std::string& out, const cluster::PeerPlacement& peer) {
         append_json_string(out, peer.zone);
     }
     out += fmt::format(R"(,"draining":{},"silent_sec":{},"replicas":{},"replica_bytes":{},)",
-                       peer.drain_since.has_value(), (peer.unresponsive_ms + 999) / 1000, peer.replicas,
-                       peer.bytes);
+                       peer.drain_since.has_value(), (peer.unresponsive_ms + 999) / 1000,
+                       peer.replicas, peer.bytes);
     out += R"("free_disk_bytes":)";
     out += peer.free_bytes ? std::to_string(*peer.free_bytes) : "null";
     out.push_back('}');
@@ -125,54 +126,58 @@ void append_report(std::string& out, const PlacementReport& report) {
     std::string_view comma;
     for (const auto& peer : report.peers) {
         out += comma;
-        append_place(out, peer);
+        append_peer_placement(out, peer);
         comma = ",";
     }
     out += "},";
     const auto all = [](const auto&) { return true; };
-    append_shown(out, "plan", report.steps, all,
-                 [&](const auto& step) { append_step(out, step, report); });
+    append_matching(out, "plan", report.steps, all,
+                    [&](const auto& step) { append_step(out, step, report); });
     out.push_back(',');
-    append_shown(out, "obstacles", report.obstacles, all,
-                 [&](const auto& obstacle) { append_obstacle(out, obstacle); });
+    append_matching(out, "obstacles", report.obstacles, all,
+                    [&](const auto& obstacle) { append_obstacle(out, obstacle); });
     out.push_back('}');
 }
 
-void append_drain(std::string& out, const cluster::PeerPlacement& peer, const PlacementReport& report) {
-    const std::string_view status = !peer.drain_since  ? "not_draining"
+void append_drain(std::string& out, const cluster::PeerPlacement& peer,
+                  const PlacementReport& report) {
+    const std::string_view status = !peer.drain_since    ? "not_draining"
                                     : peer.replicas == 0 ? "empty"
-                                                       : "draining";
+                                                         : "draining";
     out += fmt::format(R"({{"peer_id":{},"status":"{}","since":)", peer.peer.value, status);
     if (peer.drain_since) {
         append_timestamp(out, *peer.drain_since * 1000);
     } else {
         out += "null";
     }
-    out += fmt::format(R"(,"replicas_at_start":{},"replicas_left":{},)",
-                       peer.drain_since ? peer.replicas_at_drain_start : peer.replicas, peer.replicas);
+    out +=
+        fmt::format(R"(,"replicas_at_start":{},"replicas_left":{},)",
+                    peer.drain_since ? peer.replicas_at_drain_start : peer.replicas, peer.replicas);
     const bool drains = peer.drain_since.has_value();
-    append_shown(
+    append_matching(
         out, "plan", report.steps,
         [&](const PlacementStep& step) { return drains && step.leaving == peer.peer; },
         [&](const auto& step) { append_step(out, step, report); });
     out.push_back(',');
-    append_shown(
+    append_matching(
         out, "obstacles", report.obstacles,
         [&](const auto& obstacle) { return drains && obstacle.peer == peer.peer; },
         [&](const auto& obstacle) { append_obstacle(out, obstacle); });
     out.push_back('}');
 }
 
-/// Answers the request where there is no cluster, or its URL does not read.
-struct PlacementAsked {
+/// The service and the deadline of a placement request.
+struct PlacementRequest {
     PlacementService* service = nullptr;
     Deadline deadline = Deadline::never();
 };
-std::optional<PlacementAsked> read_request(const Services& services, const Request& request,
-                                           Responder& responder) {
-    PlacementAsked asked;
-    asked.service = services.cluster.placement();
-    if (asked.service == nullptr) {
+/// Responds with an error and returns nullopt in standalone mode or for a malformed query string.
+std::optional<PlacementRequest> parse_placement_request(const Services& services,
+                                                        const Request& request,
+                                                        Responder& responder) {
+    PlacementRequest parsed;
+    parsed.service = services.cluster.placement();
+    if (parsed.service == nullptr) {
         responder.error({ErrorCode::kStandalone, "Qdrant is running in standalone mode"});
         return std::nullopt;
     }
@@ -182,15 +187,15 @@ std::optional<PlacementAsked> read_request(const Services& services, const Reque
         responder.reject(deadline.error());
         return std::nullopt;
     }
-    asked.deadline = *deadline;
-    return asked;
+    parsed.deadline = *deadline;
+    return parsed;
 }
 
-void show_autopilot(const Services& services, Request& request, Responder responder) {
-    const auto asked = read_request(services, request, responder);
-    if (!asked) return;
-    asked->service->report(asked->deadline, [responder = std::move(responder)](
-                                                const Result<PlacementReport>& report) mutable {
+void get_autopilot(const Services& services, Request& request, Responder responder) {
+    const auto parsed = parse_placement_request(services, request, responder);
+    if (!parsed) return;
+    parsed->service->report(parsed->deadline, [responder = std::move(responder)](
+                                                  const Result<PlacementReport>& report) mutable {
         if (!report.ok()) return responder.error(report.error());
         responder.ok([&](std::string& out) { append_report(out, *report); });
     });
@@ -204,39 +209,40 @@ Result<bool> decode_paused(const JsonValue& value) {
 }
 
 void change_autopilot(const Services& services, Request& request, Responder responder) {
-    const auto asked = read_request(services, request, responder);
-    if (!asked) return;
+    const auto parsed = parse_placement_request(services, request, responder);
+    if (!parsed) return;
     const auto paused = decode_body(request, decode_paused);
     if (!paused.ok()) return responder.reject(paused.error());
-    asked->service->pause_autopilot(*paused, asked->deadline, reply_bool(std::move(responder)));
+    parsed->service->pause_autopilot(*paused, parsed->deadline, reply_bool(std::move(responder)));
 }
 
 void begin_drain(const Services& services, Request& request, Responder responder) {
     const auto peer = parse_peer_id(request.params[0]);
     if (!peer.ok()) return responder.reject(peer.error());
-    const auto asked = read_request(services, request, responder);
-    if (!asked) return;
-    asked->service->drain(*peer, asked->deadline, reply_bool(std::move(responder)));
+    const auto parsed = parse_placement_request(services, request, responder);
+    if (!parsed) return;
+    parsed->service->drain(*peer, parsed->deadline, reply_bool(std::move(responder)));
 }
 
 void cancel_drain(const Services& services, Request& request, Responder responder) {
     const auto peer = parse_peer_id(request.params[0]);
     if (!peer.ok()) return responder.reject(peer.error());
-    const auto asked = read_request(services, request, responder);
-    if (!asked) return;
-    asked->service->cancel_drain(*peer, asked->deadline, reply_bool(std::move(responder)));
+    const auto parsed = parse_placement_request(services, request, responder);
+    if (!parsed) return;
+    parsed->service->cancel_drain(*peer, parsed->deadline, reply_bool(std::move(responder)));
 }
 
-void show_drain(const Services& services, Request& request, Responder responder) {
+void get_drain(const Services& services, Request& request, Responder responder) {
     const auto peer = parse_peer_id(request.params[0]);
     if (!peer.ok()) return responder.reject(peer.error());
-    const auto asked = read_request(services, request, responder);
-    if (!asked) return;
-    asked->service->report(asked->deadline, [responder = std::move(responder), id = *peer](
-                                                const Result<PlacementReport>& report) mutable {
+    const auto parsed = parse_placement_request(services, request, responder);
+    if (!parsed) return;
+    parsed->service->report(parsed->deadline, [responder = std::move(responder), id = *peer](
+                                                  const Result<PlacementReport>& report) mutable {
         if (!report.ok()) return responder.error(report.error());
-        const auto found = std::find_if(report->peers.begin(), report->peers.end(),
-                                        [id](const auto& one) { return one.peer == id; });
+        const auto found =
+            std::find_if(report->peers.begin(), report->peers.end(),
+                         [id](const auto& peer_placement) { return peer_placement.peer == id; });
         if (found == report->peers.end()) {
             return responder.error(
                 {ErrorCode::kNotFound, fmt::format("Peer {} does not exist", id.value)});
@@ -251,10 +257,10 @@ void add_placement_routes(Router& router, const Services& services) {
     const auto add = [&](Method method, std::string_view pattern, ServiceHandler handler) {
         add_route(router, services, method, pattern, handler);
     };
-    add(Method::kGet, "/cluster/autopilot", show_autopilot);
+    add(Method::kGet, "/cluster/autopilot", get_autopilot);
     add(Method::kPost, "/cluster/autopilot", change_autopilot);
     add(Method::kPost, "/cluster/peer/{peer_id}/drain", begin_drain);
-    add(Method::kGet, "/cluster/peer/{peer_id}/drain", show_drain);
+    add(Method::kGet, "/cluster/peer/{peer_id}/drain", get_drain);
     add(Method::kDelete, "/cluster/peer/{peer_id}/drain", cancel_drain);
 }
 

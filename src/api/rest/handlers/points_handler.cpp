@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/rest/codec/point/decode_read.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -11,7 +11,7 @@ std::shared_ptr<model::RequestReport> report_of(const Services& services, bool e
     const bool report_hardware = services.options.hardware_reporting;
     if (!explain_requested && !report_hardware) return nullptr;
     auto report = std::make_shared<model::RequestReport>(explain_requested);
-    responder.keep(report, report_hardware);
+    responder.attach(report, report_hardware);
     return report;
 }
 
@@ -23,7 +23,7 @@ Result<cluster::ReadContext> read_context(const Services& services, const Reques
     context.affinity = request.route_affinity;
     context.caller = request.caller;
     context.room = services.response_budget.make();
-    responder.keep(context.room);
+    responder.attach(context.room);
     context.models = make_inference_context(request, responder);
     context.report = report_of(services, false, responder);
     return context;
@@ -31,9 +31,9 @@ Result<cluster::ReadContext> read_context(const Services& services, const Reques
 
 namespace {
 
-/// Of calls that may be for the copy of one shard here, which their paths name then.
-Result<cluster::ReadContext> copy_read_context(const Services& services, const Request& request,
-                                               Responder& responder) {
+/// Like read_context(), but restricts the read to one local replica if the path names a shard.
+Result<cluster::ReadContext> shard_read_context(const Services& services, const Request& request,
+                                                Responder& responder) {
     QD_ASSIGN(auto context, read_context(services, request, responder));
     if (request.params.size() > 1) {
         QD_ASSIGN(context.local_replica, parse_shard_id(request.params[1]));
@@ -42,7 +42,7 @@ Result<cluster::ReadContext> copy_read_context(const Services& services, const R
 }
 
 void retrieve(const Services& services, Request& request, Responder responder) {
-    auto context = copy_read_context(services, request, responder);
+    auto context = shard_read_context(services, request, responder);
     if (!context.ok()) return responder.reject(context.error());
     auto decoded = decode_keyed_request(request, decode_retrieve);
     if (!decoded.ok()) return responder.reject(decoded.error());
@@ -64,12 +64,12 @@ void get_one(const Services& services, Request& request, Responder responder) {
             {ErrorCode::kBadInput,
              fmt::format("Can not recognize \"{}\" as point id", request.params[1])});
     }
-    model::RetrieveRequest wanted;
-    wanted.ids.push_back(*id);
-    wanted.with_payload = model::PayloadSelector::all();
-    wanted.with_vector = model::VectorSelector::all();
+    model::RetrieveRequest retrieve_request;
+    retrieve_request.ids.push_back(*id);
+    retrieve_request.with_payload = model::PayloadSelector::all();
+    retrieve_request.with_vector = model::VectorSelector::all();
     services.points.retrieve(
-        request.params[0], std::move(wanted), *context,
+        request.params[0], std::move(retrieve_request), *context,
         [responder = std::move(responder),
          id = *id](Result<std::vector<model::Record>> records) mutable {
             if (!records.ok()) return responder.error(records.error());
@@ -83,7 +83,7 @@ void get_one(const Services& services, Request& request, Responder responder) {
 }
 
 void scroll(const Services& services, Request& request, Responder responder) {
-    auto context = copy_read_context(services, request, responder);
+    auto context = shard_read_context(services, request, responder);
     if (!context.ok()) return responder.reject(context.error());
     auto decoded = decode_keyed_request(request, decode_scroll);
     if (!decoded.ok()) return responder.reject(decoded.error());
@@ -98,7 +98,7 @@ void scroll(const Services& services, Request& request, Responder responder) {
 }
 
 void count(const Services& services, Request& request, Responder responder) {
-    auto context = copy_read_context(services, request, responder);
+    auto context = shard_read_context(services, request, responder);
     if (!context.ok()) return responder.reject(context.error());
     auto decoded = decode_keyed_request(request, decode_count);
     if (!decoded.ok()) return responder.reject(decoded.error());

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/point/decode_read.hpp"
-#include "api/rest/codec/query/decode_search.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
+#include "api/rest/codec/query/decode_query.hpp"
+#include "api/rest/codec/query/decode_search.hpp"
 #include "api/rest/codec/query/encode_queries.hpp"
 #include "api/rest/handlers/routes.hpp"
 
@@ -12,7 +12,7 @@ namespace {
 
 using PointLists = std::vector<std::vector<model::ScoredPoint>>;
 
-/// How the points of queries are shown: `[…]` or `{"points":[…]}`, alone or in a list.
+/// The shape of a query result: `[…]` or `{"points":[…]}`, either alone or in an array.
 struct QueryShape {
     bool points_object = false;
     bool batch = false;
@@ -53,7 +53,8 @@ void run_queries(const Services& services, Request& request, Responder responder
         [responder = std::move(responder), shape, expected](Result<PointLists> lists) mutable {
             if (!lists.ok()) return responder.error(lists.error());
             if (lists->size() != expected) {
-                return responder.error({ErrorCode::kInternal, "a query was left unanswered"});
+                return responder.error(
+                    {ErrorCode::kInternal, "the query service returned a wrong number of results"});
             }
             responder.ok([&](std::string& out) {
                 if (shape.batch) return append_lists(out, std::move(*lists), shape);
@@ -62,7 +63,7 @@ void run_queries(const Services& services, Request& request, Responder responder
         });
 }
 
-/// One request as a list of one.
+/// Wraps a single request as a batch of one.
 Result<KeyedRequest<std::vector<model::Query>>> single(Result<KeyedRequest<model::Query>> request) {
     if (!request.ok()) return std::move(request).error();
     KeyedRequest<std::vector<model::Query>> requests;
@@ -72,14 +73,14 @@ Result<KeyedRequest<std::vector<model::Query>>> single(Result<KeyedRequest<model
     return requests;
 }
 
-template <typename Asked, typename Given>
-using QueryCall = void (cluster::QueryService::*)(const std::string&, Asked, cluster::ReadContext,
-                                                  Reply<Given>);
+template <typename Input, typename Output>
+using QueryCall = void (cluster::QueryService::*)(const std::string&, Input, cluster::ReadContext,
+                                                  Reply<Output>);
 
-/// Decodes one request, asks the facade and writes what it gives.
-template <typename Asked, typename Given, typename Append>
+/// Decodes the request, calls the query service, and encodes the result with `append`.
+template <typename Input, typename Output, typename Append>
 void run_call(const Services& services, Request& request, Responder responder,
-              Result<Asked> (*decode)(const JsonValue&), QueryCall<Asked, Given> call,
+              Result<Input> (*decode)(const JsonValue&), QueryCall<Input, Output> call,
               Append append) {
     auto context = read_context(services, request, responder);
     if (!context.ok()) return responder.reject(context.error());
@@ -88,9 +89,9 @@ void run_call(const Services& services, Request& request, Responder responder,
     context->keys = std::move(decoded->keys);
     (services.queries.*call)(
         request.params[0], std::move(decoded->body), *std::move(context),
-        [responder = std::move(responder), append](Result<Given> given) mutable {
-            if (!given.ok()) return responder.error(given.error());
-            responder.ok([&](std::string& out) { append(out, std::move(*given)); });
+        [responder = std::move(responder), append](Result<Output> result) mutable {
+            if (!result.ok()) return responder.error(result.error());
+            responder.ok([&](std::string& out) { append(out, std::move(*result)); });
         });
 }
 
@@ -112,7 +113,8 @@ void add_query_routes(Router& router, const Services& services) {
         router.add(Method::kPost, collection + "/points" + std::string(tail) + "/batch",
                    [&services, decode, shape](Request& request, Responder responder) {
                        run_queries(services, request, std::move(responder),
-                                   decode_keyed_request(request, decode, shard_keys_of_searches), shape);
+                                   decode_keyed_request(request, decode, shard_keys_of_searches),
+                                   shape);
                    });
     };
     add_one("/query", decode_query, kQuery);

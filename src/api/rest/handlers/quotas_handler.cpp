@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Quotas of the cluster and what its peers take (docs/limits.md).
+// Handlers for the cluster's quotas and the usage of its peers (docs/reference/limits.md).
 #include <qdrantd/cluster/services/quota_service.hpp>
 
 #include "api/rest/handlers/reply_json.hpp"
@@ -15,7 +15,7 @@ constexpr model::CountBounds kMargin{0, 100};
 Status read_percent(const JsonValue* value, const model::CountBounds& bounds,
                     std::optional<std::uint32_t>& out) {
     QD_ASSIGN(const auto number, optional_within(value, bounds));
-    // What is beyond the bounds was noted, and nothing is done then.
+    // An out-of-range value has been recorded as an issue, which fails the request.
     if (number) out = static_cast<std::uint32_t>(std::min(*number, bounds.max));
     return {};
 }
@@ -62,7 +62,7 @@ void append_quotas(std::string& out, const cluster::QuotaReport& report) {
     out.push_back('}');
 }
 
-void show_quotas(const Services& services, Request& request, Responder responder) {
+void get_quotas(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
     const auto deadline = params.ok() ? params->admin_deadline() : Result<Deadline>(params.error());
     if (!deadline.ok()) return responder.reject(deadline.error());
@@ -89,7 +89,7 @@ void set_quotas(const Services& services, Request& request, Responder responder)
 }  // namespace
 
 void add_quota_routes(Router& router, const Services& services) {
-    add_route(router, services, Method::kGet, "/quotas", show_quotas);
+    add_route(router, services, Method::kGet, "/quotas", get_quotas);
     add_route(router, services, Method::kPut, "/quotas", set_quotas);
 }
 

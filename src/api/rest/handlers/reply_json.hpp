@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Replies that several families write alike. Thread safety: free functions.
+// Response callbacks that several handlers share.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <utility>

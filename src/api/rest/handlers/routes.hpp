@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The handlers of each family and their places in the router. Ownership: `services` is borrowed by
-// the handlers and must outlive the router.
+// Registers each group of handlers with the router, and declares the helpers that they share.
+// Ownership: the handlers borrow `services`, which must outlive the router.
 #pragma once
 
 #include <string>
@@ -24,7 +24,7 @@ struct Services {
     cluster::SnapshotService* snapshots = nullptr;
     cluster::HealthService* health = nullptr;
     cluster::BackupService* backups = nullptr;
-    cluster::UsageService* costs = nullptr;
+    cluster::UsageService* usage_service = nullptr;
 };
 
 using ServiceHandler = void (*)(const Services&, Request&, Responder);
@@ -50,32 +50,33 @@ void add_memory_routes(Router& router, const Services& services);
 void add_point_read_routes(Router& router, const Services& services);
 void add_query_routes(Router& router, const Services& services);
 void add_point_update_routes(Router& router, const Services& services);
-/// REQUIRES: there is a snapshot service.
+/// REQUIRES: `services.snapshots` is not null.
 void add_snapshot_routes(Router& router, const Services& services);
 void add_partial_snapshot_routes(Router& router, const Services& services);
-/// REQUIRES: there is a backup service.
+/// REQUIRES: `services.backups` is not null.
 void add_backup_routes(Router& router, const Services& services);
-/// REQUIRES: there is a cost service.
-void add_cost_routes(Router& router, const Services& services);
+/// REQUIRES: `services.usage_service` is not null.
+void add_profiler_routes(Router& router, const Services& services);
 /// REQUIRES: the cluster service has quotas.
 void add_quota_routes(Router& router, const Services& services);
 void add_audit_routes(Router& router, const Services& services);
 void add_diagnostics_routes(Router& router, const Services& services);
-/// Parts of the public API that this build answers with 501 only.
+/// Registers 501 responses for optional routes. A real handler that is added later replaces them.
 void add_unimplemented_routes(Router& router);
 
 Result<PeerId> parse_peer_id(const std::string& text);
 
-/// What the request costs, to be told in its answer: where `explain_requested` says so in detail, else
-/// where the settings want it. Null: nobody asks.
+/// Creates the usage report and attaches it to the responder. The report is detailed if
+/// `explain_requested` is set. Returns null if neither explain nor hardware reporting is on.
 std::shared_ptr<model::RequestReport> report_of(const Services& services, bool explain_requested,
                                                 Responder& responder);
 
-/// How a read is to be answered, by its URL and headers. Its answer takes room from then on.
+/// Builds the context of a read from its query string and headers, and attaches the response's
+/// memory reservation to the responder.
 Result<cluster::ReadContext> read_context(const Services& services, const Request& request,
                                           Responder& responder);
 
-/// Decodes the request's body; values out of range are errors too.
+/// Decodes the request body. Out-of-range values are returned as an error too.
 template <typename T>
 Result<T> decode_body(Request& request, Result<T> (*decode)(const JsonValue&)) {
     ValidationIssues issues;
@@ -85,18 +86,19 @@ Result<T> decode_body(Request& request, Result<T> (*decode)(const JsonValue&)) {
     return decoded;
 }
 
-/// What a body asks, and the shard keys of each request in it.
+/// A decoded body, with the shard keys of each request in it.
 template <typename T>
 struct KeyedRequest {
     T body;
     std::vector<model::ShardKeySelector> keys;
-    bool explain_requested = false;  // `explain`: the answer is to say what it cost
+    bool explain_requested = false;  // the body's `explain` flag
 };
 using ShardKeyDecoder = Result<std::vector<model::ShardKeySelector>> (*)(const JsonValue&);
 
 template <typename T>
-Result<KeyedRequest<T>> decode_keyed_request(Request& request, Result<T> (*decode)(const JsonValue&),
-                              ShardKeyDecoder decode_keys = shard_keys_of_request) {
+Result<KeyedRequest<T>> decode_keyed_request(Request& request,
+                                             Result<T> (*decode)(const JsonValue&),
+                                             ShardKeyDecoder decode_keys = shard_keys_of_request) {
     ValidationIssues issues;
     QD_ASSIGN(const JsonValue root, request.parser->parse(request.body, issues));
     QD_ASSIGN(auto body, decode(root));

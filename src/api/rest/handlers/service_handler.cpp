@@ -5,14 +5,14 @@
 #include <qdrantd/ui/web_assets.hpp>
 
 #include "api/rest/codec/monitoring/encode_cluster.hpp"
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
 namespace {
 
-/// How long one probe may wait for the condition (spec cluster.md §2.4).
+/// How long one probe may wait for the peer to become ready.
 constexpr std::chrono::milliseconds kReadyWait{500};
 
 void send_text(Responder& responder, std::uint32_t status, std::string body) {
@@ -40,17 +40,18 @@ void root(const Services& services, Responder responder) {
     responder.send(std::move(response));
 }
 
-/// The status tells whether this peer is to get requests, and stays once it is; the text tells how
-/// the shards are now.
+/// The status says whether this peer should receive requests, and stays 200 once it is. The text
+/// reflects the current state of the shards.
 void ready(const Services& services, Responder responder) {
     services.cluster.ready(
         Deadline::after(kReadyWait),
-        [&services, responder = std::move(responder)](Result<bool> is) mutable {
+        [&services, responder = std::move(responder)](Result<bool> is_ready) mutable {
             const auto health = services.health != nullptr ? services.health->last() : nullptr;
-            const bool here = is.ok() && *is;
-            const bool all = !health || health->verdict < cluster::Severity::kUnavailable;
-            send_text(responder, here ? 200 : 503,
-                      here && all ? "all shards are ready" : "some shards are not ready");
+            const bool peer_ready = is_ready.ok() && *is_ready;
+            const bool shards_ready = !health || health->verdict < cluster::Severity::kUnavailable;
+            send_text(
+                responder, peer_ready ? 200 : 503,
+                peer_ready && shards_ready ? "all shards are ready" : "some shards are not ready");
         });
 }
 
@@ -80,51 +81,51 @@ void add_service_routes(Router& router, const Services& services) {
 }
 
 void add_unimplemented_routes(Router& router) {
-    struct Unserved {
+    struct Endpoint {
         Method method;
         std::string_view pattern;
     };
     using enum Method;
-    constexpr std::string_view kC = "/collections/{collection_name}";
-    constexpr std::array kTop{
-        Unserved{kGet, "/issues"},
-        Unserved{kDelete, "/issues"},
-        Unserved{kGet, "/logger"},
-        Unserved{kPost, "/logger"},
-        Unserved{kGet, "/profiler/slow_requests"},
-        Unserved{kGet, "/snapshots"},
-        Unserved{kPost, "/snapshots"},
-        Unserved{kGet, "/snapshots/{snapshot_name}"},
-        Unserved{kDelete, "/snapshots/{snapshot_name}"},
+    constexpr std::string_view kCollectionPath = "/collections/{collection_name}";
+    constexpr std::array kServerEndpoints{
+        Endpoint{kGet, "/issues"},
+        Endpoint{kDelete, "/issues"},
+        Endpoint{kGet, "/logger"},
+        Endpoint{kPost, "/logger"},
+        Endpoint{kGet, "/profiler/slow_requests"},
+        Endpoint{kGet, "/snapshots"},
+        Endpoint{kPost, "/snapshots"},
+        Endpoint{kGet, "/snapshots/{snapshot_name}"},
+        Endpoint{kDelete, "/snapshots/{snapshot_name}"},
     };
-    constexpr std::array kCollection{
-        Unserved{kGet, "/snapshots"},
-        Unserved{kPost, "/snapshots"},
-        Unserved{kGet, "/snapshots/{snapshot_name}"},
-        Unserved{kDelete, "/snapshots/{snapshot_name}"},
-        Unserved{kPut, "/snapshots/recover"},
-        Unserved{kPost, "/snapshots/upload"},
-        Unserved{kGet, "/shards/{shard_id}/snapshots"},
-        Unserved{kPost, "/shards/{shard_id}/snapshots"},
-        Unserved{kGet, "/shards/{shard_id}/snapshots/{snapshot_name}"},
-        Unserved{kDelete, "/shards/{shard_id}/snapshots/{snapshot_name}"},
-        Unserved{kPut, "/shards/{shard_id}/snapshots/recover"},
-        Unserved{kPost, "/shards/{shard_id}/snapshots/upload"},
-        Unserved{kGet, "/shards/{shard_id}/snapshot"},
-        Unserved{kGet, "/shards/{shard_id}/snapshot/partial/manifest"},
-        Unserved{kPost, "/shards/{shard_id}/snapshot/partial/create"},
-        Unserved{kPost, "/shards/{shard_id}/snapshot/partial/recover"},
-        Unserved{kPost, "/shards/{shard_id}/snapshot/partial/recover_from"},
+    constexpr std::array kCollectionEndpoints{
+        Endpoint{kGet, "/snapshots"},
+        Endpoint{kPost, "/snapshots"},
+        Endpoint{kGet, "/snapshots/{snapshot_name}"},
+        Endpoint{kDelete, "/snapshots/{snapshot_name}"},
+        Endpoint{kPut, "/snapshots/recover"},
+        Endpoint{kPost, "/snapshots/upload"},
+        Endpoint{kGet, "/shards/{shard_id}/snapshots"},
+        Endpoint{kPost, "/shards/{shard_id}/snapshots"},
+        Endpoint{kGet, "/shards/{shard_id}/snapshots/{snapshot_name}"},
+        Endpoint{kDelete, "/shards/{shard_id}/snapshots/{snapshot_name}"},
+        Endpoint{kPut, "/shards/{shard_id}/snapshots/recover"},
+        Endpoint{kPost, "/shards/{shard_id}/snapshots/upload"},
+        Endpoint{kGet, "/shards/{shard_id}/snapshot"},
+        Endpoint{kGet, "/shards/{shard_id}/snapshot/partial/manifest"},
+        Endpoint{kPost, "/shards/{shard_id}/snapshot/partial/create"},
+        Endpoint{kPost, "/shards/{shard_id}/snapshot/partial/recover"},
+        Endpoint{kPost, "/shards/{shard_id}/snapshot/partial/recover_from"},
     };
     const auto add = [&router](Method method, const std::string& pattern) {
         router.add(method, pattern, [pattern](Request&, Responder responder) {
             responder.reject(unsupported(fmt::format("endpoint `{}`", pattern)));
         });
     };
-    for (const auto& entry : kTop)
+    for (const auto& entry : kServerEndpoints)
         add(entry.method, std::string(entry.pattern));
-    for (const auto& entry : kCollection)
-        add(entry.method, std::string(kC) + std::string(entry.pattern));
+    for (const auto& entry : kCollectionEndpoints)
+        add(entry.method, std::string(kCollectionPath) + std::string(entry.pattern));
 }
 
 }  // namespace qdrantd::rest

@@ -2,12 +2,12 @@
 #include <charconv>
 #include <ctime>
 
-#include "api/rest/http/error_response.hpp"
-#include "api/rest/json/json_text.hpp"
-#include "api/rest/http/query_params.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
 #include "api/rest/handlers/snapshots_request.hpp"
+#include "api/rest/http/error_response.hpp"
+#include "api/rest/http/query_params.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -15,7 +15,7 @@ namespace {
 
 using cluster::SnapshotScope;
 
-/// `name` is the last parameter of the path.
+/// Returns the snapshot's name, which is the last path parameter.
 const std::string& name_of(const Request& request) { return request.params.back(); }
 
 void append_description(std::string& out, const cluster::SnapshotDescription& snapshot) {
@@ -36,7 +36,8 @@ void append_description(std::string& out, const cluster::SnapshotDescription& sn
     out.push_back('}');
 }
 
-/// Answers with what comes, or at once where the client does not wait; then errors are logged.
+/// Responds with the result if `wait` is set. Otherwise it responds with 202 immediately and only
+/// logs a failure.
 template <typename T>
 Reply<T> reply_or_accept(bool wait, Responder responder,
                          void (*append)(std::string&, const T& result),
@@ -53,7 +54,7 @@ Reply<T> reply_or_accept(bool wait, Responder responder,
 void append_true(std::string& out, const bool& /*result*/) { out += "true"; }
 void append_null(std::string& out, const bool& /*result*/) { out += "null"; }
 
-void create(const Services& services, Scope scope, Request& request, Responder responder) {
+void create_snapshot(const Services& services, Scope scope, Request& request, Responder responder) {
     const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.reject(subject.error());
     const auto wait = wait_param(request);
@@ -62,14 +63,14 @@ void create(const Services& services, Scope scope, Request& request, Responder r
         return services.snapshots->create(*subject,
                                           accept<cluster::SnapshotDescription>(responder));
     services.snapshots->create(*subject, [responder = std::move(responder)](
-                                             Result<cluster::SnapshotDescription> made) mutable {
-        if (!made.ok()) return responder.error(made.error());
-        responder.warn(std::move(made->warnings));
-        responder.ok([&](std::string& out) { append_description(out, *made); });
+                                             Result<cluster::SnapshotDescription> created) mutable {
+        if (!created.ok()) return responder.error(created.error());
+        responder.warn(std::move(created->warnings));
+        responder.ok([&](std::string& out) { append_description(out, *created); });
     });
 }
 
-void list(const Services& services, Scope scope, Request& request, Responder responder) {
+void list_snapshots(const Services& services, Scope scope, Request& request, Responder responder) {
     const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.reject(subject.error());
     services.snapshots->list(*subject,
@@ -87,7 +88,7 @@ void list(const Services& services, Scope scope, Request& request, Responder res
                              });
 }
 
-void remove(const Services& services, Scope scope, Request& request, Responder responder) {
+void delete_snapshot(const Services& services, Scope scope, Request& request, Responder responder) {
     const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.reject(subject.error());
     const auto wait = wait_param(request);
@@ -96,7 +97,7 @@ void remove(const Services& services, Scope scope, Request& request, Responder r
                                reply_or_accept<bool>(*wait, std::move(responder), append_true));
 }
 
-// --- downloads ---
+// Downloads.
 
 std::string http_date(std::int64_t seconds) {
     const auto time = static_cast<std::time_t>(seconds);
@@ -106,9 +107,9 @@ std::string http_date(std::int64_t seconds) {
     return {text, std::strftime(text, sizeof text, "%a, %d %b %Y %H:%M:%S GMT", &parts)};
 }
 
-struct Part {
+struct ByteRange {
     std::uint64_t offset = 0, bytes = 0;
-    bool whole = true;
+    bool entire_file = true;
 };
 
 std::optional<std::uint64_t> number_in(std::string_view text) {
@@ -119,104 +120,107 @@ std::optional<std::uint64_t> number_in(std::string_view text) {
     return number;
 }
 
-/// One range of bytes (RFC 9110 §14.2); what is no such header asks for everything. Nothing where
-/// the range is beyond the end.
-std::optional<Part> part_of(std::string_view range, std::uint64_t size) {
-    const Part whole{0, size, true};
+/// Parses a single byte range (RFC 9110 §14.2). Any other header selects the whole file. Returns
+/// nullopt if the range is not satisfiable.
+std::optional<ByteRange> parse_range(std::string_view range, std::uint64_t size) {
+    const ByteRange entire_file{0, size, true};
     constexpr std::string_view kUnit = "bytes=";
-    if (!range.starts_with(kUnit) || range.find(',') != std::string_view::npos) return whole;
+    if (!range.starts_with(kUnit) || range.find(',') != std::string_view::npos) return entire_file;
     range.remove_prefix(kUnit.size());
     const auto dash = range.find('-');
-    if (dash == std::string_view::npos) return whole;
+    if (dash == std::string_view::npos) return entire_file;
     const auto first = number_in(range.substr(0, dash));
     const auto last = number_in(range.substr(dash + 1));
     if (dash == 0) {
-        if (!last) return whole;
+        if (!last) return entire_file;
         if (*last == 0 || size == 0) return std::nullopt;
         const auto bytes = std::min(*last, size);
-        return Part{size - bytes, bytes, false};
+        return ByteRange{size - bytes, bytes, false};
     }
     const bool open_end = dash + 1 == range.size();
-    if (!first || (!last && !open_end) || (last && *last < *first)) return whole;
+    if (!first || (!last && !open_end) || (last && *last < *first)) return entire_file;
     if (*first >= size) return std::nullopt;
     const auto end = last ? std::min(*last, size - 1) : size - 1;
-    return Part{*first, end - *first + 1, false};
+    return ByteRange{*first, end - *first + 1, false};
 }
 
-/// The headers of a download that bear on what is sent.
+/// The range and conditional headers of a download.
 struct Conditions {
     std::string range, if_range, none_match, modified_since;
 };
 
-/// Whether the client has the beginning of this very file (RFC 9110 §13.1.5): a part of another one
-/// would be of no use to it.
+/// Evaluates If-Range (RFC 9110 §13.1.5). A range is useful only if the client's partial download
+/// came from this same file.
 bool is_same_file(const std::string& if_range, const std::string& tag,
                   const std::string& modified) {
     return if_range.empty() || if_range == tag || if_range == modified;
 }
 
-Response file_response(const cluster::StoredSnapshot& file, const Conditions& asked) {
+Response file_response(const cluster::StoredSnapshot& file, const Conditions& conditions) {
     Response response;
     const auto tag = '"' + file.tag + '"';
     const auto modified = http_date(file.modified_sec);
     response.headers = fmt::format("accept-ranges: bytes\r\netag: {}\r\nlast-modified: {}\r\n{}",
                                    tag, modified, content_disposition(file));
-    const bool same =
-        asked.none_match.empty()
-            ? asked.modified_since == modified
-            : asked.none_match == "*" || asked.none_match.find(tag) != std::string::npos;
-    if (same) {
+    const bool not_modified =
+        conditions.none_match.empty()
+            ? conditions.modified_since == modified
+            : conditions.none_match == "*" || conditions.none_match.find(tag) != std::string::npos;
+    if (not_modified) {
         response.status = 304;
         response.content_type = {};
         return response;
     }
-    const auto part =
-        part_of(is_same_file(asked.if_range, tag, modified) ? asked.range : "", file.size);
-    if (!part) {
+    const auto byte_range = parse_range(
+        is_same_file(conditions.if_range, tag, modified) ? conditions.range : "", file.size);
+    if (!byte_range) {
         response.status = 416;
         response.content_type = {};
         response.headers += fmt::format("content-range: bytes */{}\r\n", file.size);
         return response;
     }
-    if (!part->whole) {
+    if (!byte_range->entire_file) {
         response.status = 206;
-        response.headers += fmt::format("content-range: bytes {}-{}/{}\r\n", part->offset,
-                                        part->offset + part->bytes - 1, file.size);
+        response.headers += fmt::format("content-range: bytes {}-{}/{}\r\n", byte_range->offset,
+                                        byte_range->offset + byte_range->bytes - 1, file.size);
     }
     response.content_type = "application/octet-stream";
-    response.file = FileBody{file.path, part->offset, part->bytes, file.temp_file_guard};
+    response.file =
+        FileBody{file.path, byte_range->offset, byte_range->bytes, file.temp_file_guard};
     return response;
 }
 
-void download(const Services& services, Scope scope, Request& request, Responder responder) {
+void download_snapshot(const Services& services, Scope scope, Request& request,
+                       Responder responder) {
     const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
     services.snapshots->find(
         *subject, name_of(request),
-        [asked = Conditions{request.range, request.if_range, request.if_none_match,
-                            request.if_modified_since},
+        [conditions = Conditions{request.range, request.if_range, request.if_none_match,
+                                 request.if_modified_since},
          responder = std::move(responder)](Result<cluster::StoredSnapshot> found) mutable {
             if (!found.ok()) return responder.send(plain_error(found.error()));
-            responder.send(file_response(*found, asked));
+            responder.send(file_response(*found, conditions));
         });
 }
 
-/// A new snapshot of a shard, of which nothing stays here.
-void stream(const Services& services, Request& request, Responder responder) {
+/// Streams a new shard snapshot, and does not keep it.
+void stream_shard_snapshot(const Services& services, Request& request, Responder responder) {
     const auto subject = snapshot_subject(Scope::kShard, request);
     if (!subject.ok()) return responder.send(plain_error(subject.error()));
     services.snapshots->create_temporary(
-        *subject, [responder = std::move(responder)](Result<cluster::StoredSnapshot> made) mutable {
-            if (!made.ok()) return responder.send(plain_error(made.error()));
-            responder.send(temp_file_response(*made));
+        *subject,
+        [responder = std::move(responder)](Result<cluster::StoredSnapshot> created) mutable {
+            if (!created.ok()) return responder.send(plain_error(created.error()));
+            responder.send(temp_file_response(*created));
         });
 }
 
-// --- recovery ---
+// Recovery.
 
 struct RecoverRequest {
     std::string location;
-    cluster::SnapshotRecoveryOptions how;
+    cluster::SnapshotRecoveryOptions options;
 };
 
 Result<RecoverRequest> decode_recover(const JsonValue& root) {
@@ -229,38 +233,39 @@ Result<RecoverRequest> decode_recover(const JsonValue& root) {
         QD_ASSIGN(const auto word, decode_string(*fields[1]));
         auto priority = parse_snapshot_priority(word);
         if (!priority.ok()) return fields[1]->fail(priority.error().message);
-        request.how.priority = *priority;
+        request.options.priority = *priority;
     }
     if (fields[2] != nullptr) {
-        QD_ASSIGN(request.how.checksum, decode_string(*fields[2]));
-        if (!is_sha256(*request.how.checksum)) fields[2]->issue("invalid SHA-256 checksum");
+        QD_ASSIGN(request.options.checksum, decode_string(*fields[2]));
+        if (!is_sha256(*request.options.checksum)) fields[2]->issue("invalid SHA-256 checksum");
     }
     if (fields[3] != nullptr) {
-        QD_ASSIGN(request.how.api_key, decode_string(*fields[3]));
+        QD_ASSIGN(request.options.api_key, decode_string(*fields[3]));
     }
     return request;
 }
 
-void recover(const Services& services, Scope scope, Request& request, Responder responder) {
+void recover_snapshot(const Services& services, Scope scope, Request& request,
+                      Responder responder) {
     const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.reject(subject.error());
     const auto wait = wait_param(request);
     if (!wait.ok()) return responder.reject(wait.error());
     auto decoded = decode_body(request, decode_recover);
     if (!decoded.ok()) return responder.reject(decoded.error());
-    const auto warnings = decoded->how.warnings = std::make_shared<std::vector<std::string>>();
+    const auto warnings = decoded->options.warnings = std::make_shared<std::vector<std::string>>();
     services.snapshots->recover(
-        *subject, std::move(decoded->location), std::move(decoded->how),
+        *subject, std::move(decoded->location), std::move(decoded->options),
         reply_or_accept<bool>(*wait, std::move(responder), append_true, warnings));
 }
 
-void upload(const Services& services, Scope scope, Request& request, Responder responder) {
+void upload_snapshot(const Services& services, Scope scope, Request& request, Responder responder) {
     auto decoded = decode_upload(scope, request);
     if (!decoded.ok()) return responder.reject(decoded.error());
     const auto name = request.upload->name();
-    const auto warnings = decoded->how.warnings = std::make_shared<std::vector<std::string>>();
+    const auto warnings = decoded->options.warnings = std::make_shared<std::vector<std::string>>();
     services.snapshots->recover_upload(
-        decoded->subject, {request.upload->take(), name}, std::move(decoded->how),
+        decoded->subject, {request.upload->take(), name}, std::move(decoded->options),
         reply_or_accept<bool>(decoded->wait, std::move(responder),
                               scope == Scope::kShard ? append_null : append_true, warnings));
 }
@@ -270,39 +275,39 @@ using ScopeHandler = void (*)(const Services&, Scope, Request&, Responder);
 }  // namespace
 
 void add_snapshot_routes(Router& router, const Services& services) {
-    struct Place {
+    struct ScopeRoute {
         Scope scope;
         std::string prefix;
     };
     const std::string collection = "/collections/{collection_name}";
     router.add(Method::kGet, collection + "/shards/{shard_id}/snapshot",
                [&services](Request& request, Responder responder) {
-                   stream(services, request, std::move(responder));
+                   stream_shard_snapshot(services, request, std::move(responder));
                });
     for (const auto& [scope, prefix] :
-         {Place{Scope::kEverything, "/snapshots"},
-          Place{Scope::kCollection, collection + "/snapshots"},
-          Place{Scope::kShard, collection + "/shards/{shard_id}/snapshots"}}) {
-        const auto handled = [&services, scope = scope](ScopeHandler handler) -> Handler {
+         {ScopeRoute{Scope::kStorage, "/snapshots"},
+          ScopeRoute{Scope::kCollection, collection + "/snapshots"},
+          ScopeRoute{Scope::kShard, collection + "/shards/{shard_id}/snapshots"}}) {
+        const auto bind_scope = [&services, scope = scope](ScopeHandler handler) -> Handler {
             return [&services, scope, handler](Request& request, Responder responder) {
                 handler(services, scope, request, std::move(responder));
             };
         };
         const auto named = prefix + "/{snapshot_name}";
-        router.add(Method::kGet, prefix, handled(list));
-        router.add(Method::kPost, prefix, handled(create));
-        router.add(Method::kGet, named, handled(download));
-        router.add(Method::kHead, named, handled(download));
-        router.add(Method::kDelete, named, handled(remove));
-        if (scope == Scope::kEverything) continue;
-        router.add(Method::kPut, prefix + "/recover", handled(recover));
+        router.add(Method::kGet, prefix, bind_scope(list_snapshots));
+        router.add(Method::kPost, prefix, bind_scope(create_snapshot));
+        router.add(Method::kGet, named, bind_scope(download_snapshot));
+        router.add(Method::kHead, named, bind_scope(download_snapshot));
+        router.add(Method::kDelete, named, bind_scope(delete_snapshot));
+        if (scope == Scope::kStorage) continue;
+        router.add(Method::kPut, prefix + "/recover", bind_scope(recover_snapshot));
         UploadTarget target;
         target.check = [scope = scope](const Request& request) -> Status {
             QD_TRY(decode_upload(scope, request));
             return {};
         };
         target.path = [&services] { return services.snapshots->new_upload_path(); };
-        router.add_upload(prefix + "/upload", std::move(target), handled(upload));
+        router.add_upload(prefix + "/upload", std::move(target), bind_scope(upload_snapshot));
     }
 }
 

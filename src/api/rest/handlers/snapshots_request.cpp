@@ -3,9 +3,9 @@
 
 #include <fmt/core.h>
 
+#include "api/rest/handlers/routes.hpp"
 #include "api/rest/http/error_response.hpp"
 #include "api/rest/http/query_params.hpp"
-#include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {
 
@@ -13,7 +13,7 @@ using cluster::SnapshotScope;
 
 Result<SnapshotScope> snapshot_subject(Scope scope, const Request& request) {
     SnapshotScope subject;
-    if (scope == Scope::kEverything) return subject;
+    if (scope == Scope::kStorage) return subject;
     subject.collection = request.params[0];
     if (scope == Scope::kShard) {
         QD_ASSIGN(subject.shard, parse_shard_id(request.params[1]));
@@ -39,7 +39,7 @@ bool is_sha256(std::string_view text) {
 namespace {
 
 Result<cluster::SnapshotRecoveryOptions> upload_params(const QueryParams& params) {
-    cluster::SnapshotRecoveryOptions how;
+    cluster::SnapshotRecoveryOptions options;
     if (const auto word = params.find("priority")) {
         auto priority = parse_snapshot_priority(*word);
         if (!priority.ok()) {
@@ -47,7 +47,7 @@ Result<cluster::SnapshotRecoveryOptions> upload_params(const QueryParams& params
                 ErrorCode::kFormat, ErrorReason::kPreformatted,
                 "Deserialize error in query parameters: priority: " + priority.error().message);
         }
-        how.priority = *priority;
+        options.priority = *priority;
     }
     if (const auto sum = params.find("checksum")) {
         if (!is_sha256(*sum)) {
@@ -55,9 +55,9 @@ Result<cluster::SnapshotRecoveryOptions> upload_params(const QueryParams& params
                               "Validation error in query parameters: [checksum: invalid SHA-256 "
                               "checksum]");
         }
-        how.checksum = std::string(*sum);
+        options.checksum = std::string(*sum);
     }
-    return how;
+    return options;
 }
 
 }  // namespace
@@ -67,7 +67,7 @@ Result<UploadRequest> decode_upload(Scope scope, const Request& request) {
     QD_ASSIGN(decoded.subject, snapshot_subject(scope, request));
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     QD_ASSIGN(decoded.wait, params.flag("wait", true));
-    QD_ASSIGN(decoded.how, upload_params(params));
+    QD_ASSIGN(decoded.options, upload_params(params));
     return decoded;
 }
 
@@ -98,11 +98,11 @@ std::string content_disposition(const cluster::StoredSnapshot& file) {
     return fmt::format("content-disposition: attachment; filename=\"{}\"\r\n", name);
 }
 
-Response temp_file_response(const cluster::StoredSnapshot& made) {
+Response temp_file_response(const cluster::StoredSnapshot& file) {
     Response response;
-    response.headers = content_disposition(made);
+    response.headers = content_disposition(file);
     response.content_type = "application/octet-stream";
-    response.file = FileBody{made.path, 0, made.size, made.temp_file_guard};
+    response.file = FileBody{file.path, 0, file.size, file.temp_file_guard};
     return response;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// `truncate_unapplied_wal` drops what a shard has logged and not applied, so that it comes up
-// again. There is never anything of that kind here: the batch that logs an operation also applies
-// it, or other replicas may have acknowledged it.
+// In Qdrant, `truncate_unapplied_wal` drops the log entries that a shard has not applied, so that
+// the shard can start again. qdrantd never has entries that it could drop: either the batch that
+// appends an operation also applies it, or other replicas may already have acknowledged it.
 #include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {

@@ -16,7 +16,7 @@ Result<cluster::WriteContext> write_context(const Request& request, Responder& r
     return context;
 }
 
-bool is_deletion(const model::UpdateOperation& operation) {
+bool is_delete_by_filter(const model::UpdateOperation& operation) {
     const auto* removal = std::get_if<model::DeletePoints>(&operation);
     return removal != nullptr && std::holds_alternative<model::Filter>(removal->selector);
 }
@@ -30,9 +30,10 @@ void update_one(const Services& services, Request& request, Responder responder,
     auto decoded = decode_keyed_request(request, decode);
     if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
-    // Deletion is the one that says how its points are found.
-    const bool explain_requested = decoded->explain_requested && is_deletion(decoded->body);
-    if (explain_requested || context->wait) context->report = report_of(services, explain_requested, responder);
+    // Only a deletion by filter can explain how its points were selected.
+    const bool explain_requested = decoded->explain_requested && is_delete_by_filter(decoded->body);
+    if (explain_requested || context->wait)
+        context->report = report_of(services, explain_requested, responder);
     std::vector<model::UpdateOperation> operations;
     operations.push_back(std::move(decoded->body));
     services.points.update(
@@ -40,7 +41,8 @@ void update_one(const Services& services, Request& request, Responder responder,
         [responder = std::move(responder)](Result<UpdateResults> results) mutable {
             if (!results.ok()) return responder.error(results.error());
             if (results->size() != 1) {
-                return responder.error({ErrorCode::kInternal, "an update was left unanswered"});
+                return responder.error(
+                    {ErrorCode::kInternal, "the point service returned a wrong number of results"});
             }
             responder.ok([&](std::string& out) { append_update_result(out, results->front()); });
         });

@@ -16,28 +16,28 @@ namespace qdrantd::rest {
 
 namespace {
 
-constexpr std::size_t kPiece = std::size_t{32} * 1024;
-/// zlib's window of 32 KiB; 16 more asks for a gzip frame, 32 more accepts either.
+constexpr std::size_t kOutputChunkBytes = std::size_t{32} * 1024;
+/// Selects zlib's 32 KiB window. Adding 16 selects the gzip format, and adding 32 accepts both.
 constexpr int kWindowBits = 15;
-/// A frame that asks for a larger window is refused, so that memory stays bounded (8 MiB).
+/// Frames with a window above 8 MiB are rejected, so that memory stays bounded.
 constexpr int kZstdWindowLogMax = 23;
 constexpr int kLevel = 1;
 
-/// Of a frame, or of one to be skipped (RFC 8878, 3.1). The library may know drafts of the format,
-/// too, which no client sends.
+/// Checks the first byte of a normal or skippable frame (RFC 8878, 3.1). The library might also
+/// accept legacy formats, which no client sends.
 bool begins_zstd(char first) {
     const auto byte = static_cast<unsigned char>(first);
     return byte == 0x28U || (byte & 0xf0U) == 0x50U;
 }
 
-Error broken() {
+Error malformed_compression() {
     return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                       "Format error in JSON body: the compressed body is malformed");
 }
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
 
-std::string word_of(std::string_view text) {
+std::string normalize_token(std::string_view text) {
     std::string word;
     for (const char c : text) {
         if (c != ' ' && c != '\t') word.push_back(lower(c));
@@ -83,7 +83,7 @@ std::string compress_zstd(std::string_view body) {
 }  // namespace
 
 std::optional<ContentCoding> parse_content_coding(std::string_view header) {
-    const auto word = word_of(header);
+    const auto word = normalize_token(header);
     if (word.empty() || word == "identity") return ContentCoding::kIdentity;
     if (word == "gzip" || word == "x-gzip") return ContentCoding::kGzip;
     if (word == "deflate") return ContentCoding::kDeflate;
@@ -96,7 +96,7 @@ ContentCoding accepted_coding(std::string_view header) {
     std::pair<double, ContentCoding> best{0, ContentCoding::kIdentity};
     while (!header.empty()) {
         const auto end = std::min(header.find(','), header.size());
-        const auto entry = word_of(header.substr(0, end));
+        const auto entry = normalize_token(header.substr(0, end));
         header.remove_prefix(std::min(end + 1, header.size()));
         const auto name = entry.substr(0, entry.find(';'));
         const auto weight = entry.find(";q=");
@@ -105,7 +105,7 @@ ContentCoding accepted_coding(std::string_view header) {
             q = 0;
             std::from_chars(entry.data() + weight + 3, entry.data() + entry.size(), q);
         }
-        // What the client likes best counts first (RFC 9110, 12.5.3).
+        // The client's quality value takes precedence over our own preference (RFC 9110, 12.5.3).
         if (const auto coding = parse_content_coding(name); coding && q > 0)
             best = std::max(best, {q, *coding});
     }
@@ -146,7 +146,7 @@ struct Decompressor::Impl {
             usable = zstd != nullptr && ZSTD_isError(ZSTD_DCtx_setParameter(
                                             zstd, ZSTD_d_windowLogMax, kZstdWindowLogMax)) == 0;
         } else if (coding == ContentCoding::kBrotli) {
-            // Its window is 16 MiB at most, and takes no more memory than was decoded.
+            // Brotli's window is at most 16 MiB, and never takes more memory than the decoded data.
             brotli = BrotliDecoderCreateInstance(nullptr, nullptr, nullptr);
             usable = brotli != nullptr;
         } else {
@@ -166,52 +166,53 @@ struct Decompressor::Impl {
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
 
-    /// One step: consumes from `piece`, gives bytes in `buffer`. False when the input is bad.
-    bool step(std::string_view& piece, std::span<char> buffer, std::size_t& produced) {
-        if (coding == ContentCoding::kZstd) return step_zstd(piece, buffer, produced);
-        if (coding == ContentCoding::kBrotli) return step_brotli(piece, buffer, produced);
-        return step_zlib(piece, buffer, produced);
+    /// Consumes input from `chunk` and writes output to `buffer`. Returns false for corrupt input.
+    bool step(std::string_view& chunk, std::span<char> buffer, std::size_t& produced) {
+        if (coding == ContentCoding::kZstd) return step_zstd(chunk, buffer, produced);
+        if (coding == ContentCoding::kBrotli) return step_brotli(chunk, buffer, produced);
+        return step_zlib(chunk, buffer, produced);
     }
 
-    bool step_zlib(std::string_view& piece, std::span<char> buffer, std::size_t& produced) {
-        zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(piece.data()));
-        zlib.avail_in = static_cast<uInt>(std::min<std::size_t>(piece.size(), 1U << 30U));
+    bool step_zlib(std::string_view& chunk, std::span<char> buffer, std::size_t& produced) {
+        zlib.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(chunk.data()));
+        zlib.avail_in = static_cast<uInt>(std::min<std::size_t>(chunk.size(), 1U << 30U));
         const auto offered = zlib.avail_in;
         zlib.next_out = reinterpret_cast<Bytef*>(buffer.data());
         zlib.avail_out = static_cast<uInt>(buffer.size());
         const int code = inflate(&zlib, Z_NO_FLUSH);
-        piece.remove_prefix(offered - zlib.avail_in);
+        chunk.remove_prefix(offered - zlib.avail_in);
         produced = buffer.size() - zlib.avail_out;
         complete = code == Z_STREAM_END;
         return code == Z_OK || code == Z_STREAM_END || code == Z_BUF_ERROR;
     }
 
-    bool step_brotli(std::string_view& piece, std::span<char> buffer, std::size_t& produced) {
-        auto left = piece.size();
-        const auto* in = reinterpret_cast<const std::uint8_t*>(piece.data());
-        auto room = buffer.size();
+    bool step_brotli(std::string_view& chunk, std::span<char> buffer, std::size_t& produced) {
+        auto available_in = chunk.size();
+        const auto* in = reinterpret_cast<const std::uint8_t*>(chunk.data());
+        auto available_out = buffer.size();
         auto* out = reinterpret_cast<std::uint8_t*>(buffer.data());
-        const auto code = BrotliDecoderDecompressStream(brotli, &left, &in, &room, &out, nullptr);
-        piece.remove_prefix(piece.size() - left);
-        produced = buffer.size() - room;
+        const auto code = BrotliDecoderDecompressStream(brotli, &available_in, &in, &available_out,
+                                                        &out, nullptr);
+        chunk.remove_prefix(chunk.size() - available_in);
+        produced = buffer.size() - available_out;
         complete = code == BROTLI_DECODER_RESULT_SUCCESS;
         return code != BROTLI_DECODER_RESULT_ERROR;
     }
 
-    bool step_zstd(std::string_view& piece, std::span<char> buffer, std::size_t& produced) {
-        if (!begun && !piece.empty() && !begins_zstd(piece.front())) return false;
-        begun = begun || !piece.empty();
-        ZSTD_inBuffer in{piece.data(), piece.size(), 0};
+    bool step_zstd(std::string_view& chunk, std::span<char> buffer, std::size_t& produced) {
+        if (!begun && !chunk.empty() && !begins_zstd(chunk.front())) return false;
+        begun = begun || !chunk.empty();
+        ZSTD_inBuffer in{chunk.data(), chunk.size(), 0};
         ZSTD_outBuffer out{buffer.data(), buffer.size(), 0};
         const auto code = ZSTD_decompressStream(zstd, &out, &in);
-        piece.remove_prefix(in.pos);
+        chunk.remove_prefix(in.pos);
         produced = out.pos;
         complete = code == 0;
         return ZSTD_isError(code) == 0;
     }
 
-    /// Whether another part may follow one that is complete: a member of gzip (RFC 1952, 2.2), a
-    /// frame of zstd (RFC 8878, 3).
+    /// Prepares for a concatenated gzip member (RFC 1952, 2.2) or zstd frame (RFC 8878, 3). Returns
+    /// false for the other codings.
     bool begin_next() {
         if (coding == ContentCoding::kGzip && inflateReset(&zlib) != Z_OK) return false;
         complete = false;
@@ -224,37 +225,39 @@ struct Decompressor::Impl {
     ZSTD_DStream* zstd = nullptr;
     BrotliDecoderState* brotli = nullptr;
     bool usable = false;
-    bool begun = false;  // the frame of zstd
+    bool begun = false;  // the current zstd frame has begun
     bool complete = false;
 };
 
 Decompressor::Decompressor(ContentCoding coding) : impl_(std::make_unique<Impl>(coding)) {}
 Decompressor::~Decompressor() = default;
 
-Status Decompressor::push(std::string_view piece, std::string& out, std::size_t limit) {
-    if (!impl_->usable) return Error{ErrorCode::kUnavailable, "out of memory while inflating"};
-    std::array<char, kPiece> buffer;  // NOLINT: filled before it is read
+Status Decompressor::push(std::string_view chunk, std::string& out, std::size_t limit) {
+    if (!impl_->usable)
+        return Error{ErrorCode::kUnavailable, "out of memory while decompressing the request body"};
+    std::array<char, kOutputChunkBytes> buffer;  // NOLINT: filled before it is read
     for (;;) {
-        if (impl_->complete && piece.empty()) return {};
-        if (impl_->complete && !impl_->begin_next()) return broken();
+        if (impl_->complete && chunk.empty()) return {};
+        if (impl_->complete && !impl_->begin_next()) return malformed_compression();
         std::size_t produced = 0;
-        const auto before = piece.size();
-        if (!impl_->step(piece, buffer, produced)) return broken();
+        const auto before = chunk.size();
+        if (!impl_->step(chunk, buffer, produced)) return malformed_compression();
         if (out.size() + produced > limit) return body_too_large_error(limit);
-        // Doubling, but never past the limit.
+        // The buffer doubles, but never beyond the limit.
         if (const auto needed = out.size() + produced; needed > out.capacity()) {
             out.reserve(std::min(limit, needed * 2) + kJsonPadding);
         }
         out.append(buffer.data(), produced);
-        if (produced == 0 && piece.size() == before) return piece.empty() ? Status() : broken();
-        if (piece.empty() && produced < buffer.size()) return {};
+        if (produced == 0 && chunk.size() == before)
+            return chunk.empty() ? Status() : malformed_compression();
+        if (chunk.empty() && produced < buffer.size()) return {};
     }
 }
 
 Status Decompressor::finish() const {
     if (impl_->complete) return {};
     return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
-                      "Format error in JSON body: the compressed body is cut off");
+                      "Format error in JSON body: the compressed body is truncated");
 }
 
 }  // namespace qdrantd::rest

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compression of bodies: requests are inflated piece by piece and refused at the limit, answers
-// are compressed whole. gzip and deflate (RFC 1950-1952), brotli (RFC 7932), zstd (RFC 8878).
-// Thread safety: none for Inflater; free functions otherwise. Errors: kFormat.
+// HTTP content codings: gzip and deflate (RFC 1950-1952), Brotli (RFC 7932) and zstd (RFC 8878).
+// Requests are decompressed incrementally and rejected at the size limit. Responses are compressed
+// in one step.
+// Thread safety: none for Decompressor; the functions are stateless.
+// Errors: kFormat.
 #pragma once
 
 #include <cstddef>
@@ -14,27 +16,27 @@
 
 namespace qdrantd::rest {
 
-/// Each is better for answers than those before it: faster, smaller or understood by more clients.
+/// Ordered by increasing preference for responses: speed, ratio and client support.
 enum class ContentCoding { kIdentity, kDeflate, kGzip, kBrotli, kZstd };
 
-/// Of a Content-Encoding header; nothing for one that is not served.
+/// Parses a Content-Encoding header. Returns nullopt for an unsupported coding.
 std::optional<ContentCoding> parse_content_coding(std::string_view header);
-/// The best one that an Accept-Encoding header allows.
+/// Returns the preferred coding among those that an Accept-Encoding header allows.
 ContentCoding accepted_coding(std::string_view header);
 std::string_view coding_name(ContentCoding coding);
 
-/// REQUIRES: not kIdentity. Empty when the compressor failed.
+/// Returns an empty string if compression fails. REQUIRES: `coding` is not kIdentity.
 std::string compress(ContentCoding coding, std::string_view body);
 
 class Decompressor {
   public:
-    /// REQUIRES: not kIdentity.
+    /// REQUIRES: `coding` is not kIdentity.
     explicit Decompressor(ContentCoding coding);
     ~Decompressor();
 
-    /// Appends what `piece` holds to `out`, never beyond `limit` bytes in all.
-    Status push(std::string_view piece, std::string& out, std::size_t limit);
-    /// Fails when the compressed stream was cut off.
+    /// Decompresses `chunk` and appends the result to `out`, which never grows beyond `limit`.
+    Status push(std::string_view chunk, std::string& out, std::size_t limit);
+    /// Fails if the compressed stream is truncated.
     [[nodiscard]] Status finish() const;
 
   private:
@@ -42,7 +44,7 @@ class Decompressor {
     std::unique_ptr<Impl> impl_;
 };
 
-/// `JSON payload has exceeded limit (L bytes).`
+/// Returns Qdrant's error `JSON payload has exceeded limit (L bytes).`
 Error body_too_large_error(std::size_t limit);
 
 }  // namespace qdrantd::rest

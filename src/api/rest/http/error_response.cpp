@@ -50,7 +50,7 @@ std::uint32_t status_of(ErrorCode code) {
     return 500;
 }
 
-/// Checks below the API front end name only the field, and not the part of the request.
+/// Validation below the API front end names only the field, so this adds the part of the request.
 std::string validation_text(const Error& error) {
     const bool path = error.reason == ErrorReason::kPathParameter;
     return fmt::format("Validation error in {}: [{}]", path ? "path parameters" : "JSON body",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one table from failure classes to HTTP status and text (spec data.md §1.2). Thread safety:
-// free functions.
+// Maps error codes to HTTP statuses and response texts.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include "api/rest/http/message.hpp"
@@ -8,7 +8,7 @@
 namespace qdrantd::rest {
 
 Response error_response(const Error& error, double seconds);
-/// 404 with an empty body: unknown paths and wrong methods.
+/// Returns 404 with an empty body, the response to an unknown path or a wrong method.
 Response empty_not_found();
 
 }  // namespace qdrantd::rest

@@ -12,8 +12,8 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// Of an answer, around its result.
-constexpr std::size_t kFrameBytes = 128;
+/// An estimate of the response envelope around the result.
+constexpr std::size_t kEnvelopeBytes = 128;
 
 void append_inference(std::string& out, const cluster::InferenceContext& models) {
     out += R"("inference":{"models":{)";
@@ -27,7 +27,7 @@ void append_inference(std::string& out, const cluster::InferenceContext& models)
     out += "}}";
 }
 
-/// `hardware`: null where it is not shown. Without either part there is no `usage`.
+/// `hardware` is null if it is not reported. `usage` is omitted if there is nothing to report.
 void append_usage(std::string& out, const model::RequestReport* hardware,
                   const cluster::InferenceContext* models) {
     const bool used = models != nullptr && !models->tokens.empty();
@@ -64,15 +64,16 @@ Responder::~Responder() {
     if (std::uncaught_exceptions() > exceptions_) {
         error(out_of_memory());
     } else {
-        error({ErrorCode::kInternal, "the request was dropped without an answer"});
+        error({ErrorCode::kInternal, "the request was dropped without a response"});
     }
 }
 
-std::shared_ptr<cluster::InferenceContext> make_inference_context(const Request& request, Responder& responder) {
+std::shared_ptr<cluster::InferenceContext> make_inference_context(const Request& request,
+                                                                  Responder& responder) {
     auto models = std::make_shared<cluster::InferenceContext>();
     models->headers = request.inference_api_keys;
     models->token = request.caller->inference_user;
-    responder.keep(models);
+    responder.attach(models);
     return models;
 }
 
@@ -85,8 +86,8 @@ void Responder::ok(const std::function<void(std::string&)>& append, std::uint32_
     Response response;
     response.status = status;
     try {
-        // About as long as what was gathered for it.
-        if (room_) response.body.reserve(room_->bytes() + kFrameBytes);
+        // The reserved bytes approximate the size of the response.
+        if (reservation_) response.body.reserve(reservation_->bytes() + kEnvelopeBytes);
         response.body += R"({"result":)";
         append(response.body);
         response.body += R"(,"status":"ok","time":)";
@@ -102,7 +103,7 @@ void Responder::ok(const std::function<void(std::string&)>& append, std::uint32_
         response = Response();
         return error(out_of_memory());
     }
-    response.room = std::move(room_);
+    response.reservation = std::move(reservation_);
     send(std::move(response));
 }
 

@@ -13,14 +13,14 @@ namespace {
 constexpr std::size_t kHeadersMax = 16UL * 1024;
 constexpr std::size_t kBoundaryMax = 200;
 
-Error bad(std::string_view what) {
+Error multipart_error(std::string_view what) {
     return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                       fmt::format("Format error in multipart body: {}", what));
 }
 
 char to_lower(char c) { return static_cast<char>(std::tolower(static_cast<unsigned char>(c))); }
 
-bool same(std::string_view a, std::string_view b) {
+bool equals_ignore_case(std::string_view a, std::string_view b) {
     return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                       [](char x, char y) { return to_lower(x) == to_lower(y); });
 }
@@ -33,14 +33,14 @@ std::string_view trimmed(std::string_view text) {
     return text;
 }
 
-/// Value of `; name=value` or `; name="value"` behind the first word of a header's value.
+/// Returns the value of the header parameter `; name=value` or `; name="value"`.
 std::optional<std::string> parameter(std::string_view header, std::string_view name) {
     auto at = header.find(';');
     while (at != std::string_view::npos) {
         header.remove_prefix(at + 1);
         const auto equals = header.find('=');
         if (equals == std::string_view::npos) return std::nullopt;
-        const bool wanted = same(trimmed(header.substr(0, equals)), name);
+        const bool wanted = equals_ignore_case(trimmed(header.substr(0, equals)), name);
         header.remove_prefix(equals + 1);
         std::string value;
         std::size_t used = 0;
@@ -63,18 +63,18 @@ std::optional<std::string> parameter(std::string_view header, std::string_view n
 
 std::optional<std::string> multipart_boundary(std::string_view content_type) {
     const auto kind = trimmed(content_type.substr(0, content_type.find(';')));
-    if (!same(kind, "multipart/form-data")) return std::nullopt;
+    if (!equals_ignore_case(kind, "multipart/form-data")) return std::nullopt;
     auto boundary = parameter(content_type, "boundary");
     if (!boundary || boundary->empty() || boundary->size() > kBoundaryMax) return std::nullopt;
     return boundary;
 }
 
-// As if a line ended in front of the body, so that the first delimiter is like the others.
+// The buffer starts with a CRLF, so that the first delimiter looks like all the others.
 MultipartReader::MultipartReader(const std::string& boundary, std::string field)
     : delimiter_("\r\n--" + boundary), field_(std::move(field)), buffer_("\r\n") {}
 
-Status MultipartReader::feed(std::string_view piece, std::string& out) {
-    buffer_.append(piece);
+Status MultipartReader::feed(std::string_view chunk, std::string& out) {
+    buffer_.append(chunk);
     for (;;) {
         QD_ASSIGN(const bool more, step(out));
         if (!more) return {};
@@ -82,8 +82,8 @@ Status MultipartReader::feed(std::string_view piece, std::string& out) {
 }
 
 Status MultipartReader::finish() const {
-    if (state_ != State::kEnd) return bad("it ends too early");
-    if (!found_) return bad(fmt::format("Field `{}` is required", field_));
+    if (state_ != State::kEnd) return multipart_error("the body is truncated");
+    if (!found_) return multipart_error(fmt::format("Field `{}` is required", field_));
     return {};
 }
 
@@ -99,12 +99,12 @@ Result<bool> MultipartReader::step(std::string& out) {
             }
             const auto end = buffer_.find("\r\n");
             if (end == std::string::npos) {
-                if (buffer_.size() > kHeadersMax) return bad("a malformed delimiter");
+                if (buffer_.size() > kHeadersMax) return multipart_error("a malformed delimiter");
                 return false;
             }
             if (!trimmed(std::string_view(buffer_).substr(0, end)).empty())
-                return bad("a malformed delimiter");
-            take(end);  // the line's end stays: headers may be none
+                return multipart_error("a malformed delimiter");
+            take(end);  // keep the CRLF, because the part may have no headers
             state_ = State::kHeaders;
             return true;
         }
@@ -119,11 +119,12 @@ Result<bool> MultipartReader::step(std::string& out) {
     return false;
 }
 
-/// Moves what is in front of the next delimiter to `out`; true behind the delimiter.
+/// Moves the bytes before the next delimiter to `out`. Returns true once it has passed the
+/// delimiter.
 bool MultipartReader::skip_to_delimiter(std::string* out) {
     const auto at = buffer_.find(delimiter_);
     const bool found = at != std::string::npos;
-    // What may be the beginning of one stays.
+    // Keep the bytes that could be the start of a delimiter.
     const auto kept = delimiter_.size() - 1;
     const auto passed = found ? at : buffer_.size() - std::min(buffer_.size(), kept);
     if (out != nullptr) out->append(buffer_, 0, passed);
@@ -135,11 +136,12 @@ bool MultipartReader::skip_to_delimiter(std::string* out) {
 Result<bool> MultipartReader::read_headers() {
     const auto end = buffer_.find("\r\n\r\n");
     if (end == std::string::npos) {
-        if (buffer_.size() > kHeadersMax) return bad("the headers of a part are too long");
+        if (buffer_.size() > kHeadersMax)
+            return multipart_error("the headers of a part are too long");
         return false;
     }
-    // An empty part ends with the line end that its headers ended with: whether this is one shows
-    // once a whole delimiter could be here.
+    // In an empty part, the CRLF that ends the headers also begins the delimiter. Detecting that
+    // needs enough input for a whole delimiter.
     if (buffer_.size() - (end + 2) < delimiter_.size()) return false;
     wanted_ = false;
     auto headers = std::string_view(buffer_).substr(0, end);
@@ -149,7 +151,7 @@ Result<bool> MultipartReader::read_headers() {
         headers.remove_prefix(std::min(line_end + 2, headers.size()));
         const auto colon = line.find(':');
         if (colon == std::string_view::npos) continue;
-        if (!same(trimmed(line.substr(0, colon)), "content-disposition")) continue;
+        if (!equals_ignore_case(trimmed(line.substr(0, colon)), "content-disposition")) continue;
         const auto value = line.substr(colon + 1);
         if (found_ || parameter(value, "name") != field_) continue;
         wanted_ = true;

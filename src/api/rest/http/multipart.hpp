@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One file out of a `multipart/form-data` body (RFC 7578, RFC 2046 §5.1) that comes in pieces, with
-// bounded memory. How to use: feed() each piece, which appends what belongs to the wanted part to
-// `out`; finish() at the end of the body. Thread safety: one thread. Errors: kFormat for a body
-// that is no such one.
+// Extracts one file from a streamed `multipart/form-data` body (RFC 7578, RFC 2046 §5.1) in bounded
+// memory. Call feed() for each chunk, which appends the bytes of the wanted part to `out`, and
+// finish() at the end of the body.
+// Thread safety: use from one thread.
+// Errors: kFormat for a malformed body.
 #pragma once
 
 #include <optional>
@@ -13,21 +14,21 @@
 
 namespace qdrantd::rest {
 
-/// Of a Content-Type; nothing where it is not multipart/form-data.
+/// Returns the boundary of a Content-Type, or nullopt unless the type is multipart/form-data.
 std::optional<std::string> multipart_boundary(std::string_view content_type);
 
 class MultipartReader {
   public:
     MultipartReader(const std::string& boundary, std::string field);
 
-    Status feed(std::string_view piece, std::string& out);
+    Status feed(std::string_view chunk, std::string& out);
     Status finish() const;
-    /// As the client called the file; may be empty.
+    /// Returns the file name that the client sent, which may be empty.
     [[nodiscard]] const std::string& file_name() const { return file_name_; }
 
   private:
     enum class State { kPreamble, kAfterDelimiter, kHeaders, kData, kEnd };
-    /// One step; false when it needs more bytes.
+    /// Advances the state machine. Returns false if it needs more input.
     Result<bool> step(std::string& out);
     bool skip_to_delimiter(std::string* out);
     Result<bool> read_headers();
@@ -38,7 +39,7 @@ class MultipartReader {
     std::string buffer_;
     std::string file_name_;
     State state_ = State::kPreamble;
-    bool wanted_ = false;  // the part being read
+    bool wanted_ = false;  // the current part is the requested field
     bool found_ = false;
 };
 

@@ -11,56 +11,56 @@ struct Outcome {
     Status status;
 };
 
-Outcome read(const std::string& body, std::size_t piece) {
+Outcome read(const std::string& body, std::size_t chunk) {
     MultipartReader reader("XyZ", "snapshot");
     Outcome out;
-    for (std::size_t at = 0; at < body.size() && out.status.ok(); at += piece)
-        out.status = reader.feed(std::string_view(body).substr(at, piece), out.file);
+    for (std::size_t at = 0; at < body.size() && out.status.ok(); at += chunk)
+        out.status = reader.feed(std::string_view(body).substr(at, chunk), out.file);
     if (out.status.ok()) out.status = reader.finish();
     out.name = reader.file_name();
     return out;
 }
 
-const std::string kHead =
+const std::string kLeadingParts =
     "--XyZ\r\nContent-Disposition: form-data; name=\"other\"\r\n\r\nnothing\r\n"
     "--XyZ\r\ncontent-type: application/octet-stream\r\n"
     "Content-Disposition: form-data; name=\"snapshot\"; filename=\"a \\\"b.snapshot\"\r\n\r\n";
 
-TEST(MultipartTest, FindsTheFileHoweverThePiecesFall) {
+TEST(MultipartTest, FindsTheFileWithAnyChunkSize) {
     const std::string content = "line\r\n--XyY\r\n--Xy\r\r\n-" + std::string(1000, '\0') + "\r\n";
-    const auto body = kHead + content + "\r\n--XyZ--\r\ntrailer";
-    for (std::size_t piece = 1; piece < 40; ++piece) {
-        const auto out = read(body, piece);
+    const auto body = kLeadingParts + content + "\r\n--XyZ--\r\ntrailer";
+    for (std::size_t chunk = 1; chunk < 40; ++chunk) {
+        const auto out = read(body, chunk);
         ASSERT_TRUE(out.status.ok()) << describe(out.status.error());
-        EXPECT_EQ(out.file, content) << piece;
+        EXPECT_EQ(out.file, content) << chunk;
         EXPECT_EQ(out.name, "a \"b.snapshot");
     }
 }
 
-TEST(MultipartTest, EmptyFileAndPreambleAreFine) {
-    const auto out = read("hello\r\n" + kHead + "\r\n--XyZ--", 7);
+TEST(MultipartTest, AcceptsEmptyFileAndPreamble) {
+    const auto out = read("hello\r\n" + kLeadingParts + "\r\n--XyZ--", 7);
     ASSERT_TRUE(out.status.ok()) << describe(out.status.error());
     EXPECT_EQ(out.file, "");
 }
 
-TEST(MultipartTest, AnEmptyPartMayShareItsLineEndWithTheDelimiterInAnyPiece) {
+TEST(MultipartTest, EmptyPartMayShareItsCrlfWithTheDelimiter) {
     const std::string body =
         "--XyZ\r\nContent-Disposition: form-data; name=\"snapshot\"\r\n\r\n--XyZ--\r\n";
-    for (std::size_t piece = 1; piece <= body.size(); ++piece) {
-        const auto out = read(body, piece);
-        EXPECT_TRUE(out.status.ok()) << piece;
+    for (std::size_t chunk = 1; chunk <= body.size(); ++chunk) {
+        const auto out = read(body, chunk);
+        EXPECT_TRUE(out.status.ok()) << chunk;
         EXPECT_EQ(out.file, "");
     }
 }
 
-TEST(MultipartTest, CutBodiesAreRefused) {
-    const auto body = kHead + "content\r\n--XyZ--";
+TEST(MultipartTest, RejectsTruncatedBodies) {
+    const auto body = kLeadingParts + "content\r\n--XyZ--";
     for (std::size_t size = 0; size < body.size(); ++size)
         EXPECT_FALSE(read(body.substr(0, size), 5).status.ok()) << size;
     EXPECT_TRUE(read(body, 5).status.ok());
 }
 
-TEST(MultipartTest, BodyWithoutTheFieldIsRefused) {
+TEST(MultipartTest, RejectsBodyWithoutTheField) {
     const auto out = read(
         "--XyZ\r\nContent-Disposition: form-data; name=\"other\"\r\n\r\nnothing\r\n--XyZ--", 9);
     ASSERT_FALSE(out.status.ok());

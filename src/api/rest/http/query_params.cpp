@@ -11,10 +11,10 @@ namespace qdrantd::rest {
 
 namespace {
 
-constexpr std::chrono::seconds kUpdateWait{60};
-constexpr std::chrono::seconds kAdminWait{10};
-/// More would overflow the clock; nobody waits longer.
-constexpr std::uint64_t kSecondsMax = 366ULL * 24 * 3600;
+constexpr std::chrono::seconds kDefaultUpdateTimeout{60};
+constexpr std::chrono::seconds kDefaultAdminTimeout{10};
+/// Timeouts are capped at a year, so that they cannot overflow the clock.
+constexpr std::uint64_t kTimeoutSecondsMax = 366ULL * 24 * 3600;
 
 int hex_value(char c) {
     if (c >= '0' && c <= '9') return c - '0';
@@ -22,13 +22,13 @@ int hex_value(char c) {
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-Error undecodable(std::string_view detail) {
+Error query_param_error(std::string_view detail) {
     return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
                       fmt::format("Deserialize error in query parameters: {}", detail));
 }
 
 std::chrono::seconds seconds_of(std::uint64_t count) {
-    return std::chrono::seconds(std::min(count, kSecondsMax));
+    return std::chrono::seconds(std::min(count, kTimeoutSecondsMax));
 }
 
 }  // namespace
@@ -90,13 +90,13 @@ Result<QueryParams> QueryParams::parse(std::string_view query) {
         auto value = equals == std::string_view::npos
                          ? std::optional<std::string>(std::string())
                          : percent_decode(pair.substr(equals + 1), true);
-        if (!name || !value) return undecodable(fmt::format("malformed `{}`", pair));
+        if (!name || !value) return query_param_error(fmt::format("malformed `{}`", pair));
         params.values_.emplace_back(*std::move(name), *std::move(value));
     }
     for (const std::string_view known : {"wait", "ordering", "timeout", "consistency"}) {
         const auto count = std::count_if(params.values_.begin(), params.values_.end(),
                                          [&](const auto& pair) { return pair.first == known; });
-        if (count > 1) return undecodable(fmt::format("duplicate field `{}`", known));
+        if (count > 1) return query_param_error(fmt::format("duplicate field `{}`", known));
     }
     return params;
 }
@@ -108,12 +108,12 @@ std::optional<std::string_view> QueryParams::find(std::string_view name) const {
     return std::nullopt;
 }
 
-Result<bool> QueryParams::flag(std::string_view name, bool otherwise) const {
+Result<bool> QueryParams::flag(std::string_view name, bool fallback) const {
     const auto value = find(name);
-    if (!value) return otherwise;
+    if (!value) return fallback;
     if (*value == "true") return true;
     if (*value == "false") return false;
-    return undecodable(
+    return query_param_error(
         fmt::format("{}: provided string was not `true` or `false`: `{}`", name, *value));
 }
 
@@ -124,31 +124,33 @@ Result<std::optional<std::uint64_t>> QueryParams::number(std::string_view name) 
     const auto* end = value->data() + value->size();
     const auto result = std::from_chars(value->data(), end, parsed);
     if (result.ec != std::errc() || result.ptr != end) {
-        return undecodable(fmt::format("{}: invalid digit found in string `{}`", name, *value));
+        return query_param_error(
+            fmt::format("{}: invalid digit found in string `{}`", name, *value));
     }
     return std::optional<std::uint64_t>(parsed);
 }
 
-Result<cluster::ReadContext> QueryParams::read_context(std::chrono::milliseconds otherwise) const {
+Result<cluster::ReadContext> QueryParams::read_context(std::chrono::milliseconds fallback) const {
     QD_ASSIGN(const auto timeout, number("timeout"));
     if (timeout && *timeout == 0) {
-        return undecodable("timeout: invalid value: integer `0`, expected a nonzero u64");
+        return query_param_error("timeout: invalid value: integer `0`, expected a nonzero u64");
     }
     cluster::ReadContext context;
-    context.deadline = Deadline::after(timeout ? seconds_of(*timeout) : otherwise);
+    context.deadline = Deadline::after(timeout ? seconds_of(*timeout) : fallback);
     context.timeout_sec = timeout;
     if (const auto word = find("consistency"); word && !word->empty()) {
         const bool named = *word == "majority" || *word == "quorum" || *word == "all";
         const auto factor =
             named ? Result<std::optional<std::uint64_t>>(std::nullopt) : number("consistency");
         if (!factor.ok() || *factor == 0U) {
-            return undecodable(
+            return query_param_error(
                 fmt::format("consistency: `{}` is not a valid read consistency, "
                             "expected `majority`, `quorum`, `all` or an integer "
                             "greater than 0",
                             *word));
         }
-        // All copies that count have every acknowledged write: one that can show it is enough.
+        // Every in-sync replica has all acknowledged writes, so any consistency level needs only
+        // one replica that can prove that it is current.
         context.stale_allowed = !named && *factor == 1U;
     }
     return context;
@@ -159,13 +161,13 @@ Result<cluster::WriteContext> QueryParams::write_context() const {
     QD_ASSIGN(context.wait, flag("wait", false));
     if (const auto word = find("ordering");
         word && *word != "weak" && *word != "medium" && *word != "strong") {
-        return undecodable(fmt::format(
+        return query_param_error(fmt::format(
             "ordering: unknown variant `{}`, expected one of `weak`, `medium`, `strong`", *word));
     }
     QD_ASSIGN(const auto timeout, number("timeout"));
-    // It bounds the wait for the application, which others do not ask for.
+    // The timeout bounds the wait until the update is applied, so it matters only with `wait`.
     const bool bounded = timeout && context.wait;
-    context.deadline = Deadline::after(bounded ? seconds_of(*timeout) : kUpdateWait);
+    context.deadline = Deadline::after(bounded ? seconds_of(*timeout) : kDefaultUpdateTimeout);
     context.timeout_sec = timeout;
     return context;
 }
@@ -178,7 +180,7 @@ Result<Deadline> QueryParams::admin_deadline() const {
             "Validation error in query parameters: [timeout: value 0 invalid, must be 1 "
             "or larger]");
     }
-    return Deadline::after(timeout ? seconds_of(*timeout) : kAdminWait);
+    return Deadline::after(timeout ? seconds_of(*timeout) : kDefaultAdminTimeout);
 }
 
 Result<std::uint64_t> QueryParams::details_level() const {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The query string of a URL (spec data.md §1.5-1.6) and percent-encoding. Thread safety: values.
-// Errors: kFormat `Deserialize error in query parameters: …`, kValidation for values out of range.
+// Parses query strings and percent-encoding.
+// Thread safety: QueryParams is a value type.
+// Errors: kFormat as `Deserialize error in query parameters: …`; kValidation for out-of-range
+// values.
 #pragma once
 
 #include <chrono>
@@ -10,40 +12,39 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/services/point_service.hpp>
 
 namespace qdrantd::rest {
 
-/// Decodes `%xx`; nothing when it is malformed or does not give UTF-8.
+/// Decodes `%xx` escapes. Returns nullopt if one is malformed or the result is not UTF-8.
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space = false);
 
-/// The same as a part of a path.
+/// Percent-encodes `text` for use as a path segment.
 std::string percent_encode(std::string_view text);
 
-/// The parameter `shard_id` of a path.
+/// Parses the path parameter `shard_id`.
 Result<ShardId> parse_shard_id(const std::string& text);
 
 class QueryParams {
   public:
-    /// Parameters without a value have an empty one.
+    /// A parameter without `=` has an empty value.
     static Result<QueryParams> parse(std::string_view query);
 
-    /// The value, or nothing.
     [[nodiscard]] std::optional<std::string_view> find(std::string_view name) const;
-    [[nodiscard]] Result<bool> flag(std::string_view name, bool otherwise) const;
+    [[nodiscard]] Result<bool> flag(std::string_view name, bool fallback) const;
 
-    /// `timeout` and `consistency` of a read, with the time it may take otherwise.
+    /// Builds a read context from `timeout` and `consistency`. `fallback` is the default timeout.
     [[nodiscard]] Result<cluster::ReadContext> read_context(
-        std::chrono::milliseconds otherwise) const;
-    /// `wait`, `ordering` and `timeout` of an update.
+        std::chrono::milliseconds fallback) const;
+    /// Builds a write context from `wait`, `ordering` and `timeout`.
     [[nodiscard]] Result<cluster::WriteContext> write_context() const;
-    /// `timeout` of a call on collections.
+    /// Returns the deadline of a request that changes metadata, from its `timeout`.
     [[nodiscard]] Result<Deadline> admin_deadline() const;
-    /// `details_level` of telemetry, 0 to 4; what is above 4 equals 4.
+    /// Returns the `details_level` of telemetry, capped at 4.
     [[nodiscard]] Result<std::uint64_t> details_level() const;
-    /// Nothing where it is not given.
+    /// Returns nullopt if the parameter is absent.
     [[nodiscard]] Result<std::optional<std::uint64_t>> number(std::string_view name) const;
 
   private:

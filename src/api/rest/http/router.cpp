@@ -12,7 +12,7 @@ namespace qdrantd::rest {
 namespace {
 
 constexpr std::size_t kMethods = static_cast<std::size_t>(Method::kOther) + 1;
-/// Longer than any route; deeper paths need no walk.
+/// No route has this many segments, so deeper paths need no lookup.
 constexpr std::size_t kSegmentsMax = 16;
 
 std::vector<std::string_view> split(std::string_view path) {
@@ -32,9 +32,9 @@ struct Router::Node {
     std::unique_ptr<Node> parameter;
     std::array<Handler, kMethods> handlers;
     std::array<const Route*, kMethods> routes{};
-    UploadTarget upload;  // of POST
+    UploadTarget upload;  // applies to POST only
     bool is_tree = false;
-    /// Name of the parameter that leads here; empty for a literal.
+    /// The name of the parameter that leads to this node, or empty for a literal.
     std::string name;
 
     struct Found {

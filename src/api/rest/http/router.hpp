@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// From method and path to a handler. Literal segments win over parameters; a literal without a
-// handler for the method falls back to a parameter (`GET /collections/aliases` is the collection of
-// that name). Empty segments are skipped, so trailing and doubled slashes do not matter.
-// Thread safety: add() before use, match() from any thread afterwards.
+// Maps a method and a path to a handler. Literal segments take precedence over parameters, but a
+// literal without a handler for the method falls back to a parameter: `GET /collections/aliases`
+// gets the collection named `aliases`. Empty segments are skipped, so trailing and doubled slashes
+// do not matter.
+// Thread safety: finish all add() calls first; match() is then safe from any thread.
 #pragma once
 
 #include <array>
@@ -21,11 +22,11 @@
 namespace qdrantd::rest {
 
 using Handler = std::function<void(Request&, Responder)>;
-/// Of a body that is a file.
+/// The callbacks of a route whose body is streamed to a file.
 struct UploadTarget {
-    /// Whether the request, without its body, is one to be served.
+    /// Validates the request before its body is read.
     std::function<Status(const Request&)> check;
-    /// A new name for the file that the body is written to. May block on the disk.
+    /// Returns a new path for the uploaded file. It may block on disk I/O.
     std::function<Result<std::string>()> path;
 };
 
@@ -33,26 +34,26 @@ class Router {
   public:
     struct Match {
         const Handler* handler = nullptr;  // null: unknown path or wrong method
-        const Route* route = nullptr;      // null as well where the table of routes lacks it
+        const Route* route = nullptr;      // also null for an unlisted route
         std::vector<std::string> params;
-        const UploadTarget* upload = nullptr;  // the body goes into a file
+        const UploadTarget* upload = nullptr;  // set if the body is streamed to a file
     };
 
     Router();
     ~Router();
 
-    /// Pattern such as `/collections/{collection_name}/points`.
+    /// `pattern` has the form `/collections/{collection_name}/points`.
     void add(Method method, std::string_view pattern, Handler handler);
-    /// Serves all paths below the pattern, too, as long as no other one fits.
+    /// Also serves every path below the pattern that matches no other route.
     void add_tree(Method method, std::string_view pattern, const Handler& handler);
-    /// A GET that monitors also send as HEAD.
+    /// Adds a route for both GET and HEAD, because monitoring probes use either.
     void add_probe(std::string_view pattern, const Handler& handler);
-    /// A POST whose body is a file.
+    /// Adds a POST route whose body is streamed to a file.
     void add_upload(std::string_view pattern, UploadTarget target, Handler handler);
-    /// Errors: kFormat when a parameter's percent-encoding is broken, kValidation when it is no
-    /// possible name.
+    /// Errors: kFormat if a parameter's percent-encoding is malformed, and kValidation for an
+    /// invalid collection name.
     [[nodiscard]] Result<Match> match(Method method, std::string_view path) const;
-    /// Routes with a handler that the table of routes lacks.
+    /// Returns the patterns that have a handler but are missing from the route table.
     [[nodiscard]] const std::vector<std::string>& unlisted() const { return unlisted_; }
 
   private:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file that a request's body is written to. Thread safety: one thread at a time. Ownership:
-// removes the file when it is destroyed, unless somebody took it.
+// A temporary file that receives a request body.
+// Thread safety: use from one thread at a time.
+// Ownership: the destructor deletes the file unless take() was called.
 #pragma once
 
 #include <memory>
@@ -13,19 +14,19 @@ namespace qdrantd::rest {
 
 class UploadedFile {
   public:
-    /// REQUIRES: nothing is at `path`.
+    /// REQUIRES: `path` does not exist.
     static Result<std::shared_ptr<UploadedFile>> create(const std::string& path);
     ~UploadedFile();
     UploadedFile(const UploadedFile&) = delete;
     UploadedFile& operator=(const UploadedFile&) = delete;
 
     Status write(std::string_view bytes) const;
-    /// What was written is durable then.
+    /// Makes the written data durable.
     Status sync() const;
-    /// As the client called it.
+    /// Sets the file name that the client sent.
     void set_name(std::string name) { name_ = std::move(name); }
     [[nodiscard]] const std::string& name() const { return name_; }
-    /// The path; whoever asks has the file from now on.
+    /// Returns the path, and transfers ownership of the file to the caller.
     std::string take();
 
   private:

@@ -15,7 +15,8 @@ namespace {
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-/// Length of the well-formed UTF-8 sequence at the front, 0 when there is none (RFC 3629).
+/// Returns the length of the UTF-8 sequence at the start of `text`, or 0 if it is malformed (RFC
+/// 3629).
 std::size_t utf8_length(std::string_view text) {
     const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
     const auto lead = byte(0);
@@ -42,15 +43,15 @@ std::size_t utf8_length(std::string_view text) {
     return overlong || surrogate || code > 0x10FFFF ? 0 : length;
 }
 
-/// Whether the byte at the front, which begins no valid character, is none of UTF-8 at all: it
-/// lacks the bytes that it announces, though the text goes on.
-bool is_foreign(std::string_view text) {
+/// Given an invalid sequence at the start of `text`, returns whether it suggests another encoding:
+/// its lead byte is impossible, or is not followed by a continuation byte.
+bool looks_like_other_encoding(std::string_view text) {
     const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
     if (byte(0) < 0xC2 || byte(0) > 0xF4) return true;
     return text.size() > 1 && (byte(1) & 0xC0) != 0x80;
 }
 
-/// The name of an encoding with wider units; JSON begins with a character of ASCII.
+/// Detects UTF-16 and UTF-32, using the fact that JSON begins with an ASCII character.
 std::string_view wide_encoding(std::string_view text) {
     using namespace std::string_view_literals;
     if (text.starts_with("\xFF\xFE\0\0"sv) || text.starts_with("\0\0"sv)) return "UTF-32";
@@ -60,8 +61,8 @@ std::string_view wide_encoding(std::string_view text) {
     return halved ? "UTF-16" : "";
 }
 
-/// A strict JSON recogniser that keeps its open containers in a list, so that no input can exhaust
-/// the stack.
+/// A strict JSON recognizer. It keeps its open containers on the heap, so that no input can
+/// overflow the stack.
 class Scanner {
   public:
     Scanner(std::string_view text, std::size_t max_depth) : text_(text), max_depth_(max_depth) {}
@@ -146,7 +147,7 @@ class Scanner {
         return true;
     }
 
-    /// Behind a value inside a container: its end, or the next value.
+    /// After a value inside a container, reads the container's end or its next value.
     bool after_value() {
         const bool list = open_.back() == '[';
         skip_space();
@@ -199,7 +200,7 @@ class Scanner {
         }
         double parsed = 0;
         const auto code = std::from_chars(text_.data() + start, text_.data() + at_, parsed).ec;
-        // Too small is zero, too large has no value.
+        // Underflow rounds to zero, but overflow is an error.
         if (code == std::errc::result_out_of_range && std::isinf(parsed)) {
             return error("number out of range");
         }
@@ -212,7 +213,7 @@ class Scanner {
     bool large_exponent(std::size_t start) const {
         const auto number = text_.substr(start, at_ - start);
         const auto exponent = number.find_first_of("eE");
-        // Without one, many digits are a large number unless they all are behind the point.
+        // Without an exponent, the number has overflowed unless its integer part is zero.
         if (exponent == std::string_view::npos) return number[number.find_first_not_of('-')] != '0';
         return number[exponent + 1] != '-';
     }
@@ -273,7 +274,7 @@ class Scanner {
                 return error("control character (\\u0000-\\u001F) found while parsing a string");
             } else {
                 const auto length = utf8_length(text_.substr(at_, 4));
-                if (length == 0 && is_foreign(text_.substr(at_))) {
+                if (length == 0 && looks_like_other_encoding(text_.substr(at_))) {
                     return error(
                         "invalid unicode code point (JSON is UTF-8; this is another encoding, such "
                         "as windows-1252)");
@@ -291,7 +292,7 @@ class Scanner {
     std::string_view what_;
 };
 
-/// An integer token that no 64-bit type holds.
+/// Returns whether an integer token fits neither int64 nor uint64.
 bool beyond_64_bits(std::string_view token) {
     const bool negative = token.front() == '-';
     const auto digits = negative ? token.substr(1) : token;
@@ -315,7 +316,7 @@ std::optional<std::string> locate_json_error(std::string_view text, std::size_t 
 bool blank_trailing_commas(std::string& text) {
     bool found = false;
     bool in_string = false;
-    std::size_t comma = std::string::npos;  // behind a value, with nothing but space since
+    std::size_t comma = std::string::npos;  // a comma after a value, with only whitespace since
     char before = '[';
     for (std::size_t i = 0; i < text.size(); ++i) {
         const char c = text[i];
@@ -329,8 +330,8 @@ bool blank_trailing_commas(std::string& text) {
             text[comma] = ' ';
             found = true;
         }
-        const bool behind_value = before != '[' && before != '{' && before != ',' && before != ':';
-        comma = c == ',' && behind_value ? i : std::string::npos;
+        const bool after_a_value = before != '[' && before != '{' && before != ',' && before != ':';
+        comma = c == ',' && after_a_value ? i : std::string::npos;
         in_string = c == '"';
         before = c;
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The slow path for bodies the fast parser refuses: says where and why. Thread safety: free
-// functions.
+// The slow path for bodies that simdjson rejects: it locates the error, or repairs the text.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +10,14 @@
 
 namespace qdrantd::rest {
 
-/// `expected value at line 1 column 5`, or nothing when the text is valid JSON within the depth.
+/// Returns a message such as `expected value at line 1 column 5`, or nullopt if the text is valid
+/// JSON within `max_depth`.
 std::optional<std::string> locate_json_error(std::string_view text, std::size_t max_depth);
 
-/// Blanks a comma between the last value of a list or object and its end. False when there was
-/// none.
+/// Replaces the trailing commas of arrays and objects with spaces. Returns false if there are none.
 bool blank_trailing_commas(std::string& text);
 
-/// Rewrites integers beyond 64 bits as floats (`e0` appended). False when there were none.
+/// Turns integers beyond 64 bits into floats by appending `e0`. Returns false if there are none.
 bool widen_integers(std::string& text);
 
 }  // namespace qdrantd::rest

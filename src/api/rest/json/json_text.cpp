@@ -14,7 +14,7 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// Plain digits between 1e-5 and 1e16, an exponent outside, as the original engine prints floats.
+/// Like Qdrant, uses fixed notation from 1e-5 to 1e16 and scientific notation otherwise.
 template <typename Float>
 void append_float(std::string& out, Float value) {
     if (!std::isfinite(value)) {
@@ -34,7 +34,7 @@ void append_float(std::string& out, Float value) {
         if (digits.find('.') == std::string_view::npos) out += ".0";
         return;
     }
-    // "1e-07" to "1e-7", "1e+20" to "1e20".
+    // Shorten the exponent: "1e-07" becomes "1e-7", and "1e+20" becomes "1e20".
     const auto exponent = digits.find('e');
     out += digits.substr(0, exponent + 1);
     auto rest = digits.substr(exponent + 1);
@@ -52,7 +52,7 @@ void append_integer(std::string& out, Integer value) {
     out.append(text.data(), static_cast<std::size_t>(end - text.data()));
 }
 
-/// Length of the well-formed sequence that starts here, 0 when there is none.
+/// Returns the length of the UTF-8 sequence at the start of `text`, or 0 if it is malformed.
 std::size_t sequence_length(std::string_view text) {
     const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
     const auto tail = [&](std::size_t i) { return (byte(i) & 0xC0) == 0x80; };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON text appended to a string: numbers in the shortest form that reads back equal, whole floats
-// with `.0` (spec data.md §1.1). Thread safety: free functions.
+// Appends JSON values to a string. A float takes the shortest form that round-trips, and gets `.0`
+// if it is integral.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstdint>
@@ -10,19 +11,19 @@
 
 namespace qdrantd::rest {
 
-/// NaN and infinities, which JSON cannot say, become null.
+/// Writes NaN and infinities as null, because JSON cannot represent them.
 void append_f32(std::string& out, float value);
-/// With commas between them.
+/// Appends the values separated by commas, without brackets.
 void append_f32s(std::string& out, std::span<const float> values);
 void append_f64(std::string& out, double value);
 void append_int(std::string& out, std::uint64_t value);
 void append_int(std::string& out, std::int64_t value);
-/// An instant as RFC 3339 writes it, UTC, in quotes; given in microseconds since 1970.
+/// Appends a quoted RFC 3339 timestamp in UTC. `micros` counts from the Unix epoch.
 void append_timestamp(std::string& out, std::int64_t micros);
-/// With the quotes. Bytes that are not UTF-8 become U+FFFD, so that the answer stays JSON.
+/// Appends a quoted string. Invalid UTF-8 bytes become U+FFFD, so that the output stays valid JSON.
 void append_json_string(std::string& out, std::string_view text);
 
-/// True when `text` is well-formed UTF-8 (RFC 3629).
+/// Returns whether `text` is well-formed UTF-8 (RFC 3629).
 bool is_utf8(std::string_view text);
 
 }  // namespace qdrantd::rest

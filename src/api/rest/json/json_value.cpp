@@ -27,8 +27,8 @@ static_assert(sizeof(dom::object::iterator) == sizeof(Handle));
 dom::element element_of(const Handle& handle) { return std::bit_cast<dom::element>(handle); }
 Handle handle_of(const dom::element& element) { return std::bit_cast<Handle>(element); }
 
-/// Documents above this give their memory back.
-constexpr std::size_t kKeptCapacity = 1024 * 1024;
+/// trim() releases a parser whose capacity exceeds this.
+constexpr std::size_t kReusedParserBytesMax = 1024 * 1024;
 
 std::string describe_value(const dom::element& element) {
     switch (element.type()) {
@@ -43,10 +43,10 @@ std::string describe_value(const dom::element& element) {
         case dom::element_type::STRING: {
             std::string out = "string ";
             auto text = std::string_view(element);
-            // A long text would drown the message; cut between characters.
-            constexpr std::size_t kShown = 64;
-            if (text.size() > kShown) {
-                auto cut = kShown;
+            // Truncate a long string at a character boundary, so that the message stays readable.
+            constexpr std::size_t kQuotedBytesMax = 64;
+            if (text.size() > kQuotedBytesMax) {
+                auto cut = kQuotedBytesMax;
                 while (cut > 0 && (static_cast<unsigned char>(text[cut]) & 0xC0) == 0x80)
                     --cut;
                 text = text.substr(0, cut);
@@ -120,9 +120,9 @@ void append_element(std::string& out, const dom::element& element) {
 }  // namespace
 
 void ValidationIssues::add(std::string issue) {
-    // A body of a million bad points answers with the first few.
-    constexpr std::size_t kShown = 16;
-    if (issues_.size() < kShown) issues_.push_back(std::move(issue));
+    // Only the first few issues are reported, even for a million invalid points.
+    constexpr std::size_t kIssuesMax = 16;
+    if (issues_.size() < kIssuesMax) issues_.push_back(std::move(issue));
 }
 
 Status ValidationIssues::status() const {
@@ -217,13 +217,14 @@ std::size_t JsonValue::size() const {
     return 0;
 }
 
-// Or g++ makes a call for each number.
+// Without `flatten`, the compiler may emit a call for each number.
 __attribute__((flatten)) Status JsonValue::append_floats(std::vector<float>& out) const {
     dom::array array;
     if (element_of(handle_).get_array().get(array) != simdjson::SUCCESS) {
         return wrong_type("a list of numbers");
     }
-    // Rows come one after the other: exact room for each would copy all in front of it again.
+    // The rows of a multivector are appended one by one. Reserving the exact size each time would
+    // copy all earlier rows again.
     if (const auto needed = out.size() + array.size(); needed > out.capacity()) {
         out.reserve(std::max(needed, 2 * out.capacity()));
     }
@@ -260,7 +261,7 @@ Result<model::Payload> JsonValue::payload() const {
     return payload;
 }
 
-JsonValue JsonValue::under(std::string_view internal) const {
+JsonValue JsonValue::with_path_segment(std::string_view internal) const {
     auto value = child(handle_, Segment::kInternal);
     value.key_ = internal;
     return value;
@@ -383,7 +384,7 @@ JsonParser::JsonParser() : impl_(std::make_unique<Impl>()) {}
 JsonParser::~JsonParser() = default;
 
 void JsonParser::trim() {
-    if (impl_->parser.capacity() > kKeptCapacity) impl_ = std::make_unique<Impl>();
+    if (impl_->parser.capacity() > kReusedParserBytesMax) impl_ = std::make_unique<Impl>();
 }
 
 Result<JsonValue> JsonParser::parse(std::string& text, ValidationIssues& issues) {
@@ -393,7 +394,7 @@ Result<JsonValue> JsonParser::parse(std::string& text, ValidationIssues& issues)
             simdjson::SUCCESS) {
         return Error{ErrorCode::kUnavailable, "out of memory while parsing the request body"};
     }
-    // Editors and some clients put a mark in front that is no part of the text.
+    // Some editors and clients prepend a byte order mark.
     if (text.starts_with("\xEF\xBB\xBF")) text.replace(0, 3, 3, ' ');
     dom::element root;
     auto code = simdjson::EMPTY;
@@ -401,7 +402,8 @@ Result<JsonValue> JsonParser::parse(std::string& text, ValidationIssues& issues)
         static_assert(kJsonPadding >= simdjson::SIMDJSON_PADDING);
         text.reserve(text.size() + kJsonPadding);
         code = parser.parse(text.data(), text.size(), false).get(root);
-        // The only valid text it refuses: integers beyond 64 bits, which payloads keep as floats.
+        // simdjson rejects only one kind of valid JSON: integers beyond 64 bits, which payloads
+        // store as floats.
         if (code == simdjson::SUCCESS || round == 1 || !widen_integers(text)) break;
     }
     if (code == simdjson::MEMALLOC) {

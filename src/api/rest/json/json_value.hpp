@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A parsed request body as the decoders see it: values that know their place, so that every error
-// names it. Use: `JsonParser::parse(text, issues)` gives the root; `read_fields` takes an object
-// apart. simdjson stays inside json_value.cpp.
-// Thread safety: none; one parser for each thread. Ownership: values borrow the parser's document,
-// the text and their parent value; a parent must stay where it is while its children are used.
-// Errors: kFormat with the whole text of the answer, `Format error in JSON body: …`.
+// The parsed request body that the decoders read. Every value knows its path, so that errors can
+// name it. `JsonParser::parse(text, issues)` returns the root, and read_fields() extracts the
+// fields of an object. Only json_value.cpp depends on simdjson.
+// Thread safety: none; use one parser per thread.
+// Ownership: a value borrows the parser's document, the text and its parent value. A parent must
+// not move while its children are in use.
+// Errors: kFormat with the complete response text, `Format error in JSON body: …`.
 #pragma once
 
 #include <array>
@@ -22,17 +23,18 @@
 
 namespace qdrantd::rest {
 
-/// Nesting that a body may have, as the payload's own limit.
+/// The nesting limit of a body, which equals that of a payload.
 inline constexpr std::size_t kMaxJsonDepth = 128;
 
-/// Room behind a text that lets it be parsed where it is.
+/// The spare capacity that a string needs to be parsed in place.
 inline constexpr std::size_t kJsonPadding = 64;
 
-/// Values out of their range, collected while decoding; they matter only once all could be decoded.
+/// Collects out-of-range values during decoding. They are reported only if decoding succeeds.
 class ValidationIssues {
   public:
     void add(std::string issue);
-    /// kValidation `Validation error in JSON body: [a; b]`, or success.
+    /// Returns kValidation as `Validation error in JSON body: [a; b]`, or success if there are no
+    /// issues.
     [[nodiscard]] Status status() const;
 
   private:
@@ -46,38 +48,39 @@ class JsonValue {
     JsonValue() = default;
 
     [[nodiscard]] Kind kind() const;
-    [[nodiscard]] bool is(Kind kind_asked) const { return kind() == kind_asked; }
+    [[nodiscard]] bool is(Kind expected) const { return kind() == expected; }
     [[nodiscard]] bool is_null() const { return is(Kind::kNull); }
 
     [[nodiscard]] Result<bool> boolean() const;
     [[nodiscard]] Result<std::uint64_t> u64() const;
     [[nodiscard]] Result<std::uint32_t> u32() const;
     [[nodiscard]] Result<std::int64_t> i64() const;
-    /// Any number.
+    /// Accepts integers as well as floats.
     [[nodiscard]] Result<double> number() const;
-    /// Valid while the document is.
+    /// The view is valid as long as the document.
     [[nodiscard]] Result<std::string_view> string() const;
-    /// Of an array or object, 0 otherwise; never more than the document really holds.
+    /// Returns the size of an array or object, and 0 for other values. It never exceeds the true
+    /// size.
     [[nodiscard]] std::size_t size() const;
 
-    /// Appends an array of numbers. Fails where an element is not one.
+    /// Appends an array of numbers. Fails if an element is not a number.
     Status append_floats(std::vector<float>& out) const;
     /// Appends an array of unsigned 32-bit integers.
     Status append_u32(std::vector<std::uint32_t>& out) const;
     /// Appends the value as minified JSON text.
     void append_text(std::string& out) const;
-    /// The value as model/payload.hpp keeps objects.
+    /// Converts an object to the stored form of model::Payload.
     [[nodiscard]] Result<model::Payload> payload() const;
 
-    /// The same value, with one more segment in the paths of validation errors only.
-    [[nodiscard]] JsonValue under(std::string_view internal) const;
+    /// Returns the same value with an extra path segment, which appears only in validation errors.
+    [[nodiscard]] JsonValue with_path_segment(std::string_view internal) const;
 
     [[nodiscard]] Error fail(std::string_view detail) const;
-    /// `invalid type: string "x", expected <what>`.
+    /// Returns the error `invalid type: string "x", expected <what>`.
     [[nodiscard]] Error wrong_type(std::string_view what) const;
-    /// Notes a value out of range: `<path>: <detail>`.
+    /// Records an out-of-range value as `<path>: <detail>`.
     void issue(std::string_view detail) const;
-    /// Notes a value out of range at a path below this one.
+    /// Records an out-of-range value at the path `below`, relative to this value.
     void issue_at(std::string_view below, std::string_view detail) const;
 
   private:
@@ -98,7 +101,7 @@ class JsonValue {
     Segment segment_ = Segment::kNone;
 };
 
-/// Walks an array: `while (array.next(element))`. REQUIRES: the value is an array.
+/// Iterates over an array with `while (array.next(element))`. REQUIRES: the value is an array.
 class JsonArray {
   public:
     explicit JsonArray(const JsonValue& array);
@@ -111,11 +114,11 @@ class JsonArray {
     std::size_t index_ = 0;
 };
 
-/// Walks the entries of an object in their order; keys may repeat. REQUIRES: the value is an
+/// Iterates over the entries of an object in order. Keys may repeat. REQUIRES: the value is an
 /// object.
 class JsonObject {
   public:
-    /// `map`: keys are names given by the client; paths of validation errors show them as `?`.
+    /// Set `map` if the client chooses the keys. Validation errors then show a key as `?`.
     explicit JsonObject(const JsonValue& object, bool map = false);
     bool next(std::string_view& key, JsonValue& value);
 
@@ -126,21 +129,21 @@ class JsonObject {
     bool map_;
 };
 
-/// Name of a field in an object, and the other name it may have.
+/// The name of a field, with an optional alias.
 struct Field {
     std::string_view name;
     std::string_view alias = {};
 };
 
-/// Fields found in an object, by their place in the list of names.
+/// The fields of an object, indexed like the list of names that read_fields() received.
 template <std::size_t N>
 class Fields {
   public:
-    /// Null when absent or null.
+    /// Returns null if the field is absent or a JSON null.
     const JsonValue* operator[](std::size_t at) const {
         return slots_[at] && !slots_[at]->is_null() ? &*slots_[at] : nullptr;
     }
-    /// Null when absent; a JSON null counts as given.
+    /// Returns null only if the field is absent.
     const JsonValue* given(std::size_t at) const { return slots_[at] ? &*slots_[at] : nullptr; }
     std::span<std::optional<JsonValue>> slots() { return slots_; }
 
@@ -150,12 +153,12 @@ class Fields {
 
 enum class UnknownFields { kIgnore, kReject };
 
-/// Non-template part of read_fields.
+/// The non-template part of read_fields().
 Status collect_fields(const JsonValue& object, std::span<const Field> names,
                       std::span<std::optional<JsonValue>> out, UnknownFields unknown,
                       std::string_view what);
 
-/// Finds the named fields of `object`. Fails when it is not an object or a known field repeats.
+/// Finds the named fields of `object`. Fails if it is not an object or if a known field repeats.
 /// REQUIRES: `object` outlives the result.
 template <std::size_t N>
 Result<Fields<N>> read_fields(const JsonValue& object, const std::array<Field, N>& names,
@@ -173,10 +176,10 @@ class JsonParser {
     JsonParser(const JsonParser&) = delete;
     JsonParser& operator=(const JsonParser&) = delete;
 
-    /// `text` may be rewritten (integers beyond 64 bits become floats) and must stay, as `issues`
-    /// must, while values are used; the next parse() ends them all.
+    /// May rewrite `text`, because integers beyond 64 bits become floats. `text` and `issues` must
+    /// outlive the values, and the next parse() invalidates all values.
     Result<JsonValue> parse(std::string& text, ValidationIssues& issues);
-    /// Gives memory back after a large document; ends all values.
+    /// Releases the buffers after a large document, and invalidates all values.
     void trim();
 
   private:

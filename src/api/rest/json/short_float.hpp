@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shortest text that reads back as the same float, several times as fast as std::to_chars().
-// Thread safety: free functions.
+// Formats a float as the shortest text that round-trips, several times faster than std::to_chars().
+// Thread safety: the function is stateless.
 #pragma once
 
 #include <cstddef>
@@ -9,9 +9,9 @@ namespace qdrantd::rest {
 
 inline constexpr std::size_t kShortFloatCharsMax = 32;
 
-/// Writes `value` with a point and at least one digit behind it, as to_chars() and `.0` would;
-/// returns the end. Null where it is not between 1e-5 and 1e7, either way from 0: others are rare.
-/// REQUIRES: room for kShortFloatCharsMax characters.
+/// Writes `value` in fixed notation with at least one digit after the point, and returns the end of
+/// the text. Returns null unless the magnitude is in [1e-5, 1e7), since other values are rare.
+/// REQUIRES: `out` has space for kShortFloatCharsMax characters.
 char* write_short_float(char* out, float value);
 
 }  // namespace qdrantd::rest

@@ -7,13 +7,15 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// A client waits this long for room; it has sent its body already.
-constexpr auto kPatience = std::chrono::seconds(20);
+/// How long a request waits for parsing memory. It is generous, because the body has already been
+/// sent.
+constexpr auto kParseMemoryTimeout = std::chrono::seconds(20);
 
-/// Characters in front of a value. Those inside strings count, too: the estimate may be high.
+/// Counts the characters that precede a value. Those inside strings count too, so this may
+/// overestimate.
 std::size_t count_values(std::string_view text) {
     using Block = std::uint8_t __attribute__((vector_size(16)));
-    constexpr std::size_t kBlocks = 255;  // as many as a byte counts
+    constexpr std::size_t kBlocks = 255;  // the most that a byte can count
     std::size_t total = 1;
     std::size_t at = 0;
     while (text.size() - at >= sizeof(Block)) {
@@ -22,7 +24,7 @@ std::size_t count_values(std::string_view text) {
         for (; at < end; at += sizeof(Block)) {
             Block bytes;
             std::memcpy(&bytes, text.data() + at, sizeof(bytes));
-            // A comparison gives -1 for true.
+            // A vector comparison yields -1 for true.
             sums -= reinterpret_cast<Block>(
                 (bytes == std::uint8_t{','}) | (bytes == std::uint8_t{':'}) |
                 (bytes == std::uint8_t{'['}) | (bytes == std::uint8_t{'{'}));
@@ -39,8 +41,8 @@ std::size_t count_values(std::string_view text) {
 
 DecodeCost DecodeCost::of(std::string_view text) {
     const auto values = count_values(text);
-    // Each value: 16 bytes of tape, two marks of 4 and the length of a string. Payloads are written
-    // out as text and parsed once more.
+    // Each value takes 16 bytes of simdjson tape, two 4-byte structural indexes and a string
+    // length. Payloads are serialized and parsed a second time.
     return {2 * (29 * values + text.size()) + 3 * text.size(), text.size() + 32 * values};
 }
 
@@ -50,23 +52,25 @@ DecodePool::DecodePool(const Options& options)
       pool_({.name = "decode", .threads = options.decode_threads, .queue_capacity = 256}) {}
 
 Result<ByteBudget::Reservation> DecodePool::charge(std::size_t decoded) {
-    auto hold = decoded_->take(decoded);
-    if (!hold) return Error{ErrorCode::kUnavailable, "too many large requests are in work", 1};
-    return std::move(*hold);
+    auto reservation = decoded_->take(decoded);
+    if (!reservation)
+        return Error{ErrorCode::kUnavailable,
+                     "too many large requests are in progress; retry later", 1};
+    return std::move(*reservation);
 }
 
 Status DecodePool::run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work) {
     return pool_.post([this, parsing, work = std::move(work)]() mutable {
-        auto room = parsing_->take_until(parsing, Deadline::after(kPatience));
+        auto reservation = parsing_->take_until(parsing, Deadline::after(kParseMemoryTimeout));
         Status status;
-        if (!room) {
+        if (!reservation) {
             status = Error{ErrorCode::kUnavailable, "too many large requests are being decoded", 1};
         }
         {
             JsonParser parser;
             work(std::move(status), parser);
         }
-        room.reset();
+        reservation.reset();
     });
 }
 

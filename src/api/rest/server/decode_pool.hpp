@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where large bodies are decoded: on threads of their own, so that small requests do not wait, and
-// only as many at once as their parsed documents fit into a bound (a document of numbers takes
-// dozens of times its text). How to use: charge() every request before it is decoded and keep the
-// Hold until it is answered; run() the decoding of large ones. Thread safety: all methods; stop()
-// once. Ownership: tasks own what they need. Errors: kUnavailable when there is no room.
+// Decodes large bodies on dedicated threads, so that they do not delay small requests. A parsed
+// document of numbers takes dozens of times the size of its text, so a memory budget limits how
+// many bodies are decoded at once. Call charge() for every request before decoding, hold the
+// reservation until the response is ready, and pass large bodies to run().
+// Thread safety: all methods are thread-safe; call stop() once.
+// Ownership: tasks own what they need.
+// Errors: kUnavailable if a budget is exhausted.
 #pragma once
 
 #include <qdrantd/api/rest/server.hpp>
-#include <qdrantd/base/memory/byte_budget.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/memory/byte_budget.hpp>
 #include <qdrantd/base/resource_gauges.hpp>
 
 #include "api/rest/json/json_value.hpp"
 
 namespace qdrantd::rest {
 
-/// About what a text's decoding takes, in bytes; never far too little, whatever the text is.
+/// Estimates the memory needed to decode a text, in bytes. It is never far too low for any input.
 struct DecodeCost {
-    std::size_t parsing = 0;  // while it is decoded: the parsed document, twice for its payloads
-    std::size_t decoded = 0;  // of the decoded request, until it is answered
+    std::size_t parsing = 0;  // during decoding: the document, doubled for payloads
+    std::size_t decoded = 0;  // the decoded request, until the response is ready
     static DecodeCost of(std::string_view text);
 };
 
@@ -26,12 +28,12 @@ class DecodePool {
   public:
     explicit DecodePool(const Options& options);
 
-    /// Room for a decoded request.
+    /// Reserves memory for a decoded request.
     Result<ByteBudget::Reservation> charge(std::size_t decoded);
-    /// Runs `work` on a thread that has room for `parsing` bytes; it gets an error instead where
-    /// none comes free in time. Refused at once when too many are waiting.
+    /// Runs `work` on the pool once `parsing` bytes are available. `work` receives an error if the
+    /// wait times out. Fails immediately if the queue is full.
     Status run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work);
-    /// Lets what was taken finish.
+    /// Waits for the accepted tasks to finish.
     void stop() { pool_.stop(); }
 
   private:

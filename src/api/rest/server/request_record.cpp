@@ -10,7 +10,7 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// As in the keys of GET /telemetry.
+/// The endpoint name of unknown paths in GET /telemetry.
 constexpr std::string_view kUnknownEndpoint = "unknown";
 
 std::string_view method_name(Method method) {
@@ -19,12 +19,12 @@ std::string_view method_name(Method method) {
     return kNames[static_cast<std::size_t>(method)];
 }
 
-void record(audit::AuditLog& log, const RequestRecord& served) {
+void write_audit_event(audit::AuditLog& log, const RequestRecord& record) {
     auto event =
-        audit::make_event({served.route != nullptr ? served.route->operation : std::string_view(),
-                         served.path, *served.caller, served.collection, served.client,
-                         served.forwarded, served.tracing_id, served.rejection},
-                        log.options());
+        audit::make_event({record.route != nullptr ? record.route->operation : std::string_view(),
+                           record.path, *record.caller, record.collection, record.client,
+                           record.forwarded, record.tracing_id, record.rejection},
+                          log.options());
     if (event) log.record(*std::move(event));
 }
 
@@ -37,24 +37,25 @@ std::string_view collection_of(const Request& request) {
 }
 
 RequestRecord begin_request_record(const Request& request, const std::string& client) {
-    RequestRecord served;
-    served.method = request.method;
-    served.route = request.route;
-    served.caller = request.caller;
-    served.path = request.path;
-    served.client = client;
-    served.collection = collection_of(request);
-    return served;
+    RequestRecord record;
+    record.method = request.method;
+    record.route = request.route;
+    record.caller = request.caller;
+    record.path = request.path;
+    record.client = client;
+    record.collection = collection_of(request);
+    return record;
 }
 
-void record_request(const Options& options, const RequestRecord& served) {
-    static auto& answers = counter("qdrantd_rest_answers_total", "Requests answered by REST");
-    answers.add();
-    const auto endpoint = served.route != nullptr ? served.route->pattern : kUnknownEndpoint;
-    const auto status = static_cast<int>(served.status);
-    options.served->rest.record({method_name(served.method), endpoint, status,
-                                 status >= 200 && status < 300, served.collection, served.latency});
-    if (options.audit) record(*options.audit, served);
+void record_request(const Options& options, const RequestRecord& record) {
+    static auto& responses =
+        counter("qdrantd_rest_answers_total", "REST responses over all endpoints");
+    responses.add();
+    const auto endpoint = record.route != nullptr ? record.route->pattern : kUnknownEndpoint;
+    const auto status = static_cast<int>(record.status);
+    options.served->rest.record({method_name(record.method), endpoint, status,
+                                 status >= 200 && status < 300, record.collection, record.latency});
+    if (options.audit) write_audit_event(*options.audit, record);
 }
 
 }  // namespace qdrantd::rest

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is known of a request once it was answered, for statistics and logs: one place for all of
-// them, called once for each request. Thread safety: any thread. Ownership: values.
+// Records a completed request in the statistics and the audit log. The session calls
+// record_request() once per request.
+// Thread safety: safe from any thread.
 #pragma once
 
 #include <cstdint>
@@ -17,21 +18,21 @@ struct RequestRecord {
     Method method = Method::kOther;
     const Route* route = nullptr;  // null: an unknown path
     access::CallerPtr caller;
-    std::string collection;  // as the path names it; empty: it names none
+    std::string collection;  // empty if the path names no collection
     std::string path;
-    std::string client;                 // its address
-    std::string rejection;                // why the caller was not let in; empty: he was
-    std::string tracing_id, forwarded;  // of headers, for the audit log
+    std::string client;                 // the client's address
+    std::string rejection;              // why access was denied; empty if granted
+    std::string tracing_id, forwarded;  // from the headers, for the audit log
     std::uint32_t status = 0;
     std::uint64_t response_bytes = 0;
     Duration latency{};
 };
 
-/// As the path names it; empty where it names none.
+/// Returns the collection in the request's path, or an empty string if there is none.
 std::string_view collection_of(const Request& request);
 
-/// Before the request is handled, which may take its parts away.
+/// Call this before the handler runs, because the handler may move from the request.
 RequestRecord begin_request_record(const Request& request, const std::string& client);
-void record_request(const Options& options, const RequestRecord& served);
+void record_request(const Options& options, const RequestRecord& record);
 
 }  // namespace qdrantd::rest

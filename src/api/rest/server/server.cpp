@@ -11,8 +11,8 @@
 #include <qdrantd/base/process_limits.hpp>
 #include <qdrantd/net/listener.hpp>
 
-#include "api/rest/http/router.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/http/router.hpp"
 #include "api/rest/server/worker.hpp"
 
 namespace qdrantd::rest {
@@ -20,21 +20,21 @@ namespace qdrantd::rest {
 namespace asio = boost::asio;
 
 struct Server::Impl {
-    Impl(Options given, cluster::PointService& points, cluster::QueryService& queries,
+    Impl(Options server_options, cluster::PointService& points, cluster::QueryService& queries,
          cluster::CollectionService& collections, cluster::ClusterService& cluster,
          cluster::SnapshotService* snapshots, cluster::HealthService* health,
-         cluster::BackupService* backups, cluster::UsageService* costs)
-        : options(std::move(given)),
+         cluster::BackupService* backups, cluster::UsageService* usage_service)
+        : options(std::move(server_options)),
           response_budget(options.response_budget),
-          services{points,  queries,   collections, cluster, options,
-                   response_budget, snapshots, health,      backups, costs},
+          services{points,          queries,   collections, cluster, options,
+                   response_budget, snapshots, health,      backups, usage_service},
           budget(std::make_shared<BodyBudget>(options.max_buffered_bytes)) {
         if (options.threads == 0) {
             options.threads = available_cpus();
         }
         add_metrics_routes(router, services);
         if (!options.metrics_only) add_routes();
-        QD_ASSERT(router.unlisted().empty());  // each has a row in the table
+        QD_ASSERT(router.unlisted().empty());  // every route must be in route_table.cpp
     }
 
     void add_routes() {
@@ -59,7 +59,7 @@ struct Server::Impl {
         }
         if (options.enable_web_ui) add_web_ui_routes(router, services);
         if (services.backups != nullptr) add_backup_routes(router, services);
-        if (services.costs != nullptr) add_cost_routes(router, services);
+        if (services.usage_service != nullptr) add_profiler_routes(router, services);
         if (services.cluster.quotas() != nullptr) add_quota_routes(router, services);
     }
 
@@ -70,7 +70,7 @@ struct Server::Impl {
         return sum;
     }
 
-    /// The worker with the fewest connections; none at the limit.
+    /// Picks the worker with the fewest connections. Returns null at the connection limit.
     asio::io_context* choose() {
         if (live() >= options.max_connections) return nullptr;
         auto* best = workers.front().get();
@@ -85,8 +85,8 @@ struct Server::Impl {
             if (&worker->context() != context) continue;
             worker->count_connection();
             auto* target = worker.get();
-            if (!worker->post([target, taken = std::move(socket)]() mutable {
-                    target->adopt(std::move(taken));
+            if (!worker->post([target, connection = std::move(socket)]() mutable {
+                    target->adopt(std::move(connection));
                 })) {
                 worker->uncount_connection();
             }
@@ -94,14 +94,14 @@ struct Server::Impl {
         }
     }
 
-    void on_each(void (Worker::*what)()) {
+    void on_each(void (Worker::*method)()) {
         for (const auto& worker : workers)
-            worker->post([target = worker.get(), what] { (target->*what)(); });
+            worker->post([target = worker.get(), method] { (target->*method)(); });
     }
 
-    /// False when connections are left at the end of the time.
-    bool wait_until_empty(Duration time) {
-        const auto deadline = Deadline::after(time);
+    /// Returns false if connections remain after `timeout`.
+    bool wait_until_empty(Duration timeout) {
+        const auto deadline = Deadline::after(timeout);
         while (live() > 0) {
             for (const auto& worker : workers) {
                 if (!worker->wait_until_empty(deadline)) return false;
@@ -115,7 +115,7 @@ struct Server::Impl {
         std::promise<void> closed;
         workers.front()->post([&] {
             listener->stop();
-            // After the connection that was being taken.
+            // Posting again lets an accept that has already completed run first.
             workers.front()->post([&] { closed.set_value(); });
         });
         closed.get_future().wait();
@@ -128,13 +128,13 @@ struct Server::Impl {
         on_each(&Worker::drain);
         if (!wait_until_empty(drain)) {
             if (drain > Duration::zero()) {
-                log_warn("rest", "cut_connections", "count={}", live());
+                log_warn("rest", "connections_aborted", "count={}", live());
             }
             on_each(&Worker::close_all);
-            // What now remains waits for the facade, which answers by itself.
+            // The remaining sessions are waiting for a service, which will respond on its own.
             wait_until_empty(std::chrono::seconds(1));
         }
-        // Its tasks use the router.
+        // Stop the decode pool here, because its tasks use the router.
         decoder->stop();
         files->stop();
         for (const auto& worker : workers)
@@ -149,7 +149,7 @@ struct Server::Impl {
     Router router;
     std::shared_ptr<BodyBudget> budget;
     std::optional<DecodePool> decoder;
-    std::optional<ThreadPool> files;  // reads and writes files that are bodies
+    std::optional<ThreadPool> files;  // file I/O of uploads and downloads
     std::vector<std::shared_ptr<Worker>> workers;
     std::optional<net::Listener> listener;
     std::uint16_t port = 0;
@@ -160,9 +160,9 @@ struct Server::Impl {
 Server::Server(Options options, cluster::PointService& points, cluster::QueryService& queries,
                cluster::CollectionService& collections, cluster::ClusterService& cluster,
                cluster::SnapshotService* snapshots, cluster::HealthService* health,
-               cluster::BackupService* backups, cluster::UsageService* costs)
+               cluster::BackupService* backups, cluster::UsageService* usage_service)
     : impl_(std::make_unique<Impl>(std::move(options), points, queries, collections, cluster,
-                                   snapshots, health, backups, costs)) {}
+                                   snapshots, health, backups, usage_service)) {}
 
 Server::~Server() { stop(); }
 
@@ -203,10 +203,10 @@ std::uint16_t Server::port() const { return impl_->port; }
 
 void Server::part() {
     if (!impl_->running) return;
-    // First, while clients have connections: one that asks for a new one just as the port closes
-    // hears nothing for a second.
+    // Stop listening first, while clients still have connections. A client that connects just as
+    // the port closes gets no reply for a second.
     impl_->stop_listening();
-    impl_->on_each(&Worker::part);
+    impl_->on_each(&Worker::disable_keep_alive);
 }
 
 void Server::stop() { impl_->stop(impl_->options.drain_timeout); }

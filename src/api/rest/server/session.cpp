@@ -14,10 +14,6 @@
 #include "api/rest/http/error_response.hpp"
 #include "api/rest/server/request_record.hpp"
 
-// Asio allocates the frames of coroutines and frees them by functions of its own. Where GCC inlines
-// the one and not the other, it takes them for a mismatch.
-#pragma GCC diagnostic ignored "-Wmismatched-new-delete"
-
 namespace qdrantd::rest {
 
 namespace asio = boost::asio;
@@ -27,15 +23,15 @@ using boost::system::error_code;
 namespace {
 
 constexpr auto kAwait = asio::as_tuple(asio::use_awaitable);
-/// Holds the head and body of most requests, and is all that an idle connection keeps.
+/// This holds the headers and body of most requests, and is all that an idle connection keeps.
 constexpr std::size_t kInputBytes = std::size_t{16} * 1024;
-/// Bytes of line ends in front of a request that are ignored.
-constexpr std::size_t kLineEndsMost = 16;
+/// The number of CR and LF bytes that are ignored before a request.
+constexpr std::size_t kEmptyLineBytesMax = 16;
 constexpr std::size_t kBodyStep = std::size_t{64} * 1024;
-/// Left to connections when the door closes: who connected is about to ask, and who asks one thing
-/// after the other may have sent the next already.
-constexpr auto kFirstRequest = std::chrono::milliseconds(250);
-constexpr auto kNextRequest = std::chrono::milliseconds(50);
+/// Grace periods at shutdown. A client that has just connected is about to send a request, and a
+/// client that sends requests back to back may already have sent the next one.
+constexpr auto kFirstRequestGrace = std::chrono::milliseconds(250);
+constexpr auto kNextRequestGrace = std::chrono::milliseconds(50);
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr std::string_view kTlsOnly =
     "HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: 27\r\n"
@@ -64,8 +60,8 @@ Method method_of(http::verb verb) {
     }
 }
 
-/// The client is gone or was cut; there is nobody to answer.
-Error gone() { return {ErrorCode::kCancelled, "the connection ended"}; }
+/// The connection has closed, so no response can be sent.
+Error connection_closed() { return {ErrorCode::kCancelled, "the connection ended"}; }
 
 Error overloaded() {
     return {ErrorCode::kUnavailable, "too many request bodies are being received", 1};
@@ -77,22 +73,22 @@ std::string describe_client(const asio::ip::tcp::socket& socket) {
     return code ? "-" : endpoint.address().to_string();
 }
 
-/// RFC 9110, 6.6.1. Made once a second: the same text serves all answers until the next.
+/// Appends the Date header (RFC 9110, 6.6.1), which each thread formats only once per second.
 void append_date(std::string& out) {
-    static thread_local std::time_t made = 0;
+    static thread_local std::time_t formatted_at = 0;
     static thread_local std::string line;
     const auto time = std::time(nullptr);
-    if (time != made) {
-        made = time;
+    if (time != formatted_at) {
+        formatted_at = time;
         line = fmt::format("date: {:%a, %d %b %Y %H:%M:%S} GMT\r\n", fmt::gmtime(time));
     }
     out += line;
 }
 
-/// Of a small request, decoded; its text is not looked at.
+/// Estimates the decoded size of a small request without scanning its text.
 std::size_t small_cost(std::size_t body_bytes) { return 1024 + 8 * body_bytes; }
 
-/// A failed allocation ends the request alone: the responder tells the client while it goes.
+/// A failed allocation fails only this request. The responder's destructor sends the error.
 void run_handler(const Handler& handler, Request& request, Responder responder) {
     try {
         handler(request, std::move(responder));
@@ -102,8 +98,9 @@ void run_handler(const Handler& handler, Request& request, Responder responder) 
     }
 }
 
-/// What the answer is built from on the thread that has it: compression is not for the I/O thread.
-Response finish(Response response, ContentCoding coding, std::size_t compress_min_bytes) {
+/// Compresses the response. This runs on the thread that produced it, to spare the I/O thread.
+Response compress_response(Response response, ContentCoding coding,
+                           std::size_t compress_min_bytes) {
     if (coding == ContentCoding::kIdentity || response.body.size() < compress_min_bytes ||
         compress_min_bytes == 0) {
         return response;
@@ -125,21 +122,19 @@ Session::Session(asio::ip::tcp::socket socket, Worker& worker)
       deadline_(now() + worker.options().header_timeout) {
     error_code ignored;
     socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
-    socket_.non_blocking(true, ignored);  // for what write_all() sends at once
+    socket_.non_blocking(true, ignored);  // for the direct write in write_all()
     if (const auto& certificates = worker.options().certificates)
         tls_.emplace(socket_, *certificates->http_context());
-    static auto& connections =
-        gauge("qdrantd_rest_connections_current", "Open connections of the REST door");
+    static auto& connections = gauge("qdrantd_rest_connections_current", "Open REST connections");
     connections.add(1);
 }
 
 Session::~Session() {
-    static auto& connections =
-        gauge("qdrantd_rest_connections_current", "Open connections of the REST door");
+    static auto& connections = gauge("qdrantd_rest_connections_current", "Open REST connections");
     connections.add(-1);
     close();
     worker_.budget().release(budgeted_);
-    worker_.leave(registration_);
+    worker_.unregister_session(registration_);
 }
 
 bool Session::idle() const {
@@ -151,9 +146,10 @@ bool Session::is_timed_out(TimePoint time) const { return time >= deadline_ && (
 
 void Session::close_when_idle() {
     if (!idle()) return;
-    const auto rest = has_served_request_ ? waiting_since_ + kNextRequest - now() : Duration(kFirstRequest);
-    if (rest <= Duration::zero()) return close();
-    deadline_ = std::min(deadline_, now() + rest);
+    const auto remaining = has_served_request_ ? waiting_since_ + kNextRequestGrace - now()
+                                               : Duration(kFirstRequestGrace);
+    if (remaining <= Duration::zero()) return close();
+    deadline_ = std::min(deadline_, now() + remaining);
 }
 
 bool Session::stalled_since(TimePoint time) const {
@@ -169,7 +165,7 @@ void Session::close() {
 }
 
 asio::awaitable<bool> Session::tls_handshake() {
-    // Until then the connection is as idle as one without TLS.
+    // Until its first byte arrives, the connection counts as idle, like one without TLS.
     co_await tls_->begun();
     idle_ = false;
     awaiting_input_ = true;
@@ -181,9 +177,11 @@ asio::awaitable<bool> Session::tls_handshake() {
     deadline_ = now() + worker_.options().header_timeout;
     if (done.ok()) co_return true;
     static auto& failures =
-        counter("qdrantd_rest_tls_failures_total", "Connections that ended before TLS was agreed");
+        counter("qdrantd_rest_tls_failures_total",
+                "REST connections that ended before the TLS handshake completed");
     failures.add();
-    log_debug("rest", "no_tls", "client={} reason={:?}", client_, done.error().message);
+    log_debug("rest", "tls_handshake_failed", "client={} reason={:?}", client_,
+              done.error().message);
     if (done.error().code == ErrorCode::kBadRequest) {
         tls_.reset();
         if (co_await write_all(kTlsOnly, {})) co_await linger();
@@ -210,8 +208,8 @@ asio::awaitable<void> Session::run() {
         skip_empty_lines();
         idle_ = begin_ == end_;
         waiting_since_ = now();
-        deadline_ = waiting_since_ +
-                    (idle_ ? worker_.options().keep_alive_timeout : worker_.options().header_timeout);
+        deadline_ = waiting_since_ + (idle_ ? worker_.options().keep_alive_timeout
+                                            : worker_.options().header_timeout);
     }
 }
 
@@ -223,7 +221,7 @@ void Session::consume(std::size_t bytes) {
 }
 
 void Session::skip_empty_lines() {
-    while (begin_ < end_ && empty_line_bytes_ < kLineEndsMost &&
+    while (begin_ < end_ && empty_line_bytes_ < kEmptyLineBytesMax &&
            (input_[begin_] == '\r' || input_[begin_] == '\n')) {
         consume(1);
         ++empty_line_bytes_;
@@ -247,15 +245,15 @@ asio::awaitable<bool> Session::receive() {
     co_return bytes > 0;
 }
 
-asio::awaitable<std::size_t> Session::read_some(char* into, std::size_t most) {
+asio::awaitable<std::size_t> Session::read_some(char* into, std::size_t size_max) {
     waiting_since_ = now();
     awaiting_input_ = true;
     std::size_t received = 0;
     if (tls_) {
-        received = co_await tls_->read_some(into, most);
+        received = co_await tls_->read_some(into, size_max);
     } else {
         const auto [code, bytes] =
-            co_await socket_.async_read_some(asio::buffer(into, most), kAwait);
+            co_await socket_.async_read_some(asio::buffer(into, size_max), kAwait);
         received = code ? 0 : bytes;
     }
     awaiting_input_ = false;
@@ -293,14 +291,14 @@ asio::awaitable<Session::Outcome> Session::read_request_headers() {
 
 bool Session::has_valid_headers() const {
     const auto& message = parser_->get();
-    const bool old = message.version() == 10;
+    const bool is_http10 = message.version() == 10;
     const auto hosts = message.count(http::field::host);
-    if (hosts > 1 || (hosts == 0 && !old)) return false;
-    // Nobody could tell where a body ends whose last coding is another one: what follows would be
-    // taken for the next request.
+    if (hosts > 1 || (hosts == 0 && !is_http10)) return false;
+    // With any other transfer coding, the end of the body is unknown, and the rest could be
+    // mistaken for the next request (request smuggling).
     const auto codings = message.count(http::field::transfer_encoding);
     return codings == 0 ||
-           (codings == 1 && !old &&
+           (codings == 1 && !is_http10 &&
             boost::beast::iequals(header(http::field::transfer_encoding), "chunked"));
 }
 
@@ -332,17 +330,17 @@ void Session::fill_request(Request& request) const {
     request.path = std::string(target.substr(0, mark));
     if (mark != std::string_view::npos) request.query = std::string(target.substr(mark + 1));
     request.parser = &worker_.parser();
-    // Of other methods it means nothing (RFC 9110, 14.2).
+    // Range is defined only for GET (RFC 9110, 14.2).
     if (request.method == Method::kGet) request.range = std::string(header(http::field::range));
     request.if_none_match = std::string(header(http::field::if_none_match));
     request.if_modified_since = std::string(header(http::field::if_modified_since));
     request.if_range = std::string(header(http::field::if_range));
     request.route_affinity = std::string(header("x-qdrant-route-affinity"));
-    constexpr std::string_view kKey = "-api-key";
+    constexpr std::string_view kApiKeySuffix = "-api-key";
     for (const auto& field : message) {
         const std::string_view name(field.name_string().data(), field.name_string().size());
-        if (name.size() > kKey.size() &&
-            boost::beast::iequals(name.substr(name.size() - kKey.size()), kKey))
+        if (name.size() > kApiKeySuffix.size() &&
+            boost::beast::iequals(name.substr(name.size() - kApiKeySuffix.size()), kApiKeySuffix))
             request.inference_api_keys.emplace_back(name, field.value());
     }
 }
@@ -360,13 +358,13 @@ asio::awaitable<void> Session::serve_one() {
         request.params = std::move(match->params);
         request.route = match->route;
     }
-    const bool is_served = match.ok() && match->handler != nullptr;
-    const auto admitted = co_await admit(request, is_served);
-    auto served = begin_request_record(request, client_);
-    if (worker_.options().audit) add_origin(served);
+    const bool has_handler = match.ok() && match->handler != nullptr;
+    const auto admitted = co_await admit(request, has_handler);
+    auto record = begin_request_record(request, client_);
+    if (worker_.options().audit) add_origin(record);
     unread = body_expected() && (!admitted.ok() || !accepts_body(request));
     if (!admitted.ok()) {
-        served.rejection = admitted.error().message;
+        record.rejection = admitted.error().message;
         response = error_response(admitted.error(), 0.0);
     } else if (!known && !header(http::field::expect).empty() && body_expected()) {
         response = empty_not_found();
@@ -384,7 +382,7 @@ asio::awaitable<void> Session::serve_one() {
         response = error_response(match.error(), 0.0);
     } else if (is_preflight(request)) {
         response.content_type = {};
-    } else if (!is_served) {
+    } else if (!has_handler) {
         response = empty_not_found();
     } else {
         request.disconnected = disconnected_.get_token();
@@ -394,16 +392,16 @@ asio::awaitable<void> Session::serve_one() {
         handling_ = false;
     }
     release_body(request.body);
-    // The server may have begun to stop meanwhile.
+    // The server may have begun to shut down while the handler ran.
     if (unread || worker_.keep_alive_disabled()) keep_alive_ = false;
     has_served_request_ = true;
     const bool written = co_await write(response, keep_alive_);
     log_access(response, request.start);
-    served.status = response.status;
-    if (served.rejection.empty()) served.rejection = std::move(response.rejection);
-    served.response_bytes = response.bytes();
-    served.latency = now() - request.start;
-    record_request(worker_.options(), served);
+    record.status = response.status;
+    if (record.rejection.empty()) record.rejection = std::move(response.rejection);
+    record.response_bytes = response.bytes();
+    record.latency = now() - request.start;
+    record_request(worker_.options(), record);
     if (!written) {
         keep_alive_ = false;
     } else if (unread) {
@@ -415,7 +413,7 @@ void Session::extend_transfer_deadline(TimePoint start, std::size_t bytes) {
     const auto& options = worker_.options();
     const auto earned = std::chrono::milliseconds(
         bytes * 1000 / std::max<std::size_t>(options.min_bytes_per_sec, 1));
-    // A stall ends it too: bytes that only filled the system's buffers earn no time.
+    // A stall also ends the transfer, so bytes that only filled the kernel's buffers earn no time.
     deadline_ =
         std::min(start + options.transfer_timeout + earned, now() + options.transfer_timeout);
 }
@@ -457,10 +455,11 @@ asio::awaitable<Status> Session::read_body(Request& request) {
             fmt::format("JSON payload ({} bytes) is larger than allowed (limit: {} bytes).",
                         *length, limit));
     }
-    if (!co_await send_continue()) co_return gone();
+    if (!co_await send_continue()) co_return connection_closed();
     extend_transfer_deadline(now(), 0);
     if (!length) co_return co_await read_chunked_body(request.body, *coding);
-    if (*coding == ContentCoding::kIdentity) co_return co_await read_plain_body(request.body, *length);
+    if (*coding == ContentCoding::kIdentity)
+        co_return co_await read_plain_body(request.body, *length);
     co_return co_await read_compressed_body(request.body, *length, *coding);
 }
 
@@ -471,52 +470,54 @@ asio::awaitable<Status> Session::receive_body(Request& request, const UploadTarg
 }
 
 asio::awaitable<bool> Session::send_continue() {
-    const bool asked = parser_->get().version() > 10 &&
-                       boost::beast::iequals(header(http::field::expect), "100-continue");
-    if (!asked || begin_ != end_) co_return true;
+    const bool expected = parser_->get().version() > 10 &&
+                          boost::beast::iequals(header(http::field::expect), "100-continue");
+    if (!expected || begin_ != end_) co_return true;
     co_return co_await write_all(kContinue, {});
 }
 
 asio::awaitable<Status> Session::read_plain_body(std::string& body, std::uint64_t length) {
     const auto start = now();
     const auto first = std::min<std::size_t>(end_ - begin_, length);
-    // Memory follows what has arrived, not what was announced.
-    const auto capacity = [&](std::size_t got) {
-        return std::min<std::size_t>(length, std::max(kBodyStep, got * 2));
+    // Memory grows with the bytes received, not with the announced length.
+    const auto capacity = [&](std::size_t received_bytes) {
+        return std::min<std::size_t>(length, std::max(kBodyStep, received_bytes * 2));
     };
-    if (const auto room = grow(body, capacity(first)); !room.ok()) co_return room;
+    if (const auto reserved = grow(body, capacity(first)); !reserved.ok()) co_return reserved;
     body.append(buffered().substr(0, first));
     consume(first);
-    auto got = first;
-    while (got < length) {
-        if (got == body.size()) {
-            if (const auto room = grow(body, capacity(got)); !room.ok()) co_return room;
-            body.resize(capacity(got));
+    auto received_bytes = first;
+    while (received_bytes < length) {
+        if (received_bytes == body.size()) {
+            if (const auto reserved = grow(body, capacity(received_bytes)); !reserved.ok())
+                co_return reserved;
+            body.resize(capacity(received_bytes));
         }
-        const auto bytes = co_await read_some(body.data() + got, body.size() - got);
-        if (bytes == 0) co_return gone();
-        got += bytes;
-        extend_transfer_deadline(start, got);
+        const auto bytes =
+            co_await read_some(body.data() + received_bytes, body.size() - received_bytes);
+        if (bytes == 0) co_return connection_closed();
+        received_bytes += bytes;
+        extend_transfer_deadline(start, received_bytes);
     }
     co_return Status();
 }
 
 asio::awaitable<Status> Session::read_compressed_body(std::string& body, std::uint64_t length,
-                                                 ContentCoding coding) {
+                                                      ContentCoding coding) {
     const auto start = now();
     Decompressor inflater(coding);
-    std::uint64_t got = 0;
+    std::uint64_t received_bytes = 0;
     for (;;) {
-        const auto piece =
-            buffered().substr(0, std::min<std::uint64_t>(length - got, end_ - begin_));
-        const auto pushed = inflater.push(piece, body, worker_.options().max_request_bytes);
+        const auto chunk =
+            buffered().substr(0, std::min<std::uint64_t>(length - received_bytes, end_ - begin_));
+        const auto pushed = inflater.push(chunk, body, worker_.options().max_request_bytes);
         if (!pushed.ok()) co_return pushed;
-        if (const auto room = account(body.capacity()); !room.ok()) co_return room;
-        got += piece.size();
-        consume(piece.size());
-        if (got == length) co_return inflater.finish();
-        if (!co_await receive()) co_return gone();
-        extend_transfer_deadline(start, got);
+        if (const auto reserved = account(body.capacity()); !reserved.ok()) co_return reserved;
+        received_bytes += chunk.size();
+        consume(chunk.size());
+        if (received_bytes == length) co_return inflater.finish();
+        if (!co_await receive()) co_return connection_closed();
+        extend_transfer_deadline(start, received_bytes);
     }
 }
 
@@ -526,13 +527,14 @@ asio::awaitable<Status> Session::read_chunked_body(std::string& body, ContentCod
     std::optional<Decompressor> inflater;
     if (coding != ContentCoding::kIdentity) inflater.emplace(coding);
     Status pushed;
-    std::size_t got = 0;
-    auto on_chunk = [&](std::uint64_t, boost::beast::string_view piece, error_code& code) {
-        const std::string_view text(piece.data(), piece.size());
-        got += text.size();
+    std::size_t received_bytes = 0;
+    auto on_chunk = [&](std::uint64_t, boost::beast::string_view chunk, error_code& code) {
+        const std::string_view text(chunk.data(), chunk.size());
+        received_bytes += text.size();
         if (inflater) {
-            // Parts that hold nothing could go on for ever.
-            pushed = got > limit ? body_too_large_error(limit) : inflater->push(text, body, limit);
+            // Limit the compressed size too, because empty blocks could continue forever.
+            pushed = received_bytes > limit ? body_too_large_error(limit)
+                                            : inflater->push(text, body, limit);
         } else if (body.size() + text.size() > limit) {
             pushed = body_too_large_error(limit);
         } else {
@@ -543,7 +545,7 @@ asio::awaitable<Status> Session::read_chunked_body(std::string& body, ContentCod
         }
         if (pushed.ok()) pushed = account(body.size());
         if (!pushed.ok()) code = http::error::body_limit;
-        return piece.size();
+        return chunk.size();
     };
     parser_->on_chunk_body(on_chunk);
     parser_->eager(true);
@@ -559,8 +561,8 @@ asio::awaitable<Status> Session::read_chunked_body(std::string& body, ContentCod
             }
             if (used > 0) continue;
         }
-        if (!co_await receive()) co_return gone();
-        extend_transfer_deadline(start, got);
+        if (!co_await receive()) co_return connection_closed();
+        extend_transfer_deadline(start, received_bytes);
     }
     if (inflater) co_return inflater->finish();
     co_return Status();
@@ -570,23 +572,23 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
     deadline_ = TimePoint::max();
     const auto coding = accepted_coding(header(http::field::accept_encoding));
     auto initiate = [&](auto completion) {
-        // The reply may come after the server has stopped: then the completion, and the session
-        // with it, is destroyed where it came, and the worker last.
+        // The response may arrive after the server has stopped. The responding thread then destroys
+        // the completion handler and with it the session, and releases the worker last.
         struct Waiting {
             std::shared_ptr<Worker> worker;
             decltype(completion) resume;
-            ByteBudget::Reservation decoded;  // of the request, until it is answered
+            ByteBudget::Reservation decoded;  // held until the response is ready
         };
         auto waiting = std::make_shared<Waiting>(
             Waiting{worker_.shared_from_this(), std::move(completion), {}});
         auto& decoded = waiting->decoded;
         Responder responder(
             [waiting = std::move(waiting), coding,
-             least = worker_.options().compress_min_bytes](Response response) mutable {
+             compress_min_bytes = worker_.options().compress_min_bytes](Response response) mutable {
                 auto* worker = waiting->worker.get();
                 waiting->decoded = ByteBudget::Reservation();
-                auto ready = finish(std::move(response), coding, least);
-                if (ready.room) ready.room->shrink_to(ready.body.size());
+                auto ready = compress_response(std::move(response), coding, compress_min_bytes);
+                if (ready.reservation) ready.reservation->shrink_to(ready.body.size());
                 worker->post([waiting = std::move(waiting), ready = std::move(ready)]() mutable {
                     auto resume = std::move(waiting->resume);
                     waiting.reset();
@@ -611,10 +613,10 @@ asio::awaitable<Response> Session::handle(Request& request, const Handler& handl
         std::move(initiate), asio::use_awaitable);
 }
 
-/// The request goes on without this session, which waits for the answer and may be gone once it
-/// came. `decoded` lives as long as the responder was not answered.
+/// The job must not refer to this session, which may be destroyed as soon as the response is sent.
+/// `decoded` is valid until the responder is used.
 void Session::decode_on_pool(Request& request, const Handler& handler, Responder responder,
-                           ByteBudget::Reservation& decoded) {
+                             ByteBudget::Reservation& decoded) {
     struct Job {
         Request request;
         std::optional<Responder> responder;
@@ -639,10 +641,10 @@ void Session::decode_on_pool(Request& request, const Handler& handler, Responder
     job->budget = worker_.shared_budget();
     job->budgeted = std::exchange(budgeted_, 0);
     const auto posted =
-        decoder.run(cost.parsing, [job, &handler](const Status& room, JsonParser& parser) {
+        decoder.run(cost.parsing, [job, &handler](const Status& reserved, JsonParser& parser) {
             auto owned = std::move(*job->responder);
             job->request.parser = &parser;
-            if (!room.ok()) return owned.reject(room.error());
+            if (!reserved.ok()) return owned.reject(reserved.error());
             run_handler(handler, job->request, std::move(owned));
         });
     if (!posted.ok()) job->responder->reject(posted.error());
@@ -664,12 +666,12 @@ void Session::append_cors(std::string& out) const {
     out += "access-control-max-age: 3600\r\n";
 }
 
-void Session::append_headers(std::string& out, const Response& response, bool keep) const {
+void Session::append_headers(std::string& out, const Response& response, bool keep_alive) const {
     const auto reason = http::obsolete_reason(http::int_to_status(response.status));
     auto end = std::back_inserter(out);
     fmt::format_to(end, "HTTP/1.1 {} {}\r\n", response.status,
                    std::string_view(reason.data(), reason.size()));
-    // A 304 has no body, and would tell the length of the one that is not sent.
+    // A 304 has no body, and its Content-Length would describe the body that is not sent.
     if (response.status != 304) fmt::format_to(end, "content-length: {}\r\n", response.bytes());
     append_date(out);
     out += response.headers;
@@ -687,7 +689,7 @@ void Session::append_headers(std::string& out, const Response& response, bool ke
         out += fmt::format("retry-after: {}\r\n", *response.retry_after_sec);
     }
     append_cors(out);
-    if (!keep) {
+    if (!keep_alive) {
         out += "connection: close\r\n";
     } else if (parser_->get().version() == 10) {
         out += "connection: keep-alive\r\n";
@@ -695,21 +697,22 @@ void Session::append_headers(std::string& out, const Response& response, bool ke
     out += "\r\n";
 }
 
-asio::awaitable<bool> Session::write(const Response& response, bool keep) {
+asio::awaitable<bool> Session::write(const Response& response, bool keep_alive) {
     std::string head;
-    append_headers(head, response, keep);
+    append_headers(head, response, keep_alive);
     if (parser_->get().method() == http::verb::head) co_return co_await write_all(head, {});
     if (response.file) {
-        // Before the head is sent, which would promise what does not come.
+        // Open the file before sending the headers, which would otherwise promise a body that never
+        // comes.
         auto file = co_await open_file(*response.file);
         if (file.ok()) co_return co_await write_file(head, *response.file, *std::move(file));
-        Response refused;
-        refused.status = file.error().code == ErrorCode::kNotFound ? 404 : 500;
-        refused.content_type = "text/plain; charset=utf-8";
-        refused.body = file.error().message;
+        Response failure;
+        failure.status = file.error().code == ErrorCode::kNotFound ? 404 : 500;
+        failure.content_type = "text/plain; charset=utf-8";
+        failure.body = file.error().message;
         head.clear();
-        append_headers(head, refused, keep);
-        co_return co_await write_all(head, refused.body);
+        append_headers(head, failure, keep_alive);
+        co_return co_await write_all(head, failure.body);
     }
     co_return co_await write_all(head, response.body);
 }
@@ -720,22 +723,23 @@ asio::awaitable<bool> Session::write_all(std::string_view head, std::string_view
     const auto total = head.size() + body.size();
     for (std::size_t done = 0; done < total;) {
         extend_transfer_deadline(start, done);
-        const auto of_body = done > head.size() ? done - head.size() : 0;
+        const auto body_offset = done > head.size() ? done - head.size() : 0;
         if (tls_) {
             const auto sent = co_await tls_->write_some(head.substr(std::min(done, head.size())),
-                                                        body.substr(of_body));
+                                                        body.substr(body_offset));
             if (sent == 0) co_return false;
             done += sent;
             continue;
         }
-        const std::array<asio::const_buffer, 2> left{asio::buffer(head) + done,
-                                                     asio::buffer(body) + of_body};
-        // There is room for most answers at once, which saves the way through the event loop.
-        error_code refused = asio::error::would_block;
-        if (done == 0) done = socket_.write_some(left, refused);
-        if (!refused) continue;
-        if (refused != asio::error::would_block) co_return false;
-        const auto [code, bytes] = co_await socket_.async_write_some(left, kAwait);
+        const std::array<asio::const_buffer, 2> buffers{asio::buffer(head) + done,
+                                                        asio::buffer(body) + body_offset};
+        // Most responses fit into the socket buffer, so a direct write saves a trip through the
+        // event loop.
+        error_code write_error = asio::error::would_block;
+        if (done == 0) done = socket_.write_some(buffers, write_error);
+        if (!write_error) continue;
+        if (write_error != asio::error::would_block) co_return false;
+        const auto [code, bytes] = co_await socket_.async_write_some(buffers, kAwait);
         if (code) co_return false;
         done += bytes;
     }
@@ -743,8 +747,8 @@ asio::awaitable<bool> Session::write_all(std::string_view head, std::string_view
 }
 
 asio::awaitable<void> Session::linger() {
-    // Without this the client's unread bytes would make the system reset the connection, and the
-    // answer would be lost with it.
+    // Drain the client's remaining input. Unread bytes would make the kernel reset the connection,
+    // and the client could lose the response.
     error_code ignored;
     if (tls_) tls_->send_close_notify();
     socket_.shutdown(asio::socket_base::shutdown_send, ignored);
@@ -765,10 +769,10 @@ void Session::log_access(const Response& response, TimePoint start) const {
     const auto or_dash = [](std::string_view text) { return text.empty() ? "-" : text; };
     const std::string_view method(message.method_string().data(), message.method_string().size());
     const auto seconds = std::chrono::duration<double>(now() - start).count();
-    log_info_buffered("rest", "access", "{} \"{} {} HTTP/{}.{}\" {} {} \"{}\" \"{}\" {:.6f}", client_,
-                   method, target, message.version() / 10, message.version() % 10, response.status,
-                   response.bytes(), or_dash(header(http::field::referer)),
-                   or_dash(header(http::field::user_agent)), seconds);
+    log_info_buffered("rest", "access", "{} \"{} {} HTTP/{}.{}\" {} {} \"{}\" \"{}\" {:.6f}",
+                      client_, method, target, message.version() / 10, message.version() % 10,
+                      response.status, response.bytes(), or_dash(header(http::field::referer)),
+                      or_dash(header(http::field::user_agent)), seconds);
 }
 
 }  // namespace qdrantd::rest

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who calls, and whether he may: asked before the body is read.
+// Authentication and authorization, which run before the request body is read.
 #include <boost/asio/use_awaitable.hpp>
 
 #include <qdrantd/audit/completed_request.hpp>
@@ -8,38 +8,37 @@
 #include "api/rest/server/request_record.hpp"
 #include "api/rest/server/session.hpp"
 
-// As in session.cpp.
-#pragma GCC diagnostic ignored "-Wmismatched-new-delete"
-
 namespace qdrantd::rest {
 
 namespace asio = boost::asio;
 namespace http = boost::beast::http;
 
-asio::awaitable<Status> Session::admit(Request& request, bool is_served) {
+asio::awaitable<Status> Session::admit(Request& request, bool has_handler) {
     const auto& authenticator = worker_.options().authenticator;
     if (!authenticator || !authenticator->is_enabled()) co_return Status();
-    const auto right = request.route != nullptr ? request.route->right : access::Permission::kManage;
-    if (right == access::Permission::kOpen || is_preflight(request)) co_return Status();
+    const auto permission =
+        request.route != nullptr ? request.route->permission : access::Permission::kManage;
+    if (permission == access::Permission::kOpen || is_preflight(request)) co_return Status();
     auto caller = authenticator->admit({header("api-key"), header(http::field::authorization)});
     if (!caller.ok()) co_return std::move(caller).error();
     request.caller = *std::move(caller);
-    // What is not there is told to whoever has a credential.
-    if (!is_served) co_return Status();
-    auto allowed = access::check(*request.caller, right, collection_of(request));
-    if (allowed.ok() && request.caller->required) co_return co_await verify_required_point(request.caller);
+    // Any authenticated caller may learn that a route does not exist.
+    if (!has_handler) co_return Status();
+    auto allowed = access::check(*request.caller, permission, collection_of(request));
+    if (allowed.ok() && request.caller->required)
+        co_return co_await verify_required_point(request.caller);
     co_return allowed;
 }
 
-void Session::add_origin(RequestRecord& served) const {
+void Session::add_origin(RequestRecord& record) const {
     const auto first = [this](const auto& names) {
         for (const std::string_view name : names) {
             if (const auto value = header(name); !value.empty()) return std::string(value);
         }
         return std::string();
     };
-    served.tracing_id = first(audit::kTracingHeaders);
-    served.forwarded = first(audit::kForwardedHeaders);
+    record.tracing_id = first(audit::kTracingHeaders);
+    record.forwarded = first(audit::kForwardedHeaders);
 }
 
 bool Session::is_preflight(const Request& request) const {
@@ -48,14 +47,15 @@ bool Session::is_preflight(const Request& request) const {
 }
 
 bool Session::accepts_body(const Request& request) const {
-    const bool open = request.route != nullptr && request.route->right == access::Permission::kOpen;
+    const bool open =
+        request.route != nullptr && request.route->permission == access::Permission::kOpen;
     return !open && !is_preflight(request) && !worker_.options().metrics_only;
 }
 
 asio::awaitable<Status> Session::verify_required_point(access::CallerPtr caller) {
     deadline_ = TimePoint::max();
     auto initiate = [&](auto completion) {
-        // As in handle(): the reply may come after the server has stopped.
+        // As in handle(), the result may arrive after the server has stopped.
         struct Waiting {
             std::shared_ptr<Worker> worker;
             decltype(completion) resume;
@@ -64,19 +64,20 @@ asio::awaitable<Status> Session::verify_required_point(access::CallerPtr caller)
             std::make_shared<Waiting>(Waiting{worker_.shared_from_this(), std::move(completion)});
         cluster::ensure_required_point_exists(
             worker_.services().points, *caller, Deadline::after(worker_.options().read_timeout),
-            [waiting = std::move(waiting)](Status found) mutable {
+            [waiting = std::move(waiting)](Status verified) mutable {
                 auto* worker = waiting->worker.get();
-                worker->post([waiting = std::move(waiting), found = std::move(found)]() mutable {
-                    auto resume = std::move(waiting->resume);
-                    waiting.reset();
-                    std::move(resume)(std::move(found));
-                });
+                worker->post(
+                    [waiting = std::move(waiting), verified = std::move(verified)]() mutable {
+                        auto resume = std::move(waiting->resume);
+                        waiting.reset();
+                        std::move(resume)(std::move(verified));
+                    });
             });
     };
-    auto found = co_await asio::async_initiate<decltype(asio::use_awaitable), void(Status)>(
+    auto verified = co_await asio::async_initiate<decltype(asio::use_awaitable), void(Status)>(
         std::move(initiate), asio::use_awaitable);
     deadline_ = SystemClock::instance().now() + worker_.options().header_timeout;
-    co_return found;
+    co_return verified;
 }
 
 }  // namespace qdrantd::rest

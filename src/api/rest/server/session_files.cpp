@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies that are files: uploads written and downloads read in parts, by threads that may block on
-// the disk. What those threads use is shared with them, for the session may end meanwhile.
+// Streams uploads to files and downloads from files, in chunks, on threads that may block on disk
+// I/O. Their tasks share ownership of what they use, because the session may end first.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t kPartBytes = std::size_t{256} * 1024;
 
-TimePoint current_time() { return SystemClock::instance().current_time(); }
+TimePoint current_time() { return SystemClock::instance().now(); }
 
 Error disconnected_error() { return {ErrorCode::kCancelled, "the connection ended"}; }
 
@@ -37,7 +37,7 @@ class ResponseFile {
     ~ResponseFile() {
         if (file_ >= 0) ::close(file_);
     }
-    /// Fills `part`; an error when the file ends before.
+    /// Fills `part` from `offset`. Fails if the file ends first.
     Status read(std::uint64_t offset, std::string& part) const {
         for (std::size_t done = 0; done < part.size();) {
             const auto n = ::pread(file_, part.data() + done, part.size() - done,
@@ -53,7 +53,7 @@ class ResponseFile {
     const int file_;
 };
 
-asio::awaitable<Status> Session::on_disk(UniqueFunction<Status()> work) {
+asio::awaitable<Status> Session::run_on_io_pool(UniqueFunction<Status()> work) {
     deadline_ = TimePoint::max();
     auto initiate = [&](auto completion) {
         struct Waiting {
@@ -63,14 +63,14 @@ asio::awaitable<Status> Session::on_disk(UniqueFunction<Status()> work) {
         auto waiting =
             std::make_shared<Waiting>(Waiting{worker_.shared_from_this(), std::move(completion)});
         auto* worker = &worker_;
-        auto answer = [worker, waiting = std::move(waiting)](Status status) mutable {
+        auto complete = [worker, waiting = std::move(waiting)](Status status) mutable {
             worker->post([waiting = std::move(waiting), status = std::move(status)]() mutable {
                 auto resume = std::move(waiting->resume);
                 waiting.reset();
                 std::move(resume)(std::move(status));
             });
         };
-        auto shared = std::make_shared<decltype(answer)>(std::move(answer));
+        auto shared = std::make_shared<decltype(complete)>(std::move(complete));
         auto posted =
             worker_.files().post([shared, work = std::move(work)]() mutable { (*shared)(work()); });
         if (!posted.ok()) (*shared)(std::move(posted));
@@ -82,8 +82,8 @@ asio::awaitable<Status> Session::on_disk(UniqueFunction<Status()> work) {
 }
 
 asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarget& target) {
-    // What is refused anyway is not taken first.
-    if (auto wanted = target.check(request); !wanted.ok()) co_return wanted;
+    // Validate the request first, so that a body that would be rejected is not received.
+    if (auto checked = target.check(request); !checked.ok()) co_return checked;
     const auto boundary = multipart_boundary(header(http::field::content_type));
     if (!boundary || !body_expected()) {
         co_return make_error(
@@ -92,20 +92,20 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
     }
     if (!co_await send_continue()) co_return disconnected_error();
     auto file = std::make_shared<std::shared_ptr<UploadedFile>>();
-    UniqueFunction<Status()> make = [file, &target]() -> Status {
+    UniqueFunction<Status()> create = [file, &target]() -> Status {
         QD_ASSIGN(const auto name, target.path());
         QD_ASSIGN(*file, UploadedFile::create(name));
         return {};
     };
-    auto made = co_await on_disk(std::move(make));
-    if (!made.ok()) co_return made;
+    auto created = co_await run_on_io_pool(std::move(create));
+    if (!created.ok()) co_return created;
     MultipartReader reader(*boundary, "snapshot");
     std::string out;
     Status fed;
-    auto on_chunk = [&](std::uint64_t, boost::beast::string_view piece, error_code& code) {
-        fed = reader.feed({piece.data(), piece.size()}, out);
+    auto on_chunk = [&](std::uint64_t, boost::beast::string_view chunk, error_code& code) {
+        fed = reader.feed({chunk.data(), chunk.size()}, out);
         if (!fed.ok()) code = http::error::body_limit;
-        return piece.size();
+        return chunk.size();
     };
     const bool chunked = parser_->chunked();
     if (chunked) {
@@ -114,9 +114,9 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
     }
     const auto start = current_time();
     const auto length = parser_->content_length().value_or(0);
-    std::uint64_t got = 0;
+    std::uint64_t received = 0;
     extend_transfer_deadline(start, 0);
-    while (chunked ? !parser_->is_done() : got < length) {
+    while (chunked ? !parser_->is_done() : received < length) {
         std::size_t used = 0;
         if (chunked && begin_ < end_) {
             error_code code;
@@ -126,62 +126,63 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
                                  "Format error in multipart body: malformed chunked encoding");
             }
         } else if (begin_ < end_) {
-            used = static_cast<std::size_t>(std::min<std::uint64_t>(length - got, end_ - begin_));
+            used =
+                static_cast<std::size_t>(std::min<std::uint64_t>(length - received, end_ - begin_));
             fed = reader.feed(buffered().substr(0, used), out);
         }
         consume(used);
-        got += used;
+        received += used;
         if (!fed.ok()) co_return fed;
         if (out.size() >= kPartBytes) {
-            UniqueFunction<Status()> write = [written = *file, part = std::exchange(out, {})] {
-                return written->write(part);
+            UniqueFunction<Status()> write = [upload = *file, part = std::exchange(out, {})] {
+                return upload->write(part);
             };
-            auto written = co_await on_disk(std::move(write));
+            auto written = co_await run_on_io_pool(std::move(write));
             if (!written.ok()) co_return written;
             continue;
         }
         if (used > 0) continue;
-        extend_transfer_deadline(start, static_cast<std::size_t>(got));
+        extend_transfer_deadline(start, static_cast<std::size_t>(received));
         if (!co_await receive()) co_return disconnected_error();
     }
-    if (auto whole = reader.finish(); !whole.ok()) co_return whole;
-    UniqueFunction<Status()> last = [whole = *file, part = std::move(out)]() -> Status {
-        QD_TRY(whole->write(part));
-        return whole->sync();
+    if (auto finished = reader.finish(); !finished.ok()) co_return finished;
+    UniqueFunction<Status()> last = [upload = *file, part = std::move(out)]() -> Status {
+        QD_TRY(upload->write(part));
+        return upload->sync();
     };
-    auto written = co_await on_disk(std::move(last));
+    auto written = co_await run_on_io_pool(std::move(last));
     if (!written.ok()) co_return written;
     (*file)->set_name(reader.file_name());
     request.upload = std::move(*file);
     co_return Status();
 }
 
-asio::awaitable<Result<std::shared_ptr<ResponseFile>>> Session::open_file(const FileBody& sent) {
+asio::awaitable<Result<std::shared_ptr<ResponseFile>>> Session::open_file(const FileBody& body) {
     auto file = std::make_shared<std::shared_ptr<ResponseFile>>();
-    UniqueFunction<Status()> open = [file, path = sent.path]() -> Status {
-        const int number = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-        if (number < 0 && errno == ENOENT)
-            return Error{ErrorCode::kNotFound, "Not found: the file was removed meanwhile"};
-        if (number < 0) return Error{ErrorCode::kIo, "the file cannot be opened"};
-        *file = std::make_shared<ResponseFile>(number);
+    UniqueFunction<Status()> open = [file, path = body.path]() -> Status {
+        const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+        if (descriptor < 0 && errno == ENOENT)
+            return Error{ErrorCode::kNotFound, "Not found: the file has been deleted"};
+        if (descriptor < 0) return Error{ErrorCode::kIo, "the file cannot be opened"};
+        *file = std::make_shared<ResponseFile>(descriptor);
         return {};
     };
-    const auto opened = co_await on_disk(std::move(open));
+    const auto opened = co_await run_on_io_pool(std::move(open));
     if (!opened.ok()) co_return opened.error();
     co_return *file;
 }
 
-asio::awaitable<bool> Session::write_file(const std::string& head, const FileBody& sent,
+asio::awaitable<bool> Session::write_file(const std::string& head, const FileBody& body,
                                           std::shared_ptr<ResponseFile> file) {
     if (!co_await write_all(head, {})) co_return false;
-    for (std::uint64_t done = 0; done < sent.bytes;) {
+    for (std::uint64_t done = 0; done < body.bytes;) {
         auto part = std::make_shared<std::string>();
-        const auto size = std::min<std::uint64_t>(kPartBytes, sent.bytes - done);
-        UniqueFunction<Status()> fill = [file, part, at = sent.offset + done, size] {
+        const auto size = std::min<std::uint64_t>(kPartBytes, body.bytes - done);
+        UniqueFunction<Status()> fill = [file, part, at = body.offset + done, size] {
             part->resize(static_cast<std::size_t>(size));
             return file->read(at, *part);
         };
-        const auto filled = co_await on_disk(std::move(fill));
+        const auto filled = co_await run_on_io_pool(std::move(fill));
         if (!filled.ok()) co_return false;
         if (!co_await write_all({}, *part)) co_return false;
         done += size;

@@ -20,7 +20,7 @@ namespace {
 
 asio::awaitable<void> serve(std::unique_ptr<Session> session) { co_await session->run(); }
 
-/// Fine enough for the shortest timeout.
+/// Returns a sweep period that is fine enough for the shortest timeout.
 Duration sweep_period(const Options& options) {
     const auto shortest = std::min({options.keep_alive_timeout, options.header_timeout,
                                     options.transfer_timeout, options.disconnect_timeout});
@@ -51,7 +51,7 @@ void Worker::start() {
     sweep();
     thread_ = std::thread([this] {
         ::pthread_setname_np(::pthread_self(), "rest");
-        const EventThread searches;
+        const EventThread event_thread;
         context_.run();
     });
 }
@@ -64,7 +64,7 @@ void Worker::join() {
     context_.stop();
     if (!thread_.joinable()) return;
     thread_.join();
-    // Replies that were posted before the end hold the worker; let them run out.
+    // Responses that were posted before the stop hold a reference to the worker, so run them now.
     context_.restart();
     context_.poll();
 }
@@ -86,9 +86,9 @@ Worker::Registration Worker::register_session(Session* session) {
     return sessions_.insert(sessions_.end(), session);
 }
 
-void Worker::leave(Registration place) {
+void Worker::unregister_session(Registration registration) {
     const std::lock_guard lock(mutex_);
-    sessions_.erase(place);
+    sessions_.erase(registration);
     if (live_.fetch_sub(1) == 1) emptied_.notify_all();
 }
 
@@ -103,13 +103,14 @@ bool Worker::wait_until_empty(Deadline deadline) {
 }
 
 void Worker::sweep() {
-    // What requests wrote to the log since the last time.
+    // Flush the access log lines that were buffered since the last sweep.
     flush_log();
     {
         const auto now = SystemClock::instance().now();
         const std::lock_guard lock(mutex_);
         for (auto* session : sessions_) {
-            const bool stalls = draining_ && session->stalled_since(now - options().drain_stall_timeout);
+            const bool stalls =
+                draining_ && session->stalled_since(now - options().drain_stall_timeout);
             if (stalls || session->is_timed_out(now)) session->close();
         }
     }

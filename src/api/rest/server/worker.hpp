@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One thread of the server with its io_context and its connections. A sweep a few times a second
-// closes connections past their deadline: far cheaper than a timer for each operation.
-// Thread safety: post(), live() and stop() from any thread; the rest on the worker's own thread.
-// Ownership: shared with the replies in flight, which may come after the server has stopped.
+// One server thread with its io_context and its connections. A sweep closes expired connections a
+// few times per second, which is far cheaper than a timer per operation.
+// Thread safety: post(), live() and join() are safe from any thread; other methods run on the
+// worker's thread.
+// Ownership: shared with the pending responses, which may arrive after the server has stopped.
 #pragma once
 
 #include <atomic>
@@ -20,14 +21,14 @@
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/unique_function.hpp>
 
-#include "api/rest/server/decode_pool.hpp"
+#include "api/rest/handlers/routes.hpp"
 #include "api/rest/http/message.hpp"
 #include "api/rest/http/router.hpp"
-#include "api/rest/handlers/routes.hpp"
+#include "api/rest/server/decode_pool.hpp"
 
 namespace qdrantd::rest {
 
-/// Bytes of request bodies held at once by all connections.
+/// Limits the total size of the request bodies that all connections hold.
 class BodyBudget {
   public:
     explicit BodyBudget(std::size_t limit) : limit_(limit) {}
@@ -54,35 +55,35 @@ class Worker : public std::enable_shared_from_this<Worker> {
     ~Worker();
 
     void start();
-    /// Ends the thread; open connections are dropped.
+    /// Stops the thread and drops the open connections.
     void join();
 
     boost::asio::io_context& context() { return context_; }
-    /// Runs `task` on the worker's thread. False, and `task` is destroyed, once it has ended.
+    /// Runs `task` on the worker's thread. After join(), destroys `task` and returns false.
     bool post(UniqueFunction<void()> task);
 
-    /// Takes over a connection.
+    /// Starts serving an accepted connection.
     void adopt(boost::asio::ip::tcp::socket socket);
-    /// Connections end with their next answer, which says so.
-    void part() { keep_alive_disabled_ = true; }
-    /// Closes connections after their running request; idle ones at once, or in a moment if they
-    /// were just used or are new. One whose request stands still is not waited for.
+    /// Makes the next response on each connection carry `connection: close`.
+    void disable_keep_alive() { keep_alive_disabled_ = true; }
+    /// Closes each connection after its current request. Idle connections close immediately, or
+    /// after a grace period if they are new or recently used. Stalled requests are not awaited.
     void drain();
     /// Closes all connections.
     void close_all();
 
     [[nodiscard]] std::size_t live() const { return live_.load(); }
-    /// Counts a connection on its way to adopt().
+    /// Counts a connection that has been accepted but has not reached adopt() yet.
     void count_connection() { live_.fetch_add(1); }
     void uncount_connection();
-    /// False when connections are left at the deadline.
+    /// Returns false if connections remain at the deadline.
     bool wait_until_empty(Deadline deadline);
 
-    // For sessions.
+    // The rest of the interface is for Session.
     using Registration = std::list<Session*>::iterator;
     Registration register_session(Session* session);
-    /// Also once the worker has ended, from any thread.
-    void leave(Registration place);
+    /// Safe from any thread, even after the worker has stopped.
+    void unregister_session(Registration registration);
     /// Checks periodically for disconnected clients, for as long as any request is being handled.
     void watch_clients();
     [[nodiscard]] const Options& options() const { return services_.options; }
@@ -93,7 +94,7 @@ class Worker : public std::enable_shared_from_this<Worker> {
     BodyBudget& budget() { return *budget_; }
     const std::shared_ptr<BodyBudget>& shared_budget() { return budget_; }
     DecodePool& decoder() { return decoder_; }
-    /// For what blocks on the disk.
+    /// Returns the pool for blocking file I/O.
     Executor& files() { return files_; }
     JsonParser& parser() { return parser_; }
 
@@ -102,7 +103,7 @@ class Worker : public std::enable_shared_from_this<Worker> {
 
     const Services& services_;
     const Router& router_;
-    /// Outlives the server for the sake of late replies, unlike services and router.
+    /// Unlike the services and the router, the budget outlives the server for late responses.
     const std::shared_ptr<BodyBudget> budget_;
     DecodePool& decoder_;
     Executor& files_;
@@ -111,10 +112,11 @@ class Worker : public std::enable_shared_from_this<Worker> {
     bool keep_alive_disabled_ = false;
     bool draining_ = false;
     std::mutex mutex_;
-    std::condition_variable emptied_;  // live_ came down to 0
+    std::condition_variable emptied_;  // signalled when live_ drops to 0
     std::list<Session*> sessions_;     // guarded by mutex_
     bool ended_ = false;               // guarded by mutex_
-    // Destroyed before what sessions refer to, since it destroys those still waiting.
+    // The context destroys the suspended sessions, so it must be destroyed before the members that
+    // they use.
     boost::asio::io_context context_{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     boost::asio::steady_timer timer_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// For tests of decoders: what a text decodes to, or what it is refused with. Thread safety: one
-// thread; the parser is shared.
+// Test helpers that decode a JSON text and return its value or its error.
+// Thread safety: use from one thread, because the parser is shared.
 #pragma once
 
 #include <string>
@@ -20,7 +20,7 @@ Result<T> decode(Result<T> (*decoder)(const JsonValue&), std::string body) {
     return decode_body(request, decoder);
 }
 
-/// "" when it decodes, else the message.
+/// Returns the error message, or "" on success.
 template <typename T>
 std::string rejection(Result<T> (*decoder)(const JsonValue&), std::string body) {
     const auto decoded = decode(decoder, std::move(body));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Test double of the facade: keeps what it was asked and answers with what a test put in. Thread
-// safety: answers on the calling thread; read the fields only while no request runs.
+// Fakes of the cluster services. Each records its requests and returns what the test has
+// configured.
+// Thread safety: the fakes respond on the calling thread. Read their fields only while no request
+// is running.
 #pragma once
 
 #include <chrono>
@@ -24,7 +26,7 @@ class FakePoints final : public cluster::PointService {
     std::string collection;
     std::vector<model::UpdateOperation> operations;
     cluster::WriteContext write_context;
-    cluster::ReadContext read_context;  // of the last count
+    cluster::ReadContext read_context;  // from the last count()
     model::RetrieveRequest retrieved;
     model::ScrollRequest scrolled;
     model::CountRequest counted;
@@ -34,14 +36,14 @@ class FakePoints final : public cluster::PointService {
     std::vector<model::Record> records;
     model::ScrollPage page;
     std::uint64_t points = 0;
-    /// Keeps count replies for the test to give.
+    /// If set, count() stores its callback in `held` for the test to invoke.
     bool hold = false;
     std::vector<Reply<std::uint64_t>> held;
-    /// The same of updates.
+    /// The callbacks of update() that `hold` has stored.
     std::vector<Reply<std::vector<model::UpdateResult>>> held_updates;
-    /// Called first by each update, on its thread.
+    /// Runs at the start of each update, on the update's thread.
     std::function<void()> on_update;
-    /// True once so many replies are held; false after five seconds without.
+    /// Waits until `count` callbacks are held. Returns false after five seconds.
     bool wait_held(std::size_t count = 1) {
         std::unique_lock lock(held_mutex);
         return held_changed.wait_for(lock, std::chrono::seconds(5),
@@ -50,12 +52,12 @@ class FakePoints final : public cluster::PointService {
     std::mutex held_mutex;
     std::condition_variable held_changed;
 
-    void update(const std::string& name, std::vector<model::UpdateOperation> asked,
+    void update(const std::string& name, std::vector<model::UpdateOperation> request,
                 cluster::WriteContext context,
                 Reply<std::vector<model::UpdateResult>> reply) override {
         if (on_update) on_update();
         collection = name;
-        operations = std::move(asked);
+        operations = std::move(request);
         write_context = context;
         if (hold) {
             const std::lock_guard lock(held_mutex);
@@ -72,17 +74,17 @@ class FakePoints final : public cluster::PointService {
         }
         reply(std::move(results));
     }
-    void retrieve(const std::string& name, model::RetrieveRequest asked, cluster::ReadContext,
+    void retrieve(const std::string& name, model::RetrieveRequest request, cluster::ReadContext,
                   Reply<std::vector<model::Record>> reply) override {
         collection = name;
-        retrieved = std::move(asked);
+        retrieved = std::move(request);
         if (failure) return reply(*failure);
         reply(records);
     }
-    void scroll(const std::string& name, model::ScrollRequest asked, cluster::ReadContext context,
+    void scroll(const std::string& name, model::ScrollRequest request, cluster::ReadContext context,
                 Reply<model::ScrollPage> reply) override {
         collection = name;
-        scrolled = std::move(asked);
+        scrolled = std::move(request);
         if (failure) return reply(*failure);
         for (const auto& point : page.points) {
             auto taken = context.room->take(point.payload_json.value_or("").size());
@@ -90,11 +92,11 @@ class FakePoints final : public cluster::PointService {
         }
         reply(page);
     }
-    void count(const std::string& name, model::CountRequest asked, cluster::ReadContext context,
+    void count(const std::string& name, model::CountRequest request, cluster::ReadContext context,
                Reply<std::uint64_t> reply) override {
         collection = name;
         read_context = context;
-        counted = std::move(asked);
+        counted = std::move(request);
         if (hold) {
             const std::lock_guard lock(held_mutex);
             held.push_back(std::move(reply));
@@ -128,39 +130,42 @@ class FakeQueries final : public cluster::QueryService {
     std::vector<model::PointGroup> point_groups;
     model::DistanceMatrix distances;
     std::vector<model::FacetHit> values;
-    std::map<std::string, std::uint64_t> tokens;  // that models used
+    std::map<std::string, std::uint64_t> tokens;  // inference usage per model
 
-    void query(const std::string& name, std::vector<model::Query> asked, cluster::ReadContext how,
+    void query(const std::string& name, std::vector<model::Query> request,
+               cluster::ReadContext passed_context,
                Reply<std::vector<std::vector<model::ScoredPoint>>> reply) override {
-        queries = std::move(asked);
-        answer(name, how, std::vector<std::vector<model::ScoredPoint>>(queries.size(), hits),
-               reply);
+        queries = std::move(request);
+        respond(name, passed_context,
+                std::vector<std::vector<model::ScoredPoint>>(queries.size(), hits), reply);
     }
-    void groups(const std::string& name, model::GroupsQuery asked, cluster::ReadContext how,
+    void groups(const std::string& name, model::GroupsQuery request,
+                cluster::ReadContext passed_context,
                 Reply<std::vector<model::PointGroup>> reply) override {
-        grouped = std::move(asked);
-        answer(name, how, point_groups, reply);
+        grouped = std::move(request);
+        respond(name, passed_context, point_groups, reply);
     }
-    void matrix(const std::string& name, model::MatrixRequest asked, cluster::ReadContext how,
-                Reply<model::DistanceMatrix> reply) override {
-        measured = std::move(asked);
-        answer(name, how, distances, reply);
+    void matrix(const std::string& name, model::MatrixRequest request,
+                cluster::ReadContext passed_context, Reply<model::DistanceMatrix> reply) override {
+        measured = std::move(request);
+        respond(name, passed_context, distances, reply);
     }
-    void facet(const std::string& name, model::FacetRequest asked, cluster::ReadContext how,
+    void facet(const std::string& name, model::FacetRequest request,
+               cluster::ReadContext passed_context,
                Reply<std::vector<model::FacetHit>> reply) override {
-        counted = std::move(asked);
-        answer(name, how, values, reply);
+        counted = std::move(request);
+        respond(name, passed_context, values, reply);
     }
 
   private:
     template <typename T>
-    void answer(const std::string& name, const cluster::ReadContext& how, T given,
-                Reply<T>& reply) {
+    void respond(const std::string& name, const cluster::ReadContext& passed_context, T result,
+                 Reply<T>& reply) {
         collection = name;
-        context = how;
+        context = passed_context;
         if (failure) return reply(*failure);
         context.models->tokens = tokens;
-        reply(std::move(given));
+        reply(std::move(result));
     }
 };
 
@@ -180,7 +185,7 @@ class FakeCollections final : public cluster::CollectionService {
     std::vector<cluster::AliasInfo> aliases;
     cluster::CollectionInfo info;
     cluster::CollectionClusterInfo shards;
-    bool asked_digests = false;
+    bool digests_requested = false;
     std::optional<cluster::CollectionClusterOperation> operation;
     std::optional<std::vector<model::ShardKey>> keys;
     bool flag = true;
@@ -190,17 +195,17 @@ class FakeCollections final : public cluster::CollectionService {
                 Reply<bool> reply) override {
         name = std::move(n);
         created = std::move(request);
-        answer(std::move(reply));
+        respond(std::move(reply));
     }
     void patch(std::string n, model::CollectionPatch request, Deadline,
                Reply<bool> reply) override {
         name = std::move(n);
         patched = std::move(request);
-        answer(std::move(reply));
+        respond(std::move(reply));
     }
     void remove(std::string n, Deadline, Reply<bool> reply) override {
         name = std::move(n);
-        answer(std::move(reply));
+        respond(std::move(reply));
     }
     void get(std::string n, Reply<cluster::CollectionInfo> reply) override {
         name = std::move(n);
@@ -210,12 +215,12 @@ class FakeCollections final : public cluster::CollectionService {
     void list(Reply<std::vector<std::string>> reply) override { reply(names); }
     void exists(std::string n, Reply<bool> reply) override {
         name = std::move(n);
-        answer(std::move(reply));
+        respond(std::move(reply));
     }
-    void update_aliases(std::vector<cluster::AliasAction> asked, Deadline,
+    void update_aliases(std::vector<cluster::AliasAction> request, Deadline,
                         Reply<bool> reply) override {
-        actions = std::move(asked);
-        answer(std::move(reply));
+        actions = std::move(request);
+        respond(std::move(reply));
     }
     void list_aliases(Reply<std::vector<cluster::AliasInfo>> reply) override { reply(aliases); }
     void list_collection_aliases(std::string n,
@@ -253,21 +258,21 @@ class FakeCollections final : public cluster::CollectionService {
     void cluster_info(std::string n, bool digests, Deadline,
                       Reply<cluster::CollectionClusterInfo> reply) override {
         name = std::move(n);
-        asked_digests = digests;
+        digests_requested = digests;
         if (failure) return reply(*failure);
         reply(shards);
     }
     void cluster_info_from_all_peers(std::string n, Deadline,
-                           Reply<cluster::CollectionClusterInfo> reply) override {
+                                     Reply<cluster::CollectionClusterInfo> reply) override {
         name = std::move(n);
         if (failure) return reply(*failure);
         reply(shards);
     }
-    void change_cluster(std::string n, cluster::CollectionClusterOperation asked, Deadline,
+    void change_cluster(std::string n, cluster::CollectionClusterOperation request, Deadline,
                         Reply<bool> reply) override {
         name = std::move(n);
-        operation = std::move(asked);
-        answer(std::move(reply));
+        operation = std::move(request);
+        respond(std::move(reply));
     }
     void shard_keys(std::string n,
                     Reply<std::optional<std::vector<model::ShardKey>>> reply) override {
@@ -276,22 +281,22 @@ class FakeCollections final : public cluster::CollectionService {
         reply(keys);
     }
     void shard_optimizations(std::string n, Deadline,
-                    Reply<std::vector<cluster::ShardOptimizationInfo>> reply) override {
+                             Reply<std::vector<cluster::ShardOptimizationInfo>> reply) override {
         name = std::move(n);
         if (failure) return reply(*failure);
-        reply(work);
+        reply(optimization_info);
     }
     void memory(std::string n, Deadline, Reply<model::MemoryReport> reply) override {
         name = std::move(n);
         if (failure) return reply(*failure);
         reply(memory_report);
     }
-    std::vector<cluster::ShardOptimizationInfo> work;
+    std::vector<cluster::ShardOptimizationInfo> optimization_info;
     model::MemoryReport memory_report;
     [[nodiscard]] bool ready() const override { return is_ready; }
 
   private:
-    void answer(Reply<bool> reply) {
+    void respond(Reply<bool> reply) {
         if (failure) return reply(*failure);
         reply(flag);
     }
@@ -301,14 +306,14 @@ class FakeHealth final : public cluster::HealthService {
   public:
     void ask(Reply<cluster::ClusterHealthPtr> reply) override { reply(last()); }
     [[nodiscard]] cluster::ClusterHealthPtr last() const override {
-        return std::make_shared<const cluster::ClusterHealth>(told);
+        return std::make_shared<const cluster::ClusterHealth>(health);
     }
-    cluster::ClusterHealth told;
+    cluster::ClusterHealth health;
 };
 
 class FakeCluster final : public cluster::ClusterService {
   public:
-    cluster::ClusterInfo told;
+    cluster::ClusterInfo status;
     std::map<PeerId, cluster::PeerHealth> health;
     std::map<std::string, std::string> keys;
     std::optional<Error> failure;
@@ -317,11 +322,11 @@ class FakeCluster final : public cluster::ClusterService {
     std::optional<PeerId> removed;
     bool forced = false;
     bool waited = false;
-    Duration time_left{};  // of the last deadline
-    cluster::PlacementService* places = nullptr;
+    Duration time_left{};  // time remaining in the last deadline
+    cluster::PlacementService* placement_service = nullptr;
 
-    [[nodiscard]] cluster::ClusterInfo info() const override { return told; }
-    [[nodiscard]] cluster::PlacementService* placement() override { return places; }
+    [[nodiscard]] cluster::ClusterInfo info() const override { return status; }
+    [[nodiscard]] cluster::PlacementService* placement() override { return placement_service; }
     void peers_health(Deadline, Reply<std::map<PeerId, cluster::PeerHealth>> reply) override {
         if (failure) return reply(*failure);
         reply(health);
@@ -329,9 +334,9 @@ class FakeCluster final : public cluster::ClusterService {
     void remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) override {
         removed = peer;
         forced = force;
-        answer(deadline, std::move(reply));
+        respond(deadline, std::move(reply));
     }
-    void recover(Reply<bool> reply) override { answer(Deadline::never(), std::move(reply)); }
+    void recover(Reply<bool> reply) override { respond(Deadline::never(), std::move(reply)); }
     void list_keys(Reply<std::vector<std::string>> reply) override {
         if (failure) return reply(*failure);
         std::vector<std::string> names;
@@ -353,7 +358,7 @@ class FakeCluster final : public cluster::ClusterService {
         } else {
             keys.erase(key);
         }
-        answer(deadline, std::move(reply));
+        respond(deadline, std::move(reply));
     }
     void ready(Deadline, Reply<bool> reply) override { reply(is_ready); }
     void barrier(Deadline deadline, Reply<std::uint64_t> reply) override {
@@ -364,7 +369,7 @@ class FakeCluster final : public cluster::ClusterService {
     }
 
   private:
-    void answer(Deadline deadline, Reply<bool> reply) {
+    void respond(Deadline deadline, Reply<bool> reply) {
         time_left = deadline.left();
         if (failure) return reply(*failure);
         reply(true);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A bare socket for tests: sends any bytes and reads whole answers. Thread safety: none.
-// Errors: reads end after five seconds; an answer that did not come has status 0.
+// A minimal HTTP client for tests, which sends arbitrary bytes and reads complete responses.
+// Thread safety: none.
+// Errors: reads time out after five seconds; a missing response has status 0.
 #pragma once
 
 #include <arpa/inet.h>
@@ -47,7 +48,7 @@ class RawClient {
 
     [[nodiscard]] bool connected() const { return connected_; }
 
-    /// False when the server closed before all was sent.
+    /// Returns false if the server closes the connection before everything is sent.
     bool send(std::string_view bytes) {
         while (!bytes.empty()) {
             const auto sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
@@ -58,57 +59,57 @@ class RawClient {
     }
 
     RawResponse receive() {
-        RawResponse answer;
+        RawResponse response;
         std::size_t end = 0;
         while ((end = received_.find("\r\n\r\n")) == std::string::npos) {
-            if (!more()) return answer;
+            if (!receive_more()) return response;
         }
-        answer.head = received_.substr(0, end + 2);
+        response.head = received_.substr(0, end + 2);
         received_.erase(0, end + 4);
         std::size_t length = 0;
-        if (const auto at = answer.head.find("content-length: "); at != std::string::npos) {
-            length = std::strtoull(answer.head.c_str() + at + 16, nullptr, 10);
+        if (const auto at = response.head.find("content-length: "); at != std::string::npos) {
+            length = std::strtoull(response.head.c_str() + at + 16, nullptr, 10);
         }
         while (received_.size() < length) {
-            if (!more()) return answer;
+            if (!receive_more()) return response;
         }
-        answer.body = received_.substr(0, length);
+        response.body = received_.substr(0, length);
         received_.erase(0, length);
-        answer.status = std::stoi(answer.head.substr(9, 3));
-        return answer;
+        response.status = std::stoi(response.head.substr(9, 3));
+        return response;
     }
 
-    RawResponse ask(std::string_view method, std::string_view target, std::string_view body = {},
-               std::string_view headers = {}) {
-        std::string request(method);
-        request.append(" ").append(target).append(" HTTP/1.1\r\nhost: x\r\n").append(headers);
+    RawResponse request(std::string_view method, std::string_view target,
+                        std::string_view body = {}, std::string_view headers = {}) {
+        std::string message(method);
+        message.append(" ").append(target).append(" HTTP/1.1\r\nhost: x\r\n").append(headers);
         if (!body.empty()) {
-            request.append("content-length: ").append(std::to_string(body.size())).append("\r\n");
+            message.append("content-length: ").append(std::to_string(body.size())).append("\r\n");
         }
-        request.append("\r\n").append(body);
-        send(request);
+        message.append("\r\n").append(body);
+        send(message);
         return receive();
     }
 
-    /// True once the server has ended the connection; what it still sent is thrown away.
+    /// Discards input until the server closes the connection. Returns false on a timeout.
     bool ended() {
         received_.clear();
-        while (more())
+        while (receive_more())
             received_.clear();
         return ended_;
     }
 
-    /// True once the server sent something or ended the connection; waits for it so long.
+    /// Returns whether the server sends data or closes the connection within the given time.
     [[nodiscard]] bool readable_within(int milliseconds) const {
-        pollfd wanted{socket_, POLLIN, 0};
-        return ::poll(&wanted, 1, milliseconds) > 0;
+        pollfd descriptor{socket_, POLLIN, 0};
+        return ::poll(&descriptor, 1, milliseconds) > 0;
     }
 
   private:
-    bool more() {
+    bool receive_more() {
         char bytes[16 * 1024];  // NOLINT
         const auto got = ::recv(socket_, bytes, sizeof bytes, 0);
-        // A reset ends it too; a timeout does not.
+        // A reset counts as a close, but a timeout does not.
         ended_ = got == 0 || (got < 0 && errno != EAGAIN && errno != EWOULDBLOCK);
         if (got <= 0) return false;
         received_.append(bytes, static_cast<std::size_t>(got));

@@ -3,8 +3,8 @@
 
 #include <qdrantd/cluster/services/operation_checks.hpp>
 
-#include "api/rest/codec/decode_common.hpp"
 #include "api/rest/codec/collection/decode_config.hpp"
+#include "api/rest/codec/decode_common.hpp"
 #include "api/rest/codec/query/decode_filter.hpp"
 
 namespace qdrantd::rest {
@@ -156,7 +156,7 @@ Result<CollectionClusterOperation> decode_resharding(const JsonValue& value) {
 
 Result<CollectionClusterOperation> decode_step(const JsonValue& value,
                                                cluster::ReshardingStep step) {
-    // Which copy has its points does not matter: the server looks after all of them.
+    // The shard and peer are ignored, because the server manages all replicas itself.
     constexpr std::array<Field, 2> kFields{{{"shard_id"}, {"peer_id"}}};
     QD_TRY(read_fields(value, kFields, "struct ReshardingStep"));
     return CollectionClusterOperation(step);

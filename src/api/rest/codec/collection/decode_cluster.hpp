@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of POST /collections/{c}/cluster and of the calls on shard keys (spec cluster.md §2.6).
-// Thread safety: free functions. Errors: texts of json_value.hpp.
+// Decodes the bodies of POST /collections/{c}/cluster and of the shard key requests.
+// Thread safety: all functions are stateless.
+// Errors: as in json_value.hpp.
 #pragma once
 
 #include <qdrantd/cluster/services/collection_cluster.hpp>

@@ -3,9 +3,9 @@
 
 #include <qdrantd/model/config/effective_config.hpp>
 
-#include "api/rest/codec/decode_common.hpp"
 #include "api/rest/codec/collection/decode_config.hpp"
 #include "api/rest/codec/collection/decode_vector_config.hpp"
+#include "api/rest/codec/decode_common.hpp"
 
 namespace qdrantd::rest {
 
@@ -27,7 +27,7 @@ Result<std::string> decode_strict_mode(const JsonValue* value) {
     return model::strip_unknown_limits(text);
 }
 
-/// Whether it is custom.
+/// Returns true for custom sharding.
 Result<bool> decode_sharding_method(const JsonValue* value) {
     if (value == nullptr) return false;
     return decode_enum(*value, std::array<EnumName<bool>, 2>{{{"auto", false}, {"custom", true}}});
@@ -79,7 +79,7 @@ Result<model::CreateCollection> decode_create_collection(const JsonValue& value)
     QD_ASSIGN(request.sparse_vectors, decode_sparse_vectors(fields[1]));
     QD_ASSIGN(request.shard_number, optional_u32(fields[2]));
     QD_ASSIGN(request.replication_factor, optional_u32(fields[4]));
-    // The factor's first name, from before 1.0; the newer one wins.
+    // `write_concern_factor` is the name from before Qdrant 1.0. The current name takes precedence.
     const auto* factor = fields[5] != nullptr ? fields[5] : fields[14];
     QD_ASSIGN(request.write_consistency_factor, optional_u32(factor));
     QD_ASSIGN(request.on_disk_payload, optional_bool(fields[6]));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of collection, alias and payload index calls (spec data.md §2.2-2.5, §4). Thread safety:
-// free functions. Errors: as decode_common.hpp.
+// Decodes the bodies of collection, alias and payload index requests.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <vector>

@@ -21,7 +21,7 @@ Result<model::HnswConfigDiff> decode_hnsw(const JsonValue* value) {
     QD_ASSIGN(const auto fields, read_fields(*value, kFields, "struct HnswConfigDiff"));
     QD_ASSIGN(hnsw.m, optional_u64(fields[0]));
     QD_ASSIGN(hnsw.ef_construct, optional_u64(fields[1]));
-    // Only this door asks for more than nothing.
+    // Only the REST API enforces this minimum.
     QD_ASSIGN(hnsw.full_scan_threshold, optional_u64_at_least(fields[2], 10));
     QD_ASSIGN(hnsw.max_indexing_threads, optional_u64(fields[3]));
     QD_ASSIGN(hnsw.on_disk, optional_bool(fields[4]));
@@ -33,7 +33,7 @@ Result<model::HnswConfigDiff> decode_hnsw(const JsonValue* value) {
 
 namespace {
 
-/// A number, or "auto", which unsets the limit.
+/// Accepts a number, or "auto" for no limit.
 Result<std::optional<std::optional<std::uint64_t>>> decode_threads(const JsonValue* value) {
     using Threads = std::optional<std::optional<std::uint64_t>>;
     if (value == nullptr) return Threads();
@@ -77,8 +77,8 @@ Result<model::OptimizersConfigDiff> decode_optimizers(const JsonValue* value) {
 
 Result<std::optional<model::Memory>> optional_memory(const JsonValue* value) {
     constexpr std::array<EnumName<model::Memory>, 3> kWords{{{"cold", model::Memory::kCold},
-                                                         {"cached", model::Memory::kCached},
-                                                         {"pinned", model::Memory::kPinned}}};
+                                                             {"cached", model::Memory::kCached},
+                                                             {"pinned", model::Memory::kPinned}}};
     return optional_enum(value, kWords);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sections of a collection's configuration that create and patch bodies share (spec data.md §2.4).
-// Thread safety: free functions. Errors: as decode_common.hpp.
+// Decodes the configuration sections that creating and updating a collection share.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <optional>
@@ -14,14 +15,15 @@ namespace qdrantd::rest {
 Result<model::HnswConfigDiff> decode_hnsw(const JsonValue* value);
 Result<model::OptimizersConfigDiff> decode_optimizers(const JsonValue* value);
 Result<std::optional<model::Memory>> optional_memory(const JsonValue* value);
-/// `{"memory": "cold"|"cached"}` of the payload section.
+/// Decodes the `payload` section, `{"memory": "cold"|"cached"}`.
 Result<std::optional<model::Memory>> optional_payload_memory(const JsonValue* value);
-/// `{"memory": …}` of the section for ids.
+/// Decodes the `id_tracker` section, `{"memory": …}`.
 Result<std::optional<model::Memory>> optional_id_tracker_memory(const JsonValue* value);
 Result<std::optional<std::uint32_t>> optional_u32(const JsonValue* value);
-/// Text of a JSON object, empty when absent.
+/// Returns the text of a JSON object, or an empty string if the field is absent.
 Result<std::string> optional_object_json(const JsonValue* value);
-/// For the checks that all doors share: notes what they find below `value`, which must stay.
+/// Returns a sink for the validation that REST shares with gRPC. It records issues at paths below
+/// `value`, which must outlive it.
 model::IssueSink issue_sink(const JsonValue& value);
 
 }  // namespace qdrantd::rest

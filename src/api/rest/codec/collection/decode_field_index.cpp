@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Payload indexes (spec data.md §4, new-in-1.20.md §3.1, §4).
+// Decodes the schemas of payload indexes.
 #include "api/rest/codec/collection/decode_collection.hpp"
-#include "api/rest/codec/decode_common.hpp"
 #include "api/rest/codec/collection/decode_config.hpp"
+#include "api/rest/codec/decode_common.hpp"
 
 namespace qdrantd::rest {
 
@@ -14,17 +14,17 @@ using model::FieldType;
 
 Result<FieldType> decode_type(const JsonValue& value) {
     constexpr std::array<EnumName<FieldType>, 8> kTypes{{{"keyword", FieldType::kKeyword},
-                                                     {"integer", FieldType::kInteger},
-                                                     {"float", FieldType::kFloat},
-                                                     {"geo", FieldType::kGeo},
-                                                     {"text", FieldType::kText},
-                                                     {"bool", FieldType::kBool},
-                                                     {"datetime", FieldType::kDatetime},
-                                                     {"uuid", FieldType::kUuid}}};
+                                                         {"integer", FieldType::kInteger},
+                                                         {"float", FieldType::kFloat},
+                                                         {"geo", FieldType::kGeo},
+                                                         {"text", FieldType::kText},
+                                                         {"bool", FieldType::kBool},
+                                                         {"datetime", FieldType::kDatetime},
+                                                         {"uuid", FieldType::kUuid}}};
     return decode_enum(value, kTypes);
 }
 
-/// A language, or `{"languages", "custom"}`.
+/// Accepts a language or `{"languages", "custom"}`.
 Result<std::optional<text::Stopwords>> optional_stopwords(const JsonValue* value) {
     std::optional<text::Stopwords> words;
     if (value == nullptr) return words;
@@ -54,7 +54,7 @@ Result<std::optional<text::Stopwords>> optional_stopwords(const JsonValue* value
     return words;
 }
 
-/// `{"type": "snowball", "language"}` or `{"type": "none"}`.
+/// Accepts `{"type": "snowball", "language"}` or `{"type": "none"}`.
 Result<std::optional<std::string>> optional_stemmer(const JsonValue* value) {
     std::optional<std::string> language;
     if (value == nullptr) return language;
@@ -71,7 +71,7 @@ Result<std::optional<std::string>> optional_stemmer(const JsonValue* value) {
     return std::optional<std::string>(*std::move(known));
 }
 
-/// A boolean or `{"type": "bm25"}`.
+/// Accepts a boolean or `{"type": "bm25"}`.
 Result<bool> decode_scoring(const JsonValue* value) {
     if (value == nullptr) return false;
     if (!value->is(Kind::kObject)) return value->boolean();
@@ -133,7 +133,7 @@ Result<model::FieldSchema> decode_schema(const JsonValue& value) {
     if (fields[0] == nullptr) return missing_field(value, "type");
     using enum FieldType;
     QD_ASSIGN(schema.type, decode_type(*fields[0]));
-    // Parameters of other types are unknown fields, and ignored as such.
+    // Parameters of other index types are ignored like any unknown field.
     if (schema.type == kKeyword || schema.type == kUuid) {
         QD_ASSIGN(schema.is_tenant, optional_bool(fields[1]));
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/rest/codec/collection/decode_vector_config.hpp"
 
-#include "api/rest/codec/decode_common.hpp"
 #include "api/rest/codec/collection/decode_config.hpp"
+#include "api/rest/codec/decode_common.hpp"
 
 namespace qdrantd::rest {
 
@@ -20,16 +20,17 @@ Result<model::Distance> decode_distance(const JsonValue& value) {
 }
 
 Result<std::optional<model::Datatype>> optional_datatype(const JsonValue* value) {
-    constexpr std::array<EnumName<model::Datatype>, 6> kWords{{{"float32", model::Datatype::kFloat32},
-                                                           {"uint8", model::Datatype::kUint8},
-                                                           {"float16", model::Datatype::kFloat16},
-                                                           {"turbo4", model::Datatype::kTurbo4},
-                                                           {"turbo8", model::Datatype::kTurbo8},
-                                                           {"turbo16", model::Datatype::kTurbo16}}};
+    constexpr std::array<EnumName<model::Datatype>, 6> kWords{
+        {{"float32", model::Datatype::kFloat32},
+         {"uint8", model::Datatype::kUint8},
+         {"float16", model::Datatype::kFloat16},
+         {"turbo4", model::Datatype::kTurbo4},
+         {"turbo8", model::Datatype::kTurbo8},
+         {"turbo16", model::Datatype::kTurbo16}}};
     return optional_enum(value, kWords);
 }
 
-/// Whether points have several rows: `{"comparator": "max_sim"}`.
+/// Returns whether the multivector configuration `{"comparator": "max_sim"}` is present.
 Result<bool> decode_multivector(const JsonValue* value) {
     if (value == nullptr) return false;
     QD_ASSIGN(const auto fields, read_fields(*value, std::array<Field, 1>{{{"comparator"}}},
@@ -90,7 +91,7 @@ Status read_turbo(const JsonValue* bits, model::QuantizationConfig& config) {
     return {};
 }
 
-Result<model::QuantizationConfig> decode_codes(const JsonValue& value) {
+Result<model::QuantizationConfig> decode_quantization_method(const JsonValue& value) {
     constexpr std::array<Field, 4> kMethods{{{"scalar"}, {"product"}, {"binary"}, {"turbo"}}};
     QD_ASSIGN(const auto methods, read_fields(value, kMethods, "quantization"));
     std::optional<std::size_t> method;
@@ -102,7 +103,7 @@ Result<model::QuantizationConfig> decode_codes(const JsonValue& value) {
     if (!method) {
         return value.fail("expected exactly one of `scalar`, `product`, `binary` and `turbo`");
     }
-    const auto& own = *methods[*method];
+    const auto& section = *methods[*method];
     constexpr std::array<Field, 8> kFields{{{"always_ram"},
                                             {"memory"},
                                             {"type"},
@@ -111,16 +112,16 @@ Result<model::QuantizationConfig> decode_codes(const JsonValue& value) {
                                             {"encoding"},
                                             {"query_encoding"},
                                             {"bits"}}};
-    QD_ASSIGN(const auto fields, read_fields(own, kFields, "parameters of the quantization"));
+    QD_ASSIGN(const auto fields, read_fields(section, kFields, "parameters of the quantization"));
     model::QuantizationConfig config;
     QD_ASSIGN(config.always_ram, optional_bool(fields[0]));
     QD_ASSIGN(config.memory, optional_memory(fields[1]));
     switch (*method) {
         case 0:
-            QD_TRY(read_scalar(own, fields[2], fields[3], config));
+            QD_TRY(read_scalar(section, fields[2], fields[3], config));
             break;
         case 1:
-            QD_TRY(read_product(own, fields[4], config));
+            QD_TRY(read_product(section, fields[4], config));
             break;
         case 2:
             QD_TRY(read_binary(fields[5], fields[6], config));
@@ -191,7 +192,7 @@ Result<model::SparseVectorParams> decode_sparse_params(const JsonValue& value) {
     return params;
 }
 
-/// One VectorParams is told from a map of them by its fields, which are no objects.
+/// Distinguishes one VectorParams from a map of them: its `size` and `distance` are not objects.
 bool is_single(const JsonValue& value) {
     std::string_view key;
     JsonValue entry;
@@ -237,16 +238,16 @@ Result<std::map<std::string, model::SparseVectorParams>> decode_sparse_vectors(
 
 namespace {
 
-Result<model::NewVector> decode_new_kind(const JsonValue& value) {
+Result<model::NewVector> decode_new_vector_params(const JsonValue& value) {
     constexpr std::array<Field, 2> kKinds{{{"dense"}, {"sparse"}}};
     QD_ASSIGN(const auto kinds, read_fields(value, kKinds, "enum VectorNameConfig"));
     if (kinds[0] != nullptr) {
         constexpr std::array<Field, 4> kFields{
             {{"size"}, {"distance"}, {"multivector_config"}, {"datatype"}}};
-        const auto& own = *kinds[0];
-        QD_ASSIGN(const auto fields, read_fields(own, kFields, "struct DenseVectorConfig"));
-        if (fields.given(0) == nullptr) return missing_field(own, "size");
-        if (fields.given(1) == nullptr) return missing_field(own, "distance");
+        const auto& section = *kinds[0];
+        QD_ASSIGN(const auto fields, read_fields(section, kFields, "struct DenseVectorConfig"));
+        if (fields.given(0) == nullptr) return missing_field(section, "size");
+        if (fields.given(1) == nullptr) return missing_field(section, "distance");
         model::VectorParams dense;
         QD_ASSIGN(const auto size, fields.given(0)->u64());
         dense.size = model::vector_size(size);
@@ -269,7 +270,7 @@ Result<model::NewVector> decode_new_kind(const JsonValue& value) {
 }  // namespace
 
 Result<model::NewVector> decode_new_vector(const JsonValue& value) {
-    QD_ASSIGN(auto vector, decode_new_kind(value));
+    QD_ASSIGN(auto vector, decode_new_vector_params(value));
     model::check(vector, issue_sink(value));
     return vector;
 }
@@ -277,7 +278,7 @@ Result<model::NewVector> decode_new_vector(const JsonValue& value) {
 Result<std::optional<model::QuantizationConfig>> decode_quantization(const JsonValue* value) {
     std::optional<model::QuantizationConfig> config;
     if (value == nullptr) return config;
-    QD_ASSIGN(config, decode_codes(*value));
+    QD_ASSIGN(config, decode_quantization_method(*value));
     return config;
 }
 
@@ -286,7 +287,7 @@ Result<model::CollectionPatch::Quantization> decode_quantization_patch(const Jso
     if (value == nullptr) return Patch();
     if (const auto word = value->string(); word.ok() && *word == "Disabled")
         return Patch(std::in_place, std::nullopt);
-    QD_ASSIGN(const auto config, decode_codes(*value));
+    QD_ASSIGN(const auto config, decode_quantization_method(*value));
     return Patch(std::in_place, config);
 }
 

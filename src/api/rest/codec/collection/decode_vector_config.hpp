@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Vectors of a collection as create, patch and vector calls name them (spec data.md §2.3-2.5).
-// Thread safety: free functions. Errors: as decode_common.hpp.
+// Decodes the vector configuration in requests that create or update a collection, or add a named
+// vector.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <map>
@@ -13,14 +15,14 @@
 
 namespace qdrantd::rest {
 
-/// One VectorParams or a map of them; null: none.
+/// Accepts one VectorParams or a map of them. Null means no dense vectors.
 Result<model::VectorsConfig> decode_vectors_config(const JsonValue* value);
 Result<std::map<std::string, model::SparseVectorParams>> decode_sparse_vectors(
     const JsonValue* value);
-/// `{"dense": {…}}` or `{"sparse": {…}}`: a vector for a collection that is there.
+/// Decodes a vector to add to an existing collection: `{"dense": {…}}` or `{"sparse": {…}}`.
 Result<model::NewVector> decode_new_vector(const JsonValue& value);
 Result<std::optional<model::QuantizationConfig>> decode_quantization(const JsonValue* value);
-/// As above, or `"Disabled"`.
+/// Like decode_quantization(), but also accepts `"Disabled"`.
 Result<model::CollectionPatch::Quantization> decode_quantization_patch(const JsonValue* value);
 Result<std::map<std::string, model::CollectionPatch::VectorPatch>> decode_vector_patches(
     const JsonValue* value);

@@ -8,8 +8,8 @@
 #include <qdrantd/model/config/config_checks.hpp>
 #include <qdrantd/model/config/effective_config.hpp>
 
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/http/message.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Results of collection calls as JSON text (spec data.md §2.1, §2.6). Thread safety: free
-// functions.
+// Encodes the results of collection requests as JSON.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <string>
@@ -11,16 +11,16 @@
 namespace qdrantd::rest {
 
 void append_collection_info(std::string& out, const cluster::CollectionInfo& info);
-/// With how many points its index has.
+/// Appends the schema of a payload index and the number of points that it covers.
 void append_field(std::string& out, const cluster::CollectionInfo::FieldInfo& field);
 void append_collection_list(std::string& out, const std::vector<std::string>& names);
 void append_collection_cluster(std::string& out, const cluster::CollectionClusterInfo& info);
 void append_shard_transfers(std::string& out, const cluster::CollectionClusterInfo& info);
-/// A list of one, while the number of shards changes.
+/// Appends a list that has one entry during resharding and is empty otherwise.
 void append_reshardings(std::string& out, const cluster::CollectionClusterInfo& info,
                         bool with_stage);
 void append_shard_key(std::string& out, const model::ShardKey& key);
-/// Null for a collection without custom sharding.
+/// `keys` is nullopt for a collection without custom sharding, and is encoded as null.
 void append_shard_keys(std::string& out, const std::optional<std::vector<model::ShardKey>>& keys);
 void append_aliases(std::string& out, const std::vector<cluster::AliasInfo>& aliases);
 

@@ -15,7 +15,7 @@ namespace {
 
 using consensus::ConsensusStatus;
 
-/// An instant as RFC 3339 writes it, in quotes.
+/// Appends a quoted RFC 3339 timestamp with millisecond precision.
 void append_time(std::string& out, std::int64_t unix_ms) {
     const std::time_t seconds = unix_ms / 1000;
     std::tm utc{};
@@ -25,15 +25,15 @@ void append_time(std::string& out, std::int64_t unix_ms) {
                        unix_ms % 1000);
 }
 
-/// The tag of the thread's state has the name of the field that holds it.
-void append_thread_status(std::string& out, std::string_view lane, std::int64_t last_update_unix_ms,
-                          std::string_view error) {
+/// The state's tag has the same name as the field that contains it.
+void append_thread_status(std::string& out, std::string_view thread_state,
+                          std::int64_t last_update_unix_ms, std::string_view error) {
     out += R"("consensus_thread_status":{"consensus_thread_status":)";
-    append_json_string(out, lane);
-    if (lane == "working") {
+    append_json_string(out, thread_state);
+    if (thread_state == "working") {
         out += R"(,"last_update":)";
         append_time(out, last_update_unix_ms);
-    } else if (lane == "stopped_with_err") {
+    } else if (thread_state == "stopped_with_err") {
         out += R"(,"err":)";
         append_json_string(out, error);
     }
@@ -45,7 +45,7 @@ void append_thread_status(std::string& out, const ConsensusStatus& status) {
                          status.lane_error);
 }
 
-/// `"role":"Leader"`, or null before the first role is known.
+/// Appends `"role":"Leader"` or the like, with null until the first role is known.
 void append_role(std::string& out, const ConsensusStatus& status) {
     out += R"("role":)";
     if (status.role) {
@@ -106,7 +106,8 @@ void append_status(std::string& out, const cluster::ClusterInfo& info) {
     out +=
         fmt::format(R"(,"is_voter":{},"peer_id":{},)", status.is_voter, status.identity.peer.value);
     append_thread_status(out, status);
-    // Ours: equal on all peers at an equal index. Text, since JavaScript rounds large numbers.
+    // A qdrantd extension. Peers at the same index have the same hash, which is a string because
+    // JavaScript rounds large numbers.
     out += fmt::format(R"(,"metadata_state":{{"index":{},"hash":"{:016x}"}}}})", status.applied,
                        status.state_hash);
 }

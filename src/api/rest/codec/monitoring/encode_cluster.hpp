@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the cluster tells of itself, as JSON (spec cluster.md §2.2-2.3, operations.md §4.3). Thread
-// safety: free functions.
+// Encodes the status and telemetry of the cluster as JSON.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <map>
@@ -16,18 +16,18 @@ namespace qdrantd::rest {
 
 using PeersHealth = std::map<PeerId, cluster::PeerHealth>;
 
-/// The result of GET /cluster.
+/// Appends the result of GET /cluster.
 void append_cluster_info(std::string& out, const cluster::ClusterInfo& info);
 
-/// `cluster` of GET /telemetry at a level from 0 to 4; `health` may be null, and is read at 3.
-/// `keys`: of the metadata, with their JSON.
+/// Appends the `cluster` section of GET /telemetry at a level from 0 to 4. `health` may be null and
+/// is used from level 3 on. `keys` maps the cluster's metadata keys to their JSON values.
 void append_cluster_telemetry(std::string& out, const cluster::ClusterInfo& info,
                               const ReportedClusterSettings& settings, std::uint64_t level,
                               const PeersHealth* health,
                               const std::map<std::string, std::string>& keys);
 
-/// The result of GET /cluster/telemetry, of collections alone where `health` is null. REQUIRES:
-/// cluster mode.
+/// Appends the result of GET /cluster/telemetry, with only the collections if `health` is null.
+/// REQUIRES: cluster mode.
 void append_distributed_telemetry(std::string& out, const ReplicasByCollection& collections,
                                   const PeersHealth* health);
 

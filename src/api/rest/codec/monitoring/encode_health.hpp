@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How the cluster is, as JSON (docs/cluster.md, health). Thread safety: free
-// functions.
+// Encodes the cluster health report as JSON (docs/operations/monitoring.md).
+// Thread safety: the function is stateless.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace qdrantd::rest {
 
-/// The result of GET /cluster/health.
+/// Appends the result of GET /cluster/health.
 void append_health(std::string& out, const cluster::ClusterHealth& health);
 
 }  // namespace qdrantd::rest

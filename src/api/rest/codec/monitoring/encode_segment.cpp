@@ -13,8 +13,8 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// Places of a vector that are taken and have none: points are dead, or came without it.
-std::uint64_t deleted(const shard::ShardInfo& info, const model::VectorCounts& counts) {
+/// Counts the slots without this vector: deleted versions, and points that never had it.
+std::uint64_t deleted_vectors(const shard::ShardInfo& info, const model::VectorCounts& counts) {
     return info.slots - std::min(info.slots, counts.present);
 }
 
@@ -24,7 +24,7 @@ void append_vector_data(std::string& out, const shard::ShardInfo& info) {
         TelemetryObject object(names.field(name));
         object.number("num_vectors", counts.present);
         object.number("num_indexed_vectors", counts.indexed);
-        object.number("num_deleted_vectors", deleted(info, counts));
+        object.number("num_deleted_vectors", deleted_vectors(info, counts));
         object.end();
     }
     names.end();
@@ -35,20 +35,20 @@ void append_index_schema(std::string& out, const shard::ShardInfo& info,
     TelemetryObject fields(out);
     for (const auto& [path, field] : collection.payload_schema) {
         const auto points = info.indexed_payloads.find(path);
-        if (points == info.indexed_payloads.end()) continue;  // not built yet
+        if (points == info.indexed_payloads.end()) continue;  // the index is not built yet
         append_field(fields.field(path.to_string()), {field.schema, points->second});
     }
     fields.end();
 }
 
-void append_figures(std::string& out, const cluster::ShardOptimizationInfo& shard,
-                    const cluster::CollectionInfo& collection) {
+void append_segment_info(std::string& out, const cluster::ShardOptimizationInfo& shard,
+                         const cluster::CollectionInfo& collection) {
     const auto& info = shard.info;
     model::VectorCounts sum;
-    std::uint64_t dead = 0;
+    std::uint64_t deleted = 0;
     for (const auto& [name, counts] : info.vectors) {
         sum += counts;
-        dead += deleted(info, counts);
+        deleted += deleted_vectors(info, counts);
     }
     TelemetryObject object(out);
     object.text("uuid", shard.id.to_string());
@@ -57,7 +57,7 @@ void append_figures(std::string& out, const cluster::ShardOptimizationInfo& shar
     object.number("num_points", info.points);
     if (collection.deferred_points) object.number("num_deferred_points", info.deferred_points);
     object.number("num_indexed_vectors", sum.indexed);
-    object.number("num_deleted_vectors", dead);
+    object.number("num_deleted_vectors", deleted);
     object.number("vectors_size_bytes", info.vector_bytes);
     object.number("payloads_size_bytes", info.payload_bytes);
     object.number("ram_usage_bytes", info.memory_bytes);
@@ -77,9 +77,9 @@ void append_segment(std::string& out, const cluster::ShardOptimizationInfo& shar
         if (counts.indexed > 0) indexed.insert(name);
     }
     TelemetryObject object(out);
-    append_figures(object.field("info"), shard, collection);
+    append_segment_info(object.field("info"), shard, collection);
     object.field("config") += model::segment_config_api_json(collection.config, indexed);
-    // Searches are counted for the whole server, values of indexes not at all.
+    // Searches are counted only per server, and payload index statistics are not collected.
     object.field("vector_index_searches") += "[]";
     object.field("payload_field_indices") += "[]";
     object.end();

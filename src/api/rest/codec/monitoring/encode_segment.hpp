@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A shard as GET /telemetry tells of its segments: it has one. Thread safety: free function.
+// Encodes a shard for GET /telemetry, which presents each shard as a single segment.
+// Thread safety: the function is stateless.
 #pragma once
 
 #include <string>

@@ -17,23 +17,23 @@ namespace qdrantd::rest {
 
 namespace {
 
-bool is_there(const char* path) {
+bool path_exists(const char* path) {
     std::error_code ignored;
     return std::filesystem::exists(path, ignored);
 }
 
 std::string_view container_runtime() {
     if (std::getenv("KUBERNETES_SERVICE_HOST") != nullptr) return "kubernetes";
-    if (is_there("/.dockerenv")) return "docker";
-    const bool other = is_there("/run/.containerenv") || std::getenv("container") != nullptr;
+    if (path_exists("/.dockerenv")) return "docker";
+    const bool other = path_exists("/run/.containerenv") || std::getenv("container") != nullptr;
     return other ? "other" : "none";
 }
 
-/// Those that the distances of vectors are computed with.
+/// Lists the instruction set extensions that the distance kernels can use.
 std::string cpu_flags() {
     std::string flags;
-    const auto add = [&flags](std::string_view name, bool there) {
-        if (!there) return;
+    const auto add = [&flags](std::string_view name, bool supported) {
+        if (!supported) return;
         if (!flags.empty()) flags.push_back(',');
         flags += name;
     };
@@ -84,9 +84,9 @@ void append_system_info(std::string& out, const std::string& storage_path) {
     out += fmt::format(R"("is_docker":{},"container_runtime":"{}","cores":{},"ram_size":{},)",
                        runtime == "docker", runtime, std::thread::hardware_concurrency(),
                        memory_limit() / kKib);
-    std::error_code failed;
-    const auto disk = std::filesystem::space(storage_path, failed);
-    if (!failed) out += fmt::format(R"("disk_size":{},)", disk.capacity / kKib);
+    std::error_code error;
+    const auto disk = std::filesystem::space(storage_path, error);
+    if (!error) out += fmt::format(R"("disk_size":{},)", disk.capacity / kKib);
     out += fmt::format(R"("cpu_flags":"{}","cpu_endian":"little"}})", cpu_flags());
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The machine that this process runs on, as GET /telemetry tells of it. Thread safety: free
-// functions. Errors: what the system does not tell is left out.
+// Describes the host for GET /telemetry.
+// Thread safety: all functions are stateless.
+// Errors: none; information that the system does not provide is omitted.
 #pragma once
 
 #include <string>
@@ -8,10 +9,10 @@
 
 namespace qdrantd::rest {
 
-/// As os-release(5) has it; empty where it is not given.
+/// Returns the value of a variable in os-release(5) text, or an empty string if it is not set.
 std::string os_release_value(std::string_view os_release, std::string_view name);
 
-/// Appends `{"distribution":…}`, with the size of the disk that has `storage_path`.
+/// Appends `{"distribution":…}`, including the size of the disk that holds `storage_path`.
 void append_system_info(std::string& out, const std::string& storage_path);
 
 }  // namespace qdrantd::rest

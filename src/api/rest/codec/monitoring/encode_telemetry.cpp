@@ -11,16 +11,16 @@
 
 #include <qdrantd/base/checksum.hpp>
 #include <qdrantd/base/memory/low_memory.hpp>
-#include <qdrantd/base/redaction.hpp>
 #include <qdrantd/base/random.hpp>
+#include <qdrantd/base/redaction.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 
 #include "api/rest/codec/collection/encode_collection.hpp"
 #include "api/rest/codec/monitoring/encode_segment.hpp"
-#include "api/rest/json/json_text.hpp"
-#include "api/rest/json/json_value.hpp"
 #include "api/rest/codec/monitoring/encode_system_info.hpp"
 #include "api/rest/codec/monitoring/telemetry_object.hpp"
+#include "api/rest/json/json_text.hpp"
+#include "api/rest/json/json_value.hpp"
 
 namespace qdrantd::rest {
 
@@ -31,19 +31,19 @@ using cluster::ShardReplicaInfo;
 using metrics::EndpointStatistics;
 
 template <typename List, typename Append>
-void append_told_list(std::string& out, const List& list, Append append) {
+void append_telemetry_list(std::string& out, const List& list, Append append) {
     out.push_back('[');
     std::string_view comma;
-    for (const auto& one : list) {
+    for (const auto& entry : list) {
         out += comma;
-        append(one);
+        append(entry);
         comma = ",";
     }
     out.push_back(']');
 }
 
-std::string hidden(std::string_view name) {
-    // Drawn anew by each process: tables of common names are of no use.
+std::string anonymized(std::string_view name) {
+    // The key is random per process, which defeats precomputed tables of common names.
     static const auto secret = Random::entropy();
     return fmt::format("{:016x}", checksum64(name, secret));
 }
@@ -60,38 +60,38 @@ model::VectorCounts rounded(const model::VectorCounts& counts) {
 }
 
 template <typename Value>
-std::map<std::string, Value> with_hidden_names(const std::map<std::string, Value>& named) {
+std::map<std::string, Value> with_anonymized_names(const std::map<std::string, Value>& named) {
     std::map<std::string, Value> all;
     for (const auto& [name, value] : named)
-        all.emplace(name.empty() ? name : hidden(name), value);
+        all.emplace(name.empty() ? name : anonymized(name), value);
     return all;
 }
 
-void hide(model::CollectionConfig& config) {
-    config.params.vectors.by_name = with_hidden_names(config.params.vectors.by_name);
-    config.params.sparse_vectors = with_hidden_names(config.params.sparse_vectors);
+void anonymize_in_place(model::CollectionConfig& config) {
+    config.params.vectors.by_name = with_anonymized_names(config.params.vectors.by_name);
+    config.params.sparse_vectors = with_anonymized_names(config.params.sparse_vectors);
     config.strict_mode_json.clear();
     config.metadata_json.clear();
 }
 
-void hide(cluster::ShardOptimizationInfo& work) {
-    auto& info = work.info;
-    info.vectors = with_hidden_names(info.vectors);
+void anonymize_in_place(cluster::ShardOptimizationInfo& shard_info) {
+    auto& info = shard_info.info;
+    info.vectors = with_anonymized_names(info.vectors);
     for (auto& [name, counts] : info.vectors)
         counts = rounded(counts);
     for (auto* count :
-         {&info.points, &info.slots, &info.deferred_points, &info.indexed_vectors, &info.vector_bytes,
-          &info.payload_bytes, &info.memory_bytes, &info.disk_bytes})
+         {&info.points, &info.slots, &info.deferred_points, &info.indexed_vectors,
+          &info.vector_bytes, &info.payload_bytes, &info.memory_bytes, &info.disk_bytes})
         *count = rounded(*count);
     info.indexed_payloads.clear();
 }
 
-void hide(std::vector<ShardReplicaInfo>& replicas) {
-    for (auto& copy : replicas) {
-        if (copy.key) copy.key = hidden(model::to_string(*copy.key));
-        copy.points = rounded(copy.points);
-        copy.vectors = with_hidden_names(copy.vectors);
-        for (auto& [name, counts] : copy.vectors)
+void anonymize_in_place(std::vector<ShardReplicaInfo>& replicas) {
+    for (auto& replica : replicas) {
+        if (replica.key) replica.key = anonymized(model::to_string(*replica.key));
+        replica.points = rounded(replica.points);
+        replica.vectors = with_anonymized_names(replica.vectors);
+        for (auto& [name, counts] : replica.vectors)
             counts = rounded(counts);
     }
 }
@@ -103,9 +103,10 @@ std::string output_of(const audit::Options& log) {
     return output + (log.stream == stdout ? "stdout" : "stderr");
 }
 
-void append_audit_log(std::string& out, const audit::Options& log, const TelemetryRequest& wish) {
+void append_audit_log(std::string& out, const audit::Options& log,
+                      const TelemetryRequest& request) {
     TelemetryObject object(out);
-    object.text("dir", wish.anonymize ? hidden(log.directory) : log.directory);
+    object.text("dir", request.anonymize ? anonymized(log.directory) : log.directory);
     object.text("rotation", log.rotation == audit::Rotation::kDaily ? "daily" : "hourly");
     object.number("max_log_files", log.files_max);
     object.flag("trust_forwarded_headers", log.trust_forwarded);
@@ -114,7 +115,7 @@ void append_audit_log(std::string& out, const audit::Options& log, const Telemet
     object.end();
 }
 
-void append_process(std::string& out, const Options& options, const TelemetryRequest& wish,
+void append_process(std::string& out, const Options& options, const TelemetryRequest& request,
                     const ProcessIdentity& process) {
     TelemetryObject app(out);
     app.text("name", "qdrant");
@@ -123,25 +124,26 @@ void append_process(std::string& out, const Options& options, const TelemetryReq
     if (options.reported.jwt_rbac) app.flag("jwt_rbac", *options.reported.jwt_rbac);
     if (options.reported.hide_jwt_dashboard)
         app.flag("hide_jwt_dashboard", *options.reported.hide_jwt_dashboard);
-    // It names a folder of the server.
-    if (options.audit && wish.caller->global_access != access::GlobalAccess::kListed)
-        append_audit_log(app.field("audit"), options.audit->options(), wish);
-    if (wish.level >= 1) {
+    // The section reveals a directory of the server.
+    if (options.audit && request.caller->global_access != access::GlobalAccess::kListed)
+        append_audit_log(app.field("audit"), options.audit->options(), request);
+    if (request.level >= 1) {
         app.field("features") += fmt::format(
             R"({{"debug":false,"service_debug_feature":false,"recovery_mode":{},"gpu":false,)"
             R"("rocksdb":true,"staging":false}})",
             options.reported.recovery_mode);
-        // Those of the original switch parts of it that are not here.
+        // Qdrant's runtime features switch components that qdrantd does not have.
         app.field("runtime_features") += "{}";
         app.text("low_memory_mode", is_low_memory_mode(LowMemoryMode::kNoPopulate)   ? "no_populate"
                                     : is_low_memory_mode(LowMemoryMode::kNoResident) ? "no_resident"
-                                                                         : "disabled");
+                                                                                     : "disabled");
         append_system_info(app.field("system"), options.reported.storage_path);
     }
     app.end();
 }
 
-void append_took(std::string& out, const metrics::LatencyStatistics& latency, std::uint64_t level) {
+void append_latency(std::string& out, const metrics::LatencyStatistics& latency,
+                    std::uint64_t level) {
     TelemetryObject object(out);
     object.number("count", latency.count);
     object.number("avg_duration_micros", latency.average);
@@ -154,53 +156,55 @@ void append_took(std::string& out, const metrics::LatencyStatistics& latency, st
     object.end();
 }
 
-using AnswersSpan = std::span<const EndpointStatistics>;
+using StatisticsSpan = std::span<const EndpointStatistics>;
 
-/// The first of `answers` that agree in what `of` gives, which are taken off.
-template <typename Of>
-AnswersSpan take_equal(AnswersSpan& answers, Of of) {
-    const auto end = std::find_if(answers.begin(), answers.end(), [&](const EndpointStatistics& one) {
-        return of(one) != of(answers.front());
-    });
-    const auto count = static_cast<std::size_t>(end - answers.begin());
-    const auto taken = answers.first(count);
-    answers = answers.subspan(count);
+/// Removes and returns the leading run of `statistics` for which `key_of` gives the same key.
+template <typename KeyOf>
+StatisticsSpan take_equal(StatisticsSpan& statistics, KeyOf key_of) {
+    const auto end =
+        std::find_if(statistics.begin(), statistics.end(), [&](const EndpointStatistics& entry) {
+            return key_of(entry) != key_of(statistics.front());
+        });
+    const auto count = static_cast<std::size_t>(end - statistics.begin());
+    const auto taken = statistics.first(count);
+    statistics = statistics.subspan(count);
     return taken;
 }
 
-/// By endpoint, then by status.
-void append_responses(std::string& out, AnswersSpan answers, std::uint64_t level) {
-    const auto endpoint = [](const EndpointStatistics& one) {
-        return one.method.empty() ? one.endpoint : fmt::format("{} {}", one.method, one.endpoint);
+/// Groups the statistics by endpoint, and then by status.
+void append_responses(std::string& out, StatisticsSpan statistics, std::uint64_t level) {
+    const auto endpoint = [](const EndpointStatistics& entry) {
+        return entry.method.empty() ? entry.endpoint
+                                    : fmt::format("{} {}", entry.method, entry.endpoint);
     };
     TelemetryObject endpoints(out);
-    while (!answers.empty()) {
-        const auto same = take_equal(answers, endpoint);
-        TelemetryObject statuses(endpoints.field(endpoint(same.front())));
-        for (const auto& one : same)
-            append_took(statuses.field(std::to_string(one.status)), one.latency, level);
+    while (!statistics.empty()) {
+        const auto group = take_equal(statistics, endpoint);
+        TelemetryObject statuses(endpoints.field(endpoint(group.front())));
+        for (const auto& entry : group)
+            append_latency(statuses.field(std::to_string(entry.status)), entry.latency, level);
         statuses.end();
     }
     endpoints.end();
 }
 
-void append_api_telemetry(std::string& out, AnswersSpan all, AnswersSpan by_collection,
-                 const TelemetryRequest& wish) {
-    TelemetryObject door(out);
-    append_responses(door.field("responses"), all, wish.level);
-    if (wish.per_collection && !wish.anonymize) {
-        TelemetryObject collections(door.field("per_collection_responses"));
+void append_api_telemetry(std::string& out, StatisticsSpan all, StatisticsSpan by_collection,
+                          const TelemetryRequest& request) {
+    TelemetryObject api(out);
+    append_responses(api.field("responses"), all, request.level);
+    if (request.per_collection && !request.anonymize) {
+        TelemetryObject collections(api.field("per_collection_responses"));
         while (!by_collection.empty()) {
-            const auto same =
-                take_equal(by_collection, [](const EndpointStatistics& one) { return one.collection; });
-            append_responses(collections.field(same.front().collection), same, wish.level);
+            const auto group = take_equal(
+                by_collection, [](const EndpointStatistics& entry) { return entry.collection; });
+            append_responses(collections.field(group.front().collection), group, request.level);
         }
         collections.end();
     }
-    door.end();
+    api.end();
 }
 
-/// One section of a configuration as it is shown.
+/// Appends one section of the configuration in its API form.
 void append_section(std::string& out, const model::CollectionConfig& config,
                     std::string_view section) {
     auto text = model::collection_config_api_json(config);
@@ -224,88 +228,92 @@ void append_optimizer_status(std::string& out, const std::string& error) {
     status.end();
 }
 
-std::uint64_t vectors_there(const ShardReplicaInfo& copy) {
+std::uint64_t count_vectors(const ShardReplicaInfo& replica) {
     std::uint64_t sum = 0;
-    for (const auto& [name, counts] : copy.vectors)
+    for (const auto& [name, counts] : replica.vectors)
         sum += counts.present;
     return sum;
 }
 
-void append_sum(std::string& out, const CollectionTelemetry& told) {
+void append_collection_summary(std::string& out, const CollectionTelemetry& data) {
     std::uint64_t vectors = 0;
-    if (told.replicas) {
-        for (const auto& copy : told.replicas->local)
-            vectors += vectors_there(copy);
+    if (data.replicas) {
+        for (const auto& replica : data.replicas->local)
+            vectors += count_vectors(replica);
     }
     TelemetryObject object(out);
     object.number("vectors", vectors);
-    append_optimizer_status(object.field("optimizers_status"), told.info->optimizer_error);
-    append_section(object.field("params"), told.info->config, "params");
+    append_optimizer_status(object.field("optimizers_status"), data.info->optimizer_error);
+    append_section(object.field("params"), data.info->config, "params");
     object.end();
 }
 
-void append_optimization(std::string& out, const cluster::ShardOptimizationInfo& work,
-                         const model::Optimization& one) {
+void append_optimization(std::string& out, const cluster::ShardOptimizationInfo& shard_info,
+                         const model::Optimization& entry) {
     TelemetryObject object(out);
-    object.text("name", one.kind == model::Optimization::Kind::kVacuum ? "vacuum" : "indexing");
-    object.text("uuid", one.id.to_string());
+    object.text("name", entry.kind == model::Optimization::Kind::kVacuum ? "vacuum" : "indexing");
+    object.text("uuid", entry.id.to_string());
     object.field("segment_ids") += "[0]";
-    object.field("segment_uuids") += fmt::format(R"(["{}"])", work.id.to_string());
-    if (one.end == model::Optimization::End::kDone) {
+    object.field("segment_uuids") += fmt::format(R"(["{}"])", shard_info.id.to_string());
+    if (entry.end == model::Optimization::End::kDone) {
         object.text("status", "done");
     } else {
-        const bool failed = one.end == model::Optimization::End::kFailed;
+        const bool failed = entry.end == model::Optimization::End::kFailed;
         TelemetryObject status(object.field("status"));
-        status.text(failed ? "error" : "cancelled", redact_paths(one.reason));
+        status.text(failed ? "error" : "cancelled", redact_paths(entry.reason));
         status.end();
     }
-    append_timestamp(object.field("start_at"), one.started_micros);
-    append_timestamp(object.field("end_at"), one.ended_micros);
+    append_timestamp(object.field("start_at"), entry.started_micros);
+    append_timestamp(object.field("end_at"), entry.ended_micros);
     object.end();
 }
 
-void append_copy_here(std::string& out, const ShardReplicaInfo& copy, const CollectionTelemetry& told,
-                      std::uint64_t level) {
-    std::uint64_t waiting = 0;
-    for (const auto& [name, counts] : copy.vectors)
-        waiting += counts.pending;
+void append_local_replica(std::string& out, const ShardReplicaInfo& replica,
+                          const CollectionTelemetry& data, std::uint64_t level) {
+    std::uint64_t pending = 0;
+    for (const auto& [name, counts] : replica.vectors)
+        pending += counts.pending;
     TelemetryObject object(out);
-    object.text("status", !copy.corruption.empty() ? "red" : copy.optimizing ? "yellow" : "green");
-    const auto vectors = vectors_there(copy);
-    object.number("total_optimized_points", vectors - std::min(vectors, waiting));
-    object.number("num_points", copy.points);
+    object.text("status", !replica.corruption.empty() ? "red"
+                          : replica.optimizing        ? "yellow"
+                                                      : "green");
+    const auto vectors = count_vectors(replica);
+    object.number("total_optimized_points", vectors - std::min(vectors, pending));
+    object.number("num_points", replica.points);
     object.number("num_vectors", vectors);
     TelemetryObject names(object.field("num_vectors_by_name"));
-    for (const auto& [name, counts] : copy.vectors)
+    for (const auto& [name, counts] : replica.vectors)
         names.number(name, counts.present);
     names.end();
 
     TelemetryObject optimizations(object.field("optimizations"));
-    append_optimizer_status(optimizations.field("status"), told.info->optimizer_error);
-    const auto work = std::find_if(told.optimization_info.begin(), told.optimization_info.end(),
-                                   [&](const auto& one) { return one.shard == copy.shard; });
-    const bool known = work != told.optimization_info.end();
+    append_optimizer_status(optimizations.field("status"), data.info->optimizer_error);
+    const auto shard_info =
+        std::find_if(data.optimization_info.begin(), data.optimization_info.end(),
+                     [&](const auto& entry) { return entry.shard == replica.shard; });
+    const bool known = shard_info != data.optimization_info.end();
     optimizations.field("optimizations") +=
-        fmt::format(R"({{"count":{}}})", known ? work->info.optimizations.size() : 0);
+        fmt::format(R"({{"count":{}}})", known ? shard_info->info.optimizations.size() : 0);
     if (known) {
-        append_told_list(optimizations.field("log"), work->info.optimizations,
-                         [&](const auto& one) { append_optimization(out, *work, one); });
+        append_telemetry_list(
+            optimizations.field("log"), shard_info->info.optimizations,
+            [&](const auto& entry) { append_optimization(out, *shard_info, entry); });
     }
     optimizations.end();
 
     TelemetryObject queue(object.field("update_queue"));
-    queue.number("length", copy.waiting);
-    queue.number("op_num", copy.applied.value);
-    queue.number("deferred_points", copy.deferred);
+    queue.number("length", replica.waiting);
+    queue.number("op_num", replica.applied.value);
+    queue.number("deferred_points", replica.deferred);
     queue.end();
     if (level >= 4) {
         if (known) {
             object.field("segments").push_back('[');
-            append_segment(out, *work, *told.info);
+            append_segment(out, *shard_info, *data.info);
             out.push_back(']');
         }
         TelemetryObject excluded(object.field("indexed_only_excluded_vectors"));
-        for (const auto& [name, counts] : copy.vectors) {
+        for (const auto& [name, counts] : replica.vectors) {
             if (counts.pending > 0) excluded.number(name, counts.pending);
         }
         excluded.end();
@@ -313,82 +321,84 @@ void append_copy_here(std::string& out, const ShardReplicaInfo& copy, const Coll
     object.end();
 }
 
-/// A shard with all its copies.
-void append_set(std::string& out, ShardId shard, const CollectionTelemetry& told, std::uint64_t level) {
-    const ShardReplicaInfo* here = nullptr;
+/// Appends a shard with all its replicas.
+void append_replica_set(std::string& out, ShardId shard, const CollectionTelemetry& data,
+                        std::uint64_t level) {
+    const ShardReplicaInfo* local = nullptr;
     std::vector<const ShardReplicaInfo*> all;
-    for (const auto& copy : told.replicas->local) {
-        if (copy.shard == shard) all.push_back(here = &copy);
+    for (const auto& replica : data.replicas->local) {
+        if (replica.shard == shard) all.push_back(local = &replica);
     }
-    for (const auto& copy : told.replicas->remote) {
-        if (copy.shard == shard) all.push_back(&copy);
+    for (const auto& replica : data.replicas->remote) {
+        if (replica.shard == shard) all.push_back(&replica);
     }
     TelemetryObject object(out);
     object.number("id", shard.value);
     if (const auto& key = all.front()->key) append_shard_key(object.field("key"), *key);
-    if (here != nullptr) {
-        append_copy_here(object.field("local"), *here, told, level);
+    if (local != nullptr) {
+        append_local_replica(object.field("local"), *local, data, level);
     } else {
         object.field("local") += "null";
     }
-    std::vector<const ShardReplicaInfo*> elsewhere = all;
-    std::erase(elsewhere, here);
-    append_told_list(object.field("remote"), elsewhere, [&](const ShardReplicaInfo* copy) {
-        out += fmt::format(R"({{"shard_id":{},"peer_id":{}}})", shard.value, copy->peer.value);
+    std::vector<const ShardReplicaInfo*> remote = all;
+    std::erase(remote, local);
+    append_telemetry_list(object.field("remote"), remote, [&](const ShardReplicaInfo* replica) {
+        out += fmt::format(R"({{"shard_id":{},"peer_id":{}}})", shard.value, replica->peer.value);
     });
     TelemetryObject states(object.field("replicate_states"));
-    for (const auto* copy : all)
-        states.text(std::to_string(copy->peer.value), copy->state);
+    for (const auto* replica : all)
+        states.text(std::to_string(replica->peer.value), replica->state);
     states.end();
     object.end();
 }
 
-void append_collection(std::string& out, const CollectionTelemetry& told, std::uint64_t level) {
+void append_collection(std::string& out, const CollectionTelemetry& data, std::uint64_t level) {
     TelemetryObject object(out);
-    object.text("id", told.name);
-    object.number("init_time_ms", told.info->init_time_ms);
-    object.field("config") += model::collection_config_api_json(told.info->config);
-    if (level >= 3 && told.replicas) {
+    object.text("id", data.name);
+    object.number("init_time_ms", data.info->init_time_ms);
+    object.field("config") += model::collection_config_api_json(data.info->config);
+    if (level >= 3 && data.replicas) {
         std::set<ShardId> shards;
-        for (const auto* list : {&told.replicas->local, &told.replicas->remote}) {
-            for (const auto& copy : *list)
-                shards.insert(copy.shard);
+        for (const auto* list : {&data.replicas->local, &data.replicas->remote}) {
+            for (const auto& replica : *list)
+                shards.insert(replica.shard);
         }
-        append_told_list(object.field("shards"), shards,
-                         [&](ShardId shard) { append_set(out, shard, told, level); });
-        append_shard_transfers(object.field("transfers"), *told.replicas);
-        append_reshardings(object.field("resharding"), *told.replicas, true);
+        append_telemetry_list(object.field("shards"), shards,
+                              [&](ShardId shard) { append_replica_set(out, shard, data, level); });
+        append_shard_transfers(object.field("transfers"), *data.replicas);
+        append_reshardings(object.field("resharding"), *data.replicas, true);
     }
     object.end();
 }
 
-void append_collections(std::string& out, const Options& options, const TelemetryRequest& wish,
-                        const TelemetryData& told) {
+void append_collections(std::string& out, const Options& options, const TelemetryRequest& request,
+                        const TelemetryData& data) {
     TelemetryObject object(out);
-    object.number("number_of_collections", told.collections.size());
+    object.number("number_of_collections", data.collections.size());
     if (options.reported.max_collections)
         object.number("max_collections", *options.reported.max_collections);
-    if (wish.level >= 1) {
-        // Those that went away meanwhile are left out.
+    if (request.level >= 1) {
+        // Collections that were deleted during the request are omitted.
         std::vector<const CollectionTelemetry*> present;
-        for (const auto& one : told.collections) {
-            if (one.info) present.push_back(&one);
+        for (const auto& entry : data.collections) {
+            if (entry.info) present.push_back(&entry);
         }
-        append_told_list(object.field("collections"), present, [&](const CollectionTelemetry* one) {
-            if (wish.level == 1) {
-                append_sum(out, *one);
-            } else {
-                append_collection(out, *one, wish.level);
-            }
-        });
-        auto snapshots = told.snapshots;
-        if (wish.level == 1) snapshots.clear();
-        append_told_list(object.field("snapshots"), snapshots, [&](const auto& one) {
+        append_telemetry_list(object.field("collections"), present,
+                              [&](const CollectionTelemetry* entry) {
+                                  if (request.level == 1) {
+                                      append_collection_summary(out, *entry);
+                                  } else {
+                                      append_collection(out, *entry, request.level);
+                                  }
+                              });
+        auto snapshots = data.snapshots;
+        if (request.level == 1) snapshots.clear();
+        append_telemetry_list(object.field("snapshots"), snapshots, [&](const auto& entry) {
             TelemetryObject counts(out);
-            counts.text("id", one.first);
-            counts.number("running_snapshots", one.second.creating);
-            counts.number("running_snapshot_recovery", one.second.recovering);
-            counts.number("total_snapshot_creations", one.second.created);
+            counts.text("id", entry.first);
+            counts.number("running_snapshots", entry.second.creating);
+            counts.number("running_snapshot_recovery", entry.second.recovering);
+            counts.number("total_snapshot_creations", entry.second.created);
             counts.end();
         });
     }
@@ -423,7 +433,8 @@ void append_allocator(std::string& out, const metrics::AllocatorStatistics& memo
     object.end();
 }
 
-/// One pool reads and compares: none is set apart for requests that wait for the disk.
+/// One pool does both the reading and the scoring. There is no separate pool for I/O-bound
+/// requests.
 void append_search_pool(std::string& out, std::size_t threads) {
     TelemetryObject object(out);
     object.text("mode", "high_cpu");
@@ -442,7 +453,8 @@ void append_quota_state(std::string& out, const cluster::QuotaReport& quotas) {
     TelemetryObject object(out);
     object.field("config") += model::encode_quotas(config);
     TelemetryObject exceeded(object.field("exceeded"));
-    exceeded.field("resident_memory") += reported(config.max_resident_memory_percent, reached.memory);
+    exceeded.field("resident_memory") +=
+        reported(config.max_resident_memory_percent, reached.memory);
     exceeded.field("disk_usage") += reported(config.max_disk_usage_percent, reached.disk);
     exceeded.end();
     object.end();
@@ -450,52 +462,53 @@ void append_quota_state(std::string& out, const cluster::QuotaReport& quotas) {
 
 }  // namespace
 
-void anonymize_telemetry(TelemetryData& told) {
-    for (auto& one : told.collections) {
-        one.name = hidden(one.name);
-        if (one.info) {
-            hide(one.info->config);
-            one.info->payload_schema.clear();
+void anonymize_telemetry(TelemetryData& data) {
+    for (auto& entry : data.collections) {
+        entry.name = anonymized(entry.name);
+        if (entry.info) {
+            anonymize_in_place(entry.info->config);
+            entry.info->payload_schema.clear();
         }
-        for (auto& work : one.optimization_info)
-            hide(work);
-        if (!one.replicas) continue;
-        hide(one.replicas->local);
-        hide(one.replicas->remote);
-        one.replicas->comments.clear();
-        if (auto& resharding = one.replicas->resharding) resharding->key.reset();
+        for (auto& shard_info : entry.optimization_info)
+            anonymize_in_place(shard_info);
+        if (!entry.replicas) continue;
+        anonymize_in_place(entry.replicas->local);
+        anonymize_in_place(entry.replicas->remote);
+        entry.replicas->comments.clear();
+        if (auto& resharding = entry.replicas->resharding) resharding->key.reset();
     }
-    told.snapshots = with_hidden_names(told.snapshots);
-    told.usage.clear();
-    told.keys.clear();
-    for (auto& [peer, uri] : told.cluster.peers)
-        uri = hidden(uri);
-    told.cluster.consensus.lane_error.clear();
-    for (auto* answers : {&told.rest, &told.grpc}) {
-        for (auto& one : *answers)
-            one.latency.count = rounded(one.latency.count);
+    data.snapshots = with_anonymized_names(data.snapshots);
+    data.usage.clear();
+    data.keys.clear();
+    for (auto& [peer, uri] : data.cluster.peers)
+        uri = anonymized(uri);
+    data.cluster.consensus.lane_error.clear();
+    for (auto* statistics : {&data.rest, &data.grpc}) {
+        for (auto& entry : *statistics)
+            entry.latency.count = rounded(entry.latency.count);
     }
 }
 
-void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& wish,
-                      const TelemetryData& told) {
+void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& request,
+                      const TelemetryData& data) {
     TelemetryObject object(out);
-    object.text("id", told.process.id);
-    append_process(object.field("app"), options, wish, told.process);
-    append_collections(object.field("collections"), options, wish, told);
-    if (wish.level >= 1) {
-        append_hardware(object.field("hardware"), told.usage);
+    object.text("id", data.process.id);
+    append_process(object.field("app"), options, request, data.process);
+    append_collections(object.field("collections"), options, request, data);
+    if (request.level >= 1) {
+        append_hardware(object.field("hardware"), data.usage);
         append_search_pool(object.field("search_pool"), options.reported.search_threads);
     }
-    if (wish.caller->global_access != access::GlobalAccess::kListed) {
+    if (request.caller->global_access != access::GlobalAccess::kListed) {
         TelemetryObject requests(object.field("requests"));
-        append_api_telemetry(requests.field("rest"), told.rest, told.rest_by_collection, wish);
-        append_api_telemetry(requests.field("grpc"), told.grpc, told.grpc_by_collection, wish);
+        append_api_telemetry(requests.field("rest"), data.rest, data.rest_by_collection, request);
+        append_api_telemetry(requests.field("grpc"), data.grpc, data.grpc_by_collection, request);
         requests.end();
-        if (wish.level >= 1 && told.memory) append_allocator(object.field("memory"), *told.memory);
-        if (told.quotas) append_quota_state(object.field("quota"), *told.quotas);
-        append_cluster_telemetry(object.field("cluster"), told.cluster, options.cluster, wish.level,
-                                 told.health ? &*told.health : nullptr, told.keys);
+        if (request.level >= 1 && data.memory)
+            append_allocator(object.field("memory"), *data.memory);
+        if (data.quotas) append_quota_state(object.field("quota"), *data.quotas);
+        append_cluster_telemetry(object.field("cluster"), data.cluster, options.cluster,
+                                 request.level, data.health ? &*data.health : nullptr, data.keys);
     }
     object.end();
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The result of GET /telemetry (spec operations.md §4.3, new-in-1.20.md §11.4) from what was
-// gathered for it. How to use: gather what the level wants, anonymize_telemetry() where it was asked
-// for, then append. What the caller may not see is left out here. Thread safety: values and pure
-// functions.
+// Encodes the result of GET /telemetry. Gather the data that the level requires, call
+// anonymize_telemetry() if requested, and then append_telemetry(), which omits the server-wide
+// sections that the caller may not see.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstdint>
@@ -21,19 +21,19 @@ namespace qdrantd::rest {
 struct TelemetryRequest {
     std::uint64_t level = 0;  // 0 to 4
     bool anonymize = false;
-    bool per_collection = false;  // statistics of requests
+    bool per_collection = false;  // adds request statistics per collection
     access::CallerPtr caller = access::unrestricted_caller();
 };
 
-/// Of a collection that the caller sees.
+/// The telemetry of one collection that the caller may see.
 struct CollectionTelemetry {
     std::string name;
-    std::optional<cluster::CollectionInfo> info;           // from level 1 on
-    std::optional<cluster::CollectionClusterInfo> replicas;  // likewise
-    std::vector<cluster::ShardOptimizationInfo> optimization_info;                 // at level 4
+    std::optional<cluster::CollectionInfo> info;                    // from level 1 on
+    std::optional<cluster::CollectionClusterInfo> replicas;         // from level 1 on
+    std::vector<cluster::ShardOptimizationInfo> optimization_info;  // at level 4
 };
 
-/// Whose process it is, the same in all answers.
+/// Identifies this process. It is the same in every response.
 struct ProcessIdentity {
     std::string id;  // a UUID
     std::int64_t started_micros = 0;
@@ -45,7 +45,7 @@ struct TelemetryData {
     std::map<std::string, cluster::SnapshotCounts> snapshots;
     cluster::ClusterInfo cluster;
     std::optional<PeersHealth> health;        // from level 3 on
-    std::map<std::string, std::string> keys;  // of the cluster's metadata, with their JSON
+    std::map<std::string, std::string> keys;  // cluster metadata keys and JSON values
     std::vector<metrics::EndpointStatistics> rest, grpc;
     std::vector<metrics::EndpointStatistics> rest_by_collection, grpc_by_collection;
     std::map<std::string, model::HardwareUsage> usage;
@@ -53,10 +53,10 @@ struct TelemetryData {
     std::optional<cluster::QuotaReport> quotas;
 };
 
-/// Names and addresses become numbers that nobody can turn back, counts their first digit.
-void anonymize_telemetry(TelemetryData& told);
+/// Replaces names and addresses with keyed hashes, and rounds counts down to their first digit.
+void anonymize_telemetry(TelemetryData& data);
 
-void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& wish,
-                      const TelemetryData& told);
+void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& request,
+                      const TelemetryData& data);
 
 }  // namespace qdrantd::rest

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a request cost, as `usage.hardware` of answers tells it (spec operations.md §4.4). Thread
-// safety: free functions.
+// Encodes the `usage.hardware` field of a response.
+// Thread safety: the function is stateless.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace qdrantd::rest {
 
-/// An object with the seven numbers.
+/// Appends an object with the seven counters.
 void append_hardware(std::string& out, const model::HardwareUsage& usage);
 
 }  // namespace qdrantd::rest

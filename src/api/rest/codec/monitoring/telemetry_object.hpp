@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// An object of GET /telemetry that is written field by field. How to use: append the value behind
-// field(), or give it at once; end() at last. Thread safety: none. Ownership: borrows the text.
+// Writes a JSON object field by field. Append a value after field(), or use text(), number() or
+// flag(), and finish with end().
+// Thread safety: none.
+// Ownership: borrows the output string.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +14,13 @@
 
 namespace qdrantd::rest {
 
-/// Puts commas between the fields of one object.
 class TelemetryObject {
   public:
     explicit TelemetryObject(std::string& out) : out_(out) { out_.push_back('{'); }
     TelemetryObject(const TelemetryObject&) = delete;
     TelemetryObject& operator=(const TelemetryObject&) = delete;
 
-    /// The value is to be appended next.
+    /// Writes the key and returns the output string, to which the caller must append the value.
     std::string& field(std::string_view name) {
         if (!std::exchange(first_, false)) out_.push_back(',');
         append_json_string(out_, name);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of the calls that change points (spec data.md §3.2, 3.7, 3.8, 3.11) into model updates.
-// Thread safety: free functions. Errors: as decode_common.hpp.
+// Decodes the bodies of point updates into model::UpdateOperation.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <vector>
@@ -11,7 +12,7 @@
 
 namespace qdrantd::rest {
 
-/// List or columnar form.
+/// Accepts both the list form (`points`) and the columnar form (`batch`).
 Result<model::UpdateOperation> decode_upsert(const JsonValue& value);
 Result<model::UpdateOperation> decode_delete_points(const JsonValue& value);
 Result<model::UpdateOperation> decode_clear_payload(const JsonValue& value);

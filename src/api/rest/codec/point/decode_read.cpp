@@ -51,7 +51,7 @@ Result<model::OrderBy> decode_order_by(const JsonValue& value) {
 Result<model::RetrieveRequest> decode_retrieve(const JsonValue& value) {
     constexpr std::array<Field, 4> kFields{
         {{"ids"}, {"with_payload"}, {"with_vector", "with_vectors"}, {"shard_key"}}};
-    const auto inner = value.under("point_request");
+    const auto inner = value.with_path_segment("point_request");
     QD_ASSIGN(const auto fields, read_fields(inner, kFields, "struct PointRequest"));
     if (fields[0] == nullptr) return missing_field(value, "ids");
     model::RetrieveRequest request;
@@ -73,7 +73,7 @@ Result<model::ScrollRequest> decode_scroll(const JsonValue& value) {
                                             {"with_vector", "with_vectors"},
                                             {"order_by"},
                                             {"shard_key"}}};
-    const auto inner = value.under("scroll_request");
+    const auto inner = value.with_path_segment("scroll_request");
     QD_ASSIGN(const auto fields, read_fields(inner, kFields, "struct ScrollRequest"));
     model::ScrollRequest request;
     if (fields[0] != nullptr) {
@@ -98,7 +98,7 @@ Result<model::ScrollRequest> decode_scroll(const JsonValue& value) {
 
 Result<model::CountRequest> decode_count(const JsonValue& value) {
     constexpr std::array<Field, 3> kFields{{{"filter"}, {"exact"}, {"shard_key"}}};
-    const auto inner = value.under("count_request");
+    const auto inner = value.with_path_segment("count_request");
     QD_ASSIGN(const auto fields, read_fields(inner, kFields, "struct CountRequest"));
     model::CountRequest request;
     QD_ASSIGN(request.filter, optional_filter(fields[0]));
@@ -110,7 +110,7 @@ Result<model::CountRequest> decode_count(const JsonValue& value) {
 Result<model::FacetRequest> decode_facet(const JsonValue& value) {
     constexpr std::array<Field, 5> kFields{
         {{"key"}, {"limit"}, {"filter"}, {"exact"}, {"shard_key"}}};
-    const auto inner = value.under("facet_request");
+    const auto inner = value.with_path_segment("facet_request");
     QD_ASSIGN(const auto fields, read_fields(inner, kFields, "struct FacetRequest"));
     if (fields[0] == nullptr) return missing_field(value, "key");
     model::FacetRequest request;
@@ -126,7 +126,7 @@ Result<model::FacetRequest> decode_facet(const JsonValue& value) {
 Result<model::MatrixRequest> decode_matrix(const JsonValue& value) {
     constexpr std::array<Field, 5> kFields{
         {{"sample"}, {"limit"}, {"filter"}, {"using"}, {"shard_key"}}};
-    const auto inner = value.under("search_request");
+    const auto inner = value.with_path_segment("search_request");
     QD_ASSIGN(const auto fields, read_fields(inner, kFields, "struct SearchMatrixRequest"));
     model::MatrixRequest request;
     QD_ASSIGN(const auto sample, optional_within(fields[0], model::bounds::kMatrixSample));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of retrieve, scroll, count, facet and distance matrices (spec data.md §3.4-3.6, search.md
-// §6.2). Thread safety: free functions. Errors: as decode_common.hpp.
+// Decodes the bodies of retrieve, scroll, count, facet and distance matrix requests.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <qdrantd/model/query/query_tree.hpp>
@@ -15,7 +16,7 @@ Result<model::CountRequest> decode_count(const JsonValue& value);
 Result<model::FacetRequest> decode_facet(const JsonValue& value);
 Result<model::MatrixRequest> decode_matrix(const JsonValue& value);
 
-/// A path, or an object that says more.
+/// Accepts a path, or an object with `key`, `direction` and `start_from`.
 Result<model::OrderBy> decode_order_by(const JsonValue& value);
 
 }  // namespace qdrantd::rest

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/rest/codec/decode_common.hpp"
-#include "api/rest/codec/query/decode_filter.hpp"
 #include "api/rest/codec/point/decode_points.hpp"
+#include "api/rest/codec/query/decode_filter.hpp"
 
 namespace qdrantd::rest {
 
@@ -9,7 +9,7 @@ using Kind = JsonValue::Kind;
 
 namespace {
 
-/// `points` wins over `filter`; `rejection` is the error when there is neither.
+/// `points` takes precedence over `filter`. `rejection` is the error text if both are absent.
 Result<model::PointSelector> decode_selector(const JsonValue& object, const JsonValue* points,
                                              const JsonValue* filter, std::string_view rejection) {
     if (points != nullptr) {
@@ -23,7 +23,7 @@ Result<model::PointSelector> decode_selector(const JsonValue& object, const Json
     return object.fail(rejection);
 }
 
-/// The whole body is a selector.
+/// Decodes a body that consists only of a selector.
 Result<model::PointSelector> decode_selector_object(const JsonValue& value) {
     constexpr std::array<Field, 3> kFields{{{"points"}, {"filter"}, {"shard_key"}}};
     QD_ASSIGN(const auto fields, read_fields(value, kFields, "a points selector"));

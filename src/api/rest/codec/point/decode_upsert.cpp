@@ -2,8 +2,8 @@
 #include <fmt/core.h>
 
 #include "api/rest/codec/decode_common.hpp"
-#include "api/rest/codec/query/decode_filter.hpp"
 #include "api/rest/codec/point/decode_points.hpp"
+#include "api/rest/codec/query/decode_filter.hpp"
 
 namespace qdrantd::rest {
 
@@ -39,7 +39,7 @@ Status decode_point_list(const JsonValue& value, std::vector<model::Point>& poin
     return {};
 }
 
-/// One list of vectors of the columnar form, one vector for each point.
+/// Decodes one column of the columnar form, which has one vector per point.
 Status decode_column(const JsonValue& batch, const JsonValue& column, std::string_view name,
                      std::vector<model::Point>& points) {
     if (!column.is(Kind::kArray)) return column.wrong_type("a list of vectors");

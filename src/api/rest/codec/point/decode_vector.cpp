@@ -11,7 +11,7 @@ using Kind = JsonValue::Kind;
 
 namespace {
 
-/// All floats of a multivector, as stored (spec data.md §3.2).
+/// A stored multivector must have fewer floats than this in total.
 constexpr std::size_t kMultiVectorFloatsMax = 1'048'576;
 
 bool first_is_array(const JsonValue& array) {
@@ -46,20 +46,21 @@ Result<model::VectorValue> decode_multi(const JsonValue& value) {
         if (before == 0) multi.dimension = static_cast<std::uint32_t>(size);
         if (rejection || (size == multi.dimension && size != 0)) continue;
         rejection = size == 0 ? "all vectors must be non-empty"
-                            : fmt::format(
-                                  "all vectors must have the same dimension, found vector "
-                                  "with dimension {}",
-                                  size);
+                              : fmt::format(
+                                    "all vectors must have the same dimension, found vector "
+                                    "with dimension {}",
+                                    size);
     }
     if (!rejection && multi.values.size() >= kMultiVectorFloatsMax) {
         rejection = fmt::format("total number of values must be less than {}, found {}",
-                              kMultiVectorFloatsMax, multi.values.size());
+                                kMultiVectorFloatsMax, multi.values.size());
     }
     if (rejection) value.issue(*rejection);
     return model::VectorValue(std::move(multi));
 }
 
-/// No vector is a string, so such an object is no map of vectors of which one is called `model`.
+/// Detects an inference object. A vector is never a string, so a string in `model` cannot be a
+/// named vector.
 bool names_model(const JsonValue& object) {
     std::string_view key;
     JsonValue entry;

@@ -39,13 +39,13 @@ struct AppendVector {
         }
         out.push_back(']');
     }
-    /// Points that are read have none.
+    /// Stored points never contain a pending vector.
     void operator()(const model::PendingVector& /*pending*/) const { out += "null"; }
 };
 
 using OrderValue = std::variant<std::int64_t, double>;
 
-/// What records and scored points end with.
+/// Appends the fields that records and scored points share, and closes the object.
 void append_tail(std::string& out, const std::optional<std::string>& payload,
                  const std::optional<model::NamedVectors>& vectors,
                  const std::optional<model::ShardKey>& shard_key,

@@ -10,7 +10,7 @@ using Kind = JsonValue::Kind;
 
 namespace {
 
-/// Deeper filters would make evaluation recurse without bound.
+/// Bounds the recursion of filter evaluation.
 constexpr int kFilterDepthMax = 64;
 
 constexpr std::string_view kExpected =
@@ -18,7 +18,7 @@ constexpr std::string_view kExpected =
     "\"match\": ... }), or some other mentioned in the documentation: "
     "https://qdrant.tech/documentation/concepts/filtering/#filtering-conditions";
 
-Result<model::Filter> decode_level(const JsonValue& value, int depth);
+Result<model::Filter> decode_filter_at(const JsonValue& value, int depth);
 
 bool has_key(const JsonValue& object, std::string_view wanted) {
     std::string_view key;
@@ -29,7 +29,7 @@ bool has_key(const JsonValue& object, std::string_view wanted) {
     return false;
 }
 
-/// The `key` of `{"is_empty": {"key": path}}`.
+/// Decodes the inner object of `{"is_empty": {"key": path}}`.
 Result<model::JsonPath> decode_key_object(const JsonValue& value) {
     QD_ASSIGN(const auto fields, read_fields(value, std::array<Field, 1>{{{"key"}}}, "object"));
     if (fields[0] == nullptr) return missing_field(value, "key");
@@ -64,7 +64,7 @@ Result<model::Condition> decode_nested(const JsonValue& value, int depth) {
     if (fields[0] == nullptr) return missing_field(value, "key");
     if (fields[1] == nullptr) return missing_field(value, "filter");
     QD_ASSIGN(const auto key, decode_path(*fields[0]));
-    QD_ASSIGN(auto filter, decode_level(*fields[1], depth + 1));
+    QD_ASSIGN(auto filter, decode_filter_at(*fields[1], depth + 1));
     return model::Condition(model::NestedCondition{
         key.with_all_elements(), std::make_shared<const model::Filter>(std::move(filter))});
 }
@@ -98,12 +98,12 @@ Result<model::Condition> decode_condition(const JsonValue& value, int depth) {
             return value.fail(kExpected);
         }
     }
-    QD_ASSIGN(auto filter, decode_level(value, depth + 1));
+    QD_ASSIGN(auto filter, decode_filter_at(value, depth + 1));
     return model::Condition(
         model::SubFilter{std::make_shared<const model::Filter>(std::move(filter))});
 }
 
-/// A list of conditions, or one alone.
+/// Accepts a list of conditions or a single condition.
 Result<std::vector<model::Condition>> decode_conditions(const JsonValue* value, int depth) {
     std::vector<model::Condition> conditions;
     if (value == nullptr) return conditions;
@@ -135,7 +135,7 @@ Result<model::MinShould> decode_min_should(const JsonValue& value, int depth) {
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): bounded by kFilterDepthMax.
-Result<model::Filter> decode_level(const JsonValue& value, int depth) {
+Result<model::Filter> decode_filter_at(const JsonValue& value, int depth) {
     if (depth > kFilterDepthMax) {
         return value.fail(
             fmt::format("filters must not be nested deeper than {} levels", kFilterDepthMax));
@@ -155,7 +155,7 @@ Result<model::Filter> decode_level(const JsonValue& value, int depth) {
 
 }  // namespace
 
-Result<model::Filter> decode_filter(const JsonValue& value) { return decode_level(value, 1); }
+Result<model::Filter> decode_filter(const JsonValue& value) { return decode_filter_at(value, 1); }
 
 Result<model::Filter> decode_one_condition(const JsonValue& value) {
     QD_ASSIGN(auto condition, decode_condition(value, 1));

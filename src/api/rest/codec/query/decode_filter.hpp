@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Filters as clients write them (spec data.md §5) into model::Filter. Thread safety: free
-// functions. Errors: kFormat for unknown keys and shapes.
+// Decodes filters into model::Filter.
+// Thread safety: all functions are stateless.
+// Errors: kFormat for unknown keys and malformed conditions.
 #pragma once
 
 #include <optional>
@@ -12,9 +13,9 @@
 namespace qdrantd::rest {
 
 Result<model::Filter> decode_filter(const JsonValue& value);
-/// A condition alone, as a filter that holds where it does.
+/// Decodes a single condition as the equivalent filter.
 Result<model::Filter> decode_one_condition(const JsonValue& value);
-/// Nothing for an absent or null one.
+/// Returns nullopt for an absent or null filter.
 Result<std::optional<model::Filter>> optional_filter(const JsonValue* value);
 
 }  // namespace qdrantd::rest

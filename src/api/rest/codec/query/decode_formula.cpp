@@ -17,7 +17,7 @@ constexpr std::string_view kExpectedExpression =
     "Expected some form of expression, which can be a number, a variable, a condition, or an "
     "operation (like {\"sum\": [...]})";
 
-/// Those of one kind stand together, in the order of their enumerators.
+/// Operations of the same kind are adjacent, in the order of their enumerators.
 constexpr std::array<Field, 19> kOperations{{{"sum"},
                                              {"mult"},
                                              {"max"},
@@ -125,16 +125,16 @@ Result<model::Expression> datetime_expression(const JsonValue& value) {
     return model::Expression{model::DatetimeConstant{*micros}};
 }
 
-/// REQUIRES: `value` is what the operation at `at` is given.
+/// REQUIRES: `value` is the argument of kOperations[at].
 Result<model::Expression> operation_expression(std::size_t at, const JsonValue& value, int depth) {
     if (at < kFirstUnary) {
         return list_expression(value, static_cast<model::ListExpression::Kind>(at - kFirstList),
                                depth);
     }
     if (at < kFirstDecay) {
-        QD_ASSIGN(auto of, decode_operand(value, depth));
+        QD_ASSIGN(auto operand, decode_operand(value, depth));
         return model::Expression{model::UnaryExpression{
-            static_cast<model::UnaryExpression::Kind>(at - kFirstUnary), std::move(of)}};
+            static_cast<model::UnaryExpression::Kind>(at - kFirstUnary), std::move(operand)}};
     }
     if (at < kDivision) {
         return decay_expression(value, static_cast<model::Decay::Kind>(at - kFirstDecay), depth);
@@ -147,7 +147,7 @@ Result<model::Expression> operation_expression(std::size_t at, const JsonValue& 
     return model::Expression{model::DatetimeVariable{std::move(key)}};
 }
 
-/// Whether an object may be a condition or a filter, by its keys.
+/// Guesses from its first key whether an object is a condition or a filter.
 bool may_be_condition(const JsonValue& object) {
     constexpr std::array<std::string_view, 11> kKeys{
         "key",    "is_empty", "is_null", "has_id",   "has_vector", "slice",
@@ -170,7 +170,8 @@ Result<model::Expression> decode_expression(const JsonValue& value, int depth) {
     if (value.is(Kind::kString)) {
         QD_ASSIGN(const auto text, value.string());
         QD_ASSIGN(auto variable, model::parse_formula_variable(text));
-        return std::visit([](auto& one) { return model::Expression{std::move(one)}; }, variable);
+        return std::visit(
+            [](auto& alternative) { return model::Expression{std::move(alternative)}; }, variable);
     }
     if (!value.is(Kind::kObject)) return value.fail(kExpectedExpression);
     QD_ASSIGN(const auto operations, read_fields(value, kOperations, "an expression"));

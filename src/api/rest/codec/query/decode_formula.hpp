@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Formulas of queries (spec search.md §2.9, new-in-1.20.md §7) into model::Formula. Thread safety:
-// free functions. Errors: as decode_common.hpp; kBadInput for a variable that is none.
+// Decodes a score formula into model::Formula.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp; kBadInput for an invalid variable.
 #pragma once
 
 #include <memory>
@@ -11,8 +12,8 @@
 
 namespace qdrantd::rest {
 
-/// `defaults` may be null. Its keys become the text that the variables they stand for have, too:
-/// `$score`, `$score[1]` or a path in canonical form.
+/// `defaults` may be null. Its keys are normalized in the same way as the variables: to `$score`,
+/// `$score[1]` or a canonical path.
 Result<std::shared_ptr<const model::Formula>> decode_formula(const JsonValue& expression,
                                                              const JsonValue* defaults);
 

@@ -9,7 +9,7 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// `{"points": [...]}`, a closed line.
+/// Decodes `{"points": [...]}`, a closed ring of a polygon.
 Result<std::vector<model::GeoPoint>> decode_ring(const JsonValue& value) {
     QD_ASSIGN(const auto fields,
               read_fields(value, std::array<Field, 1>{{{"points"}}}, "struct GeoLineString"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The areas of geo conditions (spec data.md §5.5). Thread safety: free functions. Errors: as
-// decode_filter.hpp.
+// Decodes the areas of geo conditions.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_filter.hpp.
 #pragma once
 
 #include <qdrantd/model/filter/filter.hpp>

@@ -114,8 +114,8 @@ Result<NumberBound> number_bound(const JsonValue* value) {
     return NumberBound(number);
 }
 
-/// The bound as f64 where no other number comes out of that.
-bool take_double(const NumberBound& bound, std::optional<double>& out) {
+/// Converts the bound to a double. Returns false if the conversion is not exact.
+bool to_exact_double(const NumberBound& bound, std::optional<double>& out) {
     if (!bound) return true;
     out = std::visit([](auto number) { return static_cast<double>(number); }, *bound);
     return model::compare_numbers(*out, *bound) == 0;
@@ -139,10 +139,10 @@ Result<FieldClause> decode_range(const JsonValue& value) {
     QD_ASSIGN(exact.gte, number_bound(bounds[1]));
     QD_ASSIGN(exact.lt, number_bound(bounds[2]));
     QD_ASSIGN(exact.lte, number_bound(bounds[3]));
-    // The usual form, which every peer knows.
+    // Prefer model::Range, which peers of every version understand.
     model::Range range;
-    if (take_double(exact.gt, range.gt) && take_double(exact.gte, range.gte) &&
-        take_double(exact.lt, range.lt) && take_double(exact.lte, range.lte)) {
+    if (to_exact_double(exact.gt, range.gt) && to_exact_double(exact.gte, range.gte) &&
+        to_exact_double(exact.lt, range.lt) && to_exact_double(exact.lte, range.lte)) {
         return FieldClause(range);
     }
     return FieldClause(exact);
@@ -205,8 +205,8 @@ Result<model::Condition> decode_field_condition(const JsonValue& value) {
     std::optional<FieldClause> clause;
     for (std::size_t i = 1; i < kFields.size(); ++i) {
         if (fields[i] == nullptr) continue;
-        // Several are no AND where others serve them (spec data.md §5.2), though most who write
-        // them mean one. A guess could delete the wrong points.
+        // Qdrant does not combine several clauses with AND, although most users who write them
+        // expect that. Guessing could delete the wrong points, so the condition is rejected.
         if (clause) {
             return value.fail(
                 "a field condition must have one clause only: write a condition for each");

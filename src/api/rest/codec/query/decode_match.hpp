@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The condition on one payload field: match, range, areas, counts (spec data.md §5.2-5.6).
-// Thread safety: free function. Errors: as decode_filter.hpp.
+// Decodes a condition on one payload field: match, range, geo area or values count.
+// Thread safety: the function is stateless.
+// Errors: as in decode_filter.hpp.
 #pragma once
 
 #include <qdrantd/model/filter/filter.hpp>
@@ -9,7 +10,7 @@
 
 namespace qdrantd::rest {
 
-/// REQUIRES: an object with the key `key`.
+/// REQUIRES: `value` is an object with the field `key`.
 Result<model::Condition> decode_field_condition(const JsonValue& value);
 
 }  // namespace qdrantd::rest

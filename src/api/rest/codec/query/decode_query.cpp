@@ -11,7 +11,7 @@ using Kind = JsonValue::Kind;
 
 namespace {
 
-/// What requests and prefetches have in common.
+/// The fields that requests and prefetches share.
 struct StageFields {
     const JsonValue* prefetch;
     const JsonValue* query;
@@ -24,10 +24,10 @@ struct StageFields {
 };
 
 Status decode_stage(const JsonValue& object, const StageFields& fields, model::QueryStage& stage,
-                    model::SearchCountBudget& left);
+                    model::SearchCountBudget& budget);
 
 Status decode_prefetch(const JsonValue& value, model::QueryStage& stage,
-                       model::SearchCountBudget& left) {
+                       model::SearchCountBudget& budget) {
     constexpr std::array<Field, 8> kFields{{{"prefetch"},
                                             {"query"},
                                             {"using"},
@@ -37,31 +37,31 @@ Status decode_prefetch(const JsonValue& value, model::QueryStage& stage,
                                             {"limit"},
                                             {"lookup_from"}}};
     QD_ASSIGN(const auto f, read_fields(value, kFields, "struct Prefetch"));
-    return decode_stage(value, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, stage, left);
+    return decode_stage(value, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, stage, budget);
 }
 
-/// One, or a list of them.
+/// Accepts a single prefetch or a list.
 Status decode_prefetches(const JsonValue& value, std::vector<model::QueryStage>& stages,
-                         model::SearchCountBudget& left) {
+                         model::SearchCountBudget& budget) {
     const bool list = value.is(Kind::kArray);
     const auto count = list ? value.size() : 1;
-    if (const auto taken = left.take(count); !taken.ok()) {
+    if (const auto taken = budget.take(count); !taken.ok()) {
         return value.fail(taken.error().message);
     }
-    if (!list) return decode_prefetch(value, stages.emplace_back(), left);
+    if (!list) return decode_prefetch(value, stages.emplace_back(), budget);
     stages.reserve(count);
     JsonValue element;
     for (JsonArray array(value); array.next(element);)
-        QD_TRY(decode_prefetch(element, stages.emplace_back(), left));
+        QD_TRY(decode_prefetch(element, stages.emplace_back(), budget));
     return {};
 }
 
-/// The document's own bound on depth ends the recursion.
+/// The depth limit of the JSON document bounds the recursion.
 // NOLINTNEXTLINE(misc-no-recursion)
 Status decode_stage(const JsonValue& object, const StageFields& fields, model::QueryStage& stage,
-                    model::SearchCountBudget& left) {
+                    model::SearchCountBudget& budget) {
     if (fields.prefetch != nullptr) {
-        QD_TRY(decode_prefetches(*fields.prefetch, stage.prefetch, left));
+        QD_TRY(decode_prefetches(*fields.prefetch, stage.prefetch, budget));
     }
     if (fields.query != nullptr) {
         QD_ASSIGN(stage.query, decode_query_input(*fields.query));
@@ -77,7 +77,7 @@ Status decode_stage(const JsonValue& object, const StageFields& fields, model::Q
     return {};
 }
 
-Result<model::Query> decode_request(const JsonValue& value, model::SearchCountBudget& left) {
+Result<model::Query> decode_request(const JsonValue& value, model::SearchCountBudget& budget) {
     constexpr std::array<Field, 12> kFields{{{"prefetch"},
                                              {"query"},
                                              {"using"},
@@ -90,11 +90,11 @@ Result<model::Query> decode_request(const JsonValue& value, model::SearchCountBu
                                              {"with_payload"},
                                              {"with_vector", "with_vectors"},
                                              {"shard_key"}}};
-    const auto internal = value.under("internal");
+    const auto internal = value.with_path_segment("internal");
     QD_ASSIGN(const auto f, read_fields(internal, kFields, "struct QueryRequest"));
     model::Query query;
-    QD_TRY(
-        decode_stage(internal, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, query.root, left));
+    QD_TRY(decode_stage(internal, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, query.root,
+                        budget));
     QD_TRY(model::check_prefetch_depth(query.root));
     QD_ASSIGN(const auto offset, optional_u64(f[8]));
     query.offset = offset.value_or(0);
@@ -105,14 +105,14 @@ Result<model::Query> decode_request(const JsonValue& value, model::SearchCountBu
 }  // namespace
 
 Result<model::Query> decode_query(const JsonValue& value) {
-    model::SearchCountBudget left;
-    return decode_request(value, left);
+    model::SearchCountBudget budget;
+    return decode_request(value, budget);
 }
 
 Result<std::vector<model::Query>> decode_query_batch(const JsonValue& value) {
-    model::SearchCountBudget left;
+    model::SearchCountBudget budget;
     return decode_searches<model::Query>(
-        value, [&left](const JsonValue& search) { return decode_request(search, left); });
+        value, [&budget](const JsonValue& search) { return decode_request(search, budget); });
 }
 
 Result<model::GroupsQuery> decode_query_groups(const JsonValue& value) {
@@ -130,14 +130,14 @@ Result<model::GroupsQuery> decode_query_groups(const JsonValue& value) {
                                              {"group_size"},
                                              {"with_lookup"},
                                              {"shard_key"}}};
-    const auto internal = value.under("search_group_request");
+    const auto internal = value.with_path_segment("search_group_request");
     QD_ASSIGN(const auto f, read_fields(internal, kFields, "struct QueryGroupsRequest"));
     if (f[10] == nullptr) return missing_field(value, "group_by");
     model::GroupsQuery groups;
     auto& query = groups.query;
-    model::SearchCountBudget left;
-    QD_TRY(
-        decode_stage(internal, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, query.root, left));
+    model::SearchCountBudget budget;
+    QD_TRY(decode_stage(internal, {f[0], f[1], f[2], f[3], f[4], f[5], f[6], f[7]}, query.root,
+                        budget));
     QD_TRY(model::check_prefetch_depth(query.root));
     QD_TRY(decode_selectors(f[8], f[9], query));
     QD_TRY(decode_grouping({f[10], f[11], f[12]}, groups));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of query, its batches and its groups (spec search.md §1.2) into model::Query.
-// Thread safety: free functions. Errors: as decode_common.hpp; kBadInput for prefetches that nest
-// too deep. Whether the parts of a query go together is judged behind the facade.
+// Decodes the bodies of query, batch and group requests into model::Query. The query service checks
+// whether the parts of a query are compatible.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp; kBadInput if prefetches are nested too deeply.
 #pragma once
 
 #include <vector>

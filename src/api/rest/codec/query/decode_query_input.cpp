@@ -2,8 +2,8 @@
 #include "api/rest/codec/query/decode_query_input.hpp"
 
 #include "api/rest/codec/decode_common.hpp"
-#include "api/rest/codec/query/decode_formula.hpp"
 #include "api/rest/codec/point/decode_read.hpp"
+#include "api/rest/codec/query/decode_formula.hpp"
 
 namespace qdrantd::rest {
 
@@ -20,7 +20,7 @@ Result<float> required_float(const JsonValue& object, const JsonValue* value,
     return static_cast<float>(number);
 }
 
-/// Absent and null are an empty list.
+/// An absent or null field is an empty list.
 Result<std::vector<model::VectorInput>> decode_examples(const JsonValue* value) {
     std::vector<model::VectorInput> examples;
     if (value == nullptr) return examples;
@@ -40,10 +40,10 @@ Result<model::QueryInput> nearest_input(const JsonValue& value, const JsonValue*
     if (mmr == nullptr) return model::QueryInput(std::move(nearest));
     constexpr std::array<Field, 2> kFields{{{"diversity"}, {"candidates_limit"}}};
     QD_ASSIGN(const auto fields, read_fields(*mmr, kFields, "struct Mmr"));
-    auto& wanted = *(nearest.mmr = model::NearestInput::Mmr{});
+    auto& params = *(nearest.mmr = model::NearestInput::Mmr{});
     QD_ASSIGN(const auto diversity, optional_within(fields[0], model::bounds::kMmrDiversity));
-    if (diversity) wanted.diversity = static_cast<float>(*diversity);
-    QD_ASSIGN(wanted.candidates_limit, optional_within(fields[1], model::bounds::kMmrCandidates));
+    if (diversity) params.diversity = static_cast<float>(*diversity);
+    QD_ASSIGN(params.candidates_limit, optional_within(fields[1], model::bounds::kMmrCandidates));
     return model::QueryInput(std::move(nearest));
 }
 
@@ -71,7 +71,7 @@ Result<model::PairInput> decode_pair(const JsonValue& value) {
     return pair;
 }
 
-/// A list of pairs, one alone, or null.
+/// Accepts a list of pairs, a single pair or null.
 Result<std::vector<model::PairInput>> decode_pairs(const JsonValue& value) {
     std::vector<model::PairInput> pairs;
     if (value.is_null()) return pairs;
@@ -137,9 +137,9 @@ Result<model::QueryInput> feedback_input(const JsonValue& value) {
         QD_ASSIGN(added.example, decode_vector_input(*item[0]));
         QD_ASSIGN(added.score, required_float(element, item[1], "score"));
     }
-    if (const auto fault = model::validation_issue(feedback.items)) fields[1]->issue(*fault);
-    QD_ASSIGN(const auto strategy, read_fields(*fields[2], std::array<Field, 1>{{{"naive"}}},
-                                               "a strategy for feedback"));
+    if (const auto issue = model::validation_issue(feedback.items)) fields[1]->issue(*issue);
+    QD_ASSIGN(const auto strategy,
+              read_fields(*fields[2], std::array<Field, 1>{{{"naive"}}}, "a feedback strategy"));
     if (strategy[0] == nullptr) return missing_field(*fields[2], "naive");
     QD_ASSIGN(const auto factors,
               read_fields(*strategy[0], std::array<Field, 3>{{{"a"}, {"b"}, {"c"}}},
@@ -151,7 +151,7 @@ Result<model::QueryInput> feedback_input(const JsonValue& value) {
     return model::QueryInput(std::move(feedback));
 }
 
-/// The text alone, or with how it is scored.
+/// Accepts a bare string, or an object with the text and its scoring parameters.
 Result<model::QueryInput> text_input(const JsonValue& value) {
     model::TextScore text;
     if (value.is(Kind::kString)) {
@@ -164,7 +164,7 @@ Result<model::QueryInput> text_input(const JsonValue& value) {
     QD_ASSIGN(text.text, decode_string(*fields[0]));
     if (fields[1] == nullptr) return model::QueryInput(std::move(text));
     QD_ASSIGN(const auto scoring,
-              read_fields(*fields[1], std::array<Field, 1>{{{"bm25"}}}, "a scoring of texts"));
+              read_fields(*fields[1], std::array<Field, 1>{{{"bm25"}}}, "a text scoring object"));
     if (scoring[0] == nullptr) return missing_field(*fields[1], "bm25");
     QD_ASSIGN(const auto factors,
               read_fields(*scoring[0], std::array<Field, 2>{{{"k"}, {"b"}}}, "struct Bm25Params"));
@@ -247,7 +247,7 @@ Result<model::QueryInput> decode_query_input(const JsonValue& value) {
                                             {"indices"},
                                             {"values"}}};
     QD_ASSIGN(const auto forms, read_fields(value, kForms, "query"));
-    // What can be a vector is one, before it is any other kind of query.
+    // An object that can be read as a vector is a vector, not another kind of query.
     if (forms[kIndices] != nullptr && forms[kValues] != nullptr) {
         return nearest_input(value, nullptr);
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a stage of a query looks for (spec search.md §1.2, §2; new-in-1.20.md §3.2): a vector in any
-// form, an id, or a query with its own key. Thread safety: free functions. Errors: as
-// decode_common.hpp.
+// Decodes the `query` field of a query stage: a vector in any form, a point id, or an object that
+// names the kind of query.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <qdrantd/model/query/query_tree.hpp>
@@ -11,9 +12,9 @@
 namespace qdrantd::rest {
 
 Result<model::QueryInput> decode_query_input(const JsonValue& value);
-/// Vector, id of a stored point, or what a model makes a vector from.
+/// Accepts a vector, the id of a stored point, or an inference object.
 Result<model::VectorInput> decode_vector_input(const JsonValue& value);
-/// The default where it is not given.
+/// Returns the default strategy if `value` is null.
 Result<model::RecommendInput::Strategy> decode_strategy(const JsonValue* value);
 
 }  // namespace qdrantd::rest

@@ -20,7 +20,8 @@ Status decode_quantization(const JsonValue* value, model::SearchParams& params) 
     return {};
 }
 
-/// Checked alone: walks take two steps at once wherever few points match, asked or not.
+/// The values are only validated. Filtered search always uses ACORN expansion when few points
+/// match.
 Status check_acorn(const JsonValue* value) {
     if (value == nullptr) return {};
     constexpr std::array<Field, 2> kFields{{{"enable"}, {"max_selectivity"}}};
@@ -30,7 +31,7 @@ Status check_acorn(const JsonValue* value) {
     return {};
 }
 
-/// `"global"` or `{"corpus": filter}`.
+/// Accepts `"global"` or `{"corpus": filter}`.
 Result<std::optional<model::Filter>> decode_idf(const JsonValue* value) {
     if (value == nullptr) return std::optional<model::Filter>();
     if (value->is(Kind::kString)) {
@@ -44,7 +45,7 @@ Result<std::optional<model::Filter>> decode_idf(const JsonValue* value) {
     return optional_filter(fields[0]);
 }
 
-/// `"collection"`, or an object that says more.
+/// Accepts a collection name, or an object that adds selectors.
 Result<model::GroupsQuery::Lookup> decode_with_lookup(const JsonValue& value) {
     model::GroupsQuery::Lookup lookup;
     if (value.is(Kind::kString)) {
@@ -108,9 +109,9 @@ Result<std::optional<model::LookupFrom>> decode_lookup_from(const JsonValue* val
 Result<std::uint64_t> decode_limit(const JsonValue& object, const JsonValue* value) {
     QD_ASSIGN(const auto limit, optional_u64(value));
     if (!limit) return model::QueryStage().limit;
-    // By this name, whichever the client used.
-    if (const auto fault = model::validation_issue(*limit, model::bounds::kLimit)) {
-        object.issue_at("limit", *fault);
+    // The issue names `limit` even if the client used an alias.
+    if (const auto issue = model::validation_issue(*limit, model::bounds::kLimit)) {
+        object.issue_at("limit", *issue);
     }
     return *limit;
 }

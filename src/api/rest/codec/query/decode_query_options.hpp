@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the bodies of all calls for queries have in common (spec search.md §1.2, §1.5, §6.1).
-// Thread safety: free functions. Errors: as decode_common.hpp. A null pointer is a field that was
-// not given.
+// Decodes the options that all query bodies share. A null pointer stands for an absent field.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <optional>
@@ -16,23 +16,24 @@ namespace qdrantd::rest {
 Result<model::SearchParams> decode_params(const JsonValue* value);
 Result<std::optional<float>> decode_threshold(const JsonValue* value);
 Result<std::optional<model::LookupFrom>> decode_lookup_from(const JsonValue* value);
-/// Of `object`, in which it may have another name; the default where it was not given.
+/// Decodes the limit of `object`, which may appear under an alias. Returns the default if it is
+/// absent.
 Result<std::uint64_t> decode_limit(const JsonValue& object, const JsonValue* value);
 
-/// What of the points an answer shows.
+/// Decodes the payload and vector selectors.
 Status decode_selectors(const JsonValue* with_payload, const JsonValue* with_vector,
                         model::Query& query);
 
-/// Fields of calls that group their points.
+/// The fields of requests that group their results.
 struct GroupFields {
     const JsonValue* group_by;
     const JsonValue* group_size;
     const JsonValue* with_lookup;
 };
-/// Into all but the query itself. REQUIRES: `group_by` is not null.
+/// Fills every field of `query` except the inner query. REQUIRES: `group_by` is not null.
 Status decode_grouping(const GroupFields& fields, model::GroupsQuery& query);
 
-/// Each of the `searches` of a batch.
+/// Decodes every element of the `searches` of a batch.
 template <typename T, typename Decode>
 Result<std::vector<T>> decode_searches(const JsonValue& value, Decode&& decode) {
     QD_ASSIGN(const auto fields,

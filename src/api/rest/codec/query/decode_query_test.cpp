@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of queries and of the older calls: what they decode to, and what they are refused with.
+// Tests the decoding and validation of query bodies and of the legacy search bodies.
 #include <gtest/gtest.h>
 
 #include "api/rest/codec/query/decode_query.hpp"
@@ -11,7 +11,7 @@ namespace {
 
 using Pending = model::PendingVector;
 
-/// The stage of `{"query": …, "prefetch": [{}]}`; prefetches do not matter to most.
+/// Decodes `{"query": …}` and returns the input of its root stage.
 model::QueryInput input(const std::string& query) {
     auto decoded = decode(decode_query, R"({"query":)" + query + "}");
     EXPECT_TRUE(decoded.ok()) << query << ": " << decoded.error().message;
@@ -22,12 +22,12 @@ model::QueryInput input(const std::string& query) {
 template <typename T>
 T input_as(const std::string& query) {
     auto decoded = input(query);
-    auto* wanted = std::get_if<T>(&decoded);
-    EXPECT_NE(wanted, nullptr) << query << " is of another kind: " << decoded.index();
-    return wanted == nullptr ? T{} : std::move(*wanted);
+    auto* typed = std::get_if<T>(&decoded);
+    EXPECT_NE(typed, nullptr) << query << " is of another kind: " << decoded.index();
+    return typed == nullptr ? T{} : std::move(*typed);
 }
 
-std::string query_refusal(const std::string& query) {
+std::string query_error(const std::string& query) {
     return rejection(decode_query, R"({"query":)" + query + "}");
 }
 
@@ -60,12 +60,12 @@ TEST(DecodeQuery, ReadsEveryNearestForm) {
     EXPECT_EQ(id("5"), model::PointId(5));
     EXPECT_TRUE(id(R"("550e8400-e29b-41d4-a716-446655440000")").is_uuid());
     EXPECT_EQ(id(R"({"nearest":5,"mmr":null})"), model::PointId(5));
-    // What is no field of a nearest query does not matter.
+    // Fields that do not belong to a nearest query are ignored.
     EXPECT_EQ(id(R"({"nearest":5,"model":"m","values":[]})"), model::PointId(5));
     EXPECT_FALSE(decode(decode_query, R"({"query":null})")->root.query.has_value());
 }
 
-TEST(DecodeQuery, ReadsWhatModelsMakeVectorsFrom) {
+TEST(DecodeQuery, ReadsInferenceObjects) {
     const auto pending = [](const std::string& query) {
         return *std::get<Pending>(value_of(input_as<model::NearestInput>(query).vector));
     };
@@ -77,11 +77,11 @@ TEST(DecodeQuery, ReadsWhatModelsMakeVectorsFrom) {
     EXPECT_EQ(pending(R"({"object":{"a":[1, 2]},"model":"m","options":null})"),
               (Object{Object::Kind::kObject, "m", "", R"({"a":[1,2]})", ""}));
     EXPECT_EQ(
-        query_refusal(R"({"text":"a","model":""})"),
+        query_error(R"({"text":"a","model":""})"),
         "Validation error in JSON body: [internal.query.model: value \"\" invalid, must be at "
         "least 1 characters]");
-    EXPECT_NE(query_refusal(R"({"text":"a","model":"m","options":[]})"), "");
-    EXPECT_NE(query_refusal(R"({"model":"m"})"), "");
+    EXPECT_NE(query_error(R"({"text":"a","model":"m","options":[]})"), "");
+    EXPECT_NE(query_error(R"({"model":"m"})"), "");
 }
 
 TEST(DecodeQuery, ReadsAllFieldsOfARequest) {
@@ -128,11 +128,11 @@ TEST(DecodeQuery, ReadsQueriesByExamples) {
     EXPECT_EQ(input_as<model::RecommendInput>(R"({"recommend":{"negative":[1],"positive":null}})")
                   .strategy,
               model::RecommendInput::Strategy::kAverageVector);
-    EXPECT_EQ(query_refusal(R"({"recommend":{}})"),
+    EXPECT_EQ(query_error(R"({"recommend":{}})"),
               "Validation error in JSON body: [internal.query.recommend: At least one positive or "
               "negative vector/id must be provided]");
     EXPECT_EQ(
-        query_refusal(R"({"recommend":{"positive":[1],"strategy":"best"}})"),
+        query_error(R"({"recommend":{"positive":[1],"strategy":"best"}})"),
         "Format error in JSON body: query.recommend.strategy: unknown variant `best`, expected "
         "one of `average_vector`, `best_score`, `sum_scores`");
 
@@ -143,7 +143,7 @@ TEST(DecodeQuery, ReadsQueriesByExamples) {
     EXPECT_EQ(id_of(discover.pairs[0].negative), model::PointId(3));
     EXPECT_TRUE(input_as<model::DiscoverInput>(R"({"discover":{"target":1,"context":null}})")
                     .pairs.empty());
-    EXPECT_EQ(query_refusal(R"({"discover":{"target":1}})"),
+    EXPECT_EQ(query_error(R"({"discover":{"target":1}})"),
               "Format error in JSON body: query.discover: missing field `context`");
     const auto context = input_as<model::DiscoverInput>(
         R"({"context":[{"positive":2,"negative":3},{"positive":[1],"negative":[2]}]})");
@@ -157,21 +157,21 @@ TEST(DecodeQuery, ReadsQueriesByExamples) {
     EXPECT_EQ(feedback.items[0].score, 0.5F);
     EXPECT_EQ(feedback.a + 10 * feedback.b + 100 * feedback.c, 321.0F);
     EXPECT_EQ(
-        query_refusal(
+        query_error(
             R"({"relevance_feedback":{"target":1,"feedback":[],"strategy":{"naive":{"a":1,"b":-2,"c":3}}}})"),
         "Validation error in JSON body: [internal.query.relevance_feedback.feedback: feedback "
         "elements must be non-empty; internal.query.relevance_feedback.strategy.naive.b: value -2 "
         "invalid, must be 0.0 or larger]");
 }
 
-TEST(DecodeQuery, ReadsOtherOrders) {
+TEST(DecodeQuery, ReadsMmrOrderBySampleAndFusion) {
     const auto mmr = input_as<model::NearestInput>(
         R"({"nearest":[1],"mmr":{"diversity":0.25,"candidates_limit":100}})");
     EXPECT_EQ(mmr.mmr->diversity, 0.25F);
     EXPECT_EQ(mmr.mmr->candidates_limit, 100U);
     EXPECT_EQ(input_as<model::NearestInput>(R"({"nearest":[1],"mmr":{}})").mmr->diversity, 0.5F);
     EXPECT_EQ(
-        query_refusal(R"({"nearest":[1],"mmr":{"diversity":1.5,"candidates_limit":16385}})"),
+        query_error(R"({"nearest":[1],"mmr":{"diversity":1.5,"candidates_limit":16385}})"),
         "Validation error in JSON body: [internal.query.mmr.diversity: value 1.5 invalid, must "
         "be from 0.0 to 1.0; internal.query.mmr.candidates_limit: value 16385 invalid, must be "
         "16384 or smaller]");
@@ -182,23 +182,23 @@ TEST(DecodeQuery, ReadsOtherOrders) {
     EXPECT_EQ(std::get<double>(*order.start_from), 18446744073709551615.0);
     input_as<model::SampleInput>(R"({"sample":"random"})");
     EXPECT_EQ(
-        query_refusal(R"({"sample":"first"})"),
+        query_error(R"({"sample":"first"})"),
         "Format error in JSON body: query.sample: unknown variant `first`, expected `random`");
     EXPECT_EQ(input_as<model::FusionInput>(R"({"fusion":"dbsf"})").kind,
               model::FusionInput::Kind::kDbsf);
     const auto plain = input_as<model::FusionInput>(R"({"fusion":"rrf"})");
     EXPECT_TRUE(plain.kind == model::FusionInput::Kind::kRrf && plain.k == 2 && !plain.weights);
-    const auto weighed = input_as<model::FusionInput>(R"({"rrf":{"k":60,"weights":[3,1]}})");
-    EXPECT_EQ(weighed.k, 60U);
-    EXPECT_EQ(*weighed.weights, (std::vector<float>{3, 1}));
-    // An empty list is not the same as none.
+    const auto weighted = input_as<model::FusionInput>(R"({"rrf":{"k":60,"weights":[3,1]}})");
+    EXPECT_EQ(weighted.k, 60U);
+    EXPECT_EQ(*weighted.weights, (std::vector<float>{3, 1}));
+    // An empty list differs from an absent one.
     EXPECT_TRUE(input_as<model::FusionInput>(R"({"rrf":{"weights":[]}})").weights.has_value());
-    EXPECT_EQ(query_refusal(R"({"rrf":{"k":0}})"),
+    EXPECT_EQ(query_error(R"({"rrf":{"k":0}})"),
               "Validation error in JSON body: [internal.query.rrf.k: value 0 invalid, must be 1 or "
               "larger]");
 }
 
-TEST(DecodeQuery, TellsTextQueriesFromDocuments) {
+TEST(DecodeQuery, DistinguishesTextQueriesFromDocuments) {
     const auto plain = input_as<model::TextScore>(R"({"text":"time travel"})");
     EXPECT_EQ(plain.text, "time travel");
     EXPECT_TRUE(plain.k == 1.2F && plain.b == 0.75F);
@@ -208,14 +208,14 @@ TEST(DecodeQuery, TellsTextQueriesFromDocuments) {
     EXPECT_EQ(input_as<model::TextScore>(R"({"text":{"query":"x","scoring":null}})").text, "x");
     input_as<model::NearestInput>(R"({"text":"time travel","model":"qdrant/bm25"})");
     EXPECT_EQ(
-        query_refusal(R"({"text":{"query":"x","scoring":{"bm25":{"k":-1,"b":2}}}})"),
+        query_error(R"({"text":{"query":"x","scoring":{"bm25":{"k":-1,"b":2}}}})"),
         "Validation error in JSON body: [internal.query.text.scoring.bm25.k: value -1 invalid, "
         "must be 0.0 or larger; internal.query.text.scoring.bm25.b: value 2 invalid, must be "
         "from 0.0 to 1.0]");
-    EXPECT_NE(query_refusal(R"({"text":5})"), "");
+    EXPECT_NE(query_error(R"({"text":5})"), "");
 }
 
-TEST(DecodeQuery, ReadsPrefetchesOfPrefetches) {
+TEST(DecodeQuery, ReadsNestedPrefetches) {
     const auto decoded = decode(
         decode_query,
         R"({"query":{"fusion":"rrf"},"prefetch":[{"query":[1],"using":"a","limit":5,"score_threshold":1},
@@ -255,7 +255,7 @@ TEST(DecodeQuery, BoundsTheNumberOfSearches) {
     EXPECT_EQ(decode(decode_query_batch, batch)->size(), 60'001U);
     const auto prefetches = fmt::format(R"({{"query":1,"prefetch":[{}]}})", searches);
     EXPECT_EQ(rejection(decode_query, prefetches), "");
-    // Neither of both is too long, all prefetches of a body are.
+    // Each query is within the limit, but the prefetches of the whole body are not.
     EXPECT_EQ(rejection(decode_query_batch, fmt::format(R"({{"searches":[{0},{0}]}})", prefetches)),
               "Format error in JSON body: searches[1].prefetch: more than 100000 searches");
 }
@@ -283,12 +283,12 @@ TEST(DecodeQuery, ReadsGroups) {
         "1 or larger; search_group_request.group_size: value 0 invalid, must be 1 or larger]");
 }
 
-TEST(DecodeQuery, NamesWhatIsWrong) {
-    EXPECT_NE(query_refusal("{}").find("Expected some form of vector, id, or a type of query"),
+TEST(DecodeQuery, ReportsInvalidInput) {
+    EXPECT_NE(query_error("{}").find("Expected some form of vector, id, or a type of query"),
               std::string::npos);
     for (const auto* query : {R"({"nearest":null})", R"({"recommend":null})", R"({"fusion":null})",
                               "true", R"({"indices":[1]})", R"({"nearest":{"fusion":"rrf"}})"}) {
-        EXPECT_NE(query_refusal(query).find("Expected some form of vector"), std::string::npos)
+        EXPECT_NE(query_error(query).find("Expected some form of vector"), std::string::npos)
             << query;
     }
     EXPECT_EQ(code(decode_query, R"({"query":"nope"})"), ErrorCode::kFormat);
@@ -328,9 +328,9 @@ std::shared_ptr<const model::Formula> formula(const std::string& expression,
 template <typename T>
 T node(const std::string& expression) {
     const auto decoded = formula(expression);
-    const auto* wanted = decoded ? std::get_if<T>(&decoded->root.node) : nullptr;
-    EXPECT_NE(wanted, nullptr) << expression;
-    return wanted == nullptr ? T{} : *wanted;
+    const auto* typed = decoded ? std::get_if<T>(&decoded->root.node) : nullptr;
+    EXPECT_NE(typed, nullptr) << expression;
+    return typed == nullptr ? T{} : *typed;
 }
 
 TEST(DecodeFormula, ReadsEveryExpression) {
@@ -384,7 +384,7 @@ TEST(DecodeFormula, ReadsEveryExpression) {
     }
 }
 
-TEST(DecodeFormula, NamesDefaultsAsVariables) {
+TEST(DecodeFormula, NormalizesNamesOfDefaults) {
     const auto decoded =
         formula("1", R"({"$score":0.5,"$score[0]":1,"$score[1]":2,"\"a\".b":[1, 2],"d":null})");
     EXPECT_EQ(decoded->defaults,
@@ -396,31 +396,32 @@ TEST(DecodeFormula, NamesDefaultsAsVariables) {
               ErrorCode::kValidation);
 }
 
-TEST(DecodeFormula, NamesWhatIsWrong) {
-    const auto refused = [](const std::string& expression) {
-        return query_refusal(fmt::format(R"({{"formula":{}}})", expression));
+TEST(DecodeFormula, ReportsInvalidInput) {
+    const auto formula_error = [](const std::string& expression) {
+        return query_error(fmt::format(R"({{"formula":{}}})", expression));
     };
-    EXPECT_EQ(refused(R"({"sum":["$x"]})"),
+    EXPECT_EQ(formula_error(R"({"sum":["$x"]})"),
               "Validation failed: failed to parse variable ID $x: Invalid reserved word: $x");
     EXPECT_EQ(code(decode_query, R"({"query":{"formula":"$score[1][2]"}})"), ErrorCode::kBadInput);
     EXPECT_EQ(code(decode_query, R"({"query":{"formula":"a..b"}})"), ErrorCode::kBadInput);
-    EXPECT_NE(refused(R"({"total":[1]})").find("Expected some form of expression"),
+    EXPECT_NE(formula_error(R"({"total":[1]})").find("Expected some form of expression"),
               std::string::npos);
-    EXPECT_NE(refused("true").find("Expected some form of expression"), std::string::npos);
-    EXPECT_EQ(refused(R"({"div":{"left":1}})"),
+    EXPECT_NE(formula_error("true").find("Expected some form of expression"), std::string::npos);
+    EXPECT_EQ(formula_error(R"({"div":{"left":1}})"),
               "Format error in JSON body: query.formula.div: missing field `right`");
-    EXPECT_NE(refused(R"({"geo_distance":{"origin":{"lat":91,"lon":0},"to":"a"}})")
+    EXPECT_NE(formula_error(R"({"geo_distance":{"origin":{"lat":91,"lon":0},"to":"a"}})")
                   .find("Wrong format of GeoPoint payload"),
               std::string::npos);
-    EXPECT_NE(refused(R"({"datetime":"soon"})").find("does not match accepted datetime format"),
-              std::string::npos);
+    EXPECT_NE(
+        formula_error(R"({"datetime":"soon"})").find("does not match accepted datetime format"),
+        std::string::npos);
     std::string deep = "1";
     for (int i = 0; i < 64; ++i)
         deep = fmt::format(R"({{"neg":{}}})", deep);
-    EXPECT_NE(refused(deep).find("nested deeper than 64"), std::string::npos);
+    EXPECT_NE(formula_error(deep).find("nested deeper than 64"), std::string::npos);
 }
 
-TEST(DecodeSearch, ReadsTheOlderCalls) {
+TEST(DecodeSearch, ReadsLegacyRequests) {
     const auto search = decode(
         decode_search,
         R"({"vector":{"name":"v","vector":{"indices":[1],"values":[2]}},"top":5,"offset":1,"score_threshold":2,"with_vectors":true})");
@@ -436,7 +437,7 @@ TEST(DecodeSearch, ReadsTheOlderCalls) {
     const auto& examples = std::get<model::RecommendInput>(*recommend->root.query);
     EXPECT_TRUE(examples.positive.size() == 2 && examples.negative.size() == 1);
     EXPECT_TRUE(recommend->lenient_examples);
-    // Unlike in queries, the vector of the same name is not meant.
+    // Unlike a query, the legacy request does not default to the vector named by `using`.
     EXPECT_EQ(recommend->root.lookup_from->vector, "");
 
     const auto discover = decode(
@@ -459,7 +460,7 @@ TEST(DecodeSearch, ReadsTheOlderCalls) {
               1U);
 }
 
-TEST(DecodeSearch, NamesWhatIsWrong) {
+TEST(DecodeSearch, ReportsInvalidInput) {
     EXPECT_EQ(rejection(decode_search, R"({"vector":[1]})"),
               "Format error in JSON body: missing field `limit`");
     EXPECT_EQ(rejection(decode_search, R"({"vector":[1],"top":0})"),
@@ -470,7 +471,7 @@ TEST(DecodeSearch, NamesWhatIsWrong) {
               "or larger]");
     EXPECT_EQ(rejection(decode_search_groups, R"({"vector":[1],"group_by":"g","limit":3})"),
               "Format error in JSON body: missing field `group_size`");
-    // Neither rows nor models.
+    // The legacy requests accept neither multivectors nor inference objects.
     EXPECT_EQ(code(decode_search, R"({"vector":[[1]],"limit":1})"), ErrorCode::kFormat);
     EXPECT_EQ(code(decode_recommend, R"({"positive":[[[1]]],"limit":1})"), ErrorCode::kFormat);
     EXPECT_EQ(code(decode_recommend, R"({"positive":[{"text":"a","model":"m"}],"limit":1})"),

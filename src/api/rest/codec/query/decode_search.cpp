@@ -11,7 +11,7 @@ using Kind = JsonValue::Kind;
 
 namespace {
 
-enum OlderField : std::size_t {
+enum LegacyField : std::size_t {
     kFilter,
     kParams,
     kScoreThreshold,
@@ -31,11 +31,11 @@ enum OlderField : std::size_t {
     kStrategy,
     kTarget,
     kContext,
-    kOlderFields,
+    kLegacyFieldCount,
 };
 
-/// Of all older calls; each looks at its own.
-constexpr std::array<Field, kOlderFields> older_fields(std::string_view with_vector_alias) {
+/// Lists the fields of all legacy requests. Each decoder reads only those that apply to it.
+constexpr std::array<Field, kLegacyFieldCount> legacy_fields(std::string_view with_vector_alias) {
     return {{{"filter"},
              {"params"},
              {"score_threshold"},
@@ -57,10 +57,10 @@ constexpr std::array<Field, kOlderFields> older_fields(std::string_view with_vec
              {"context"}}};
 }
 
-using OlderRequest = Fields<kOlderFields>;
+using LegacyRequest = Fields<kLegacyFieldCount>;
 
-/// What all of them have.
-Status decode_common(const JsonValue& object, const OlderRequest& fields, model::Query& query) {
+/// Decodes the fields that all legacy requests have.
+Status decode_common(const JsonValue& object, const LegacyRequest& fields, model::Query& query) {
     if (fields[kLimit] == nullptr) return missing_field(object, "limit");
     auto& root = query.root;
     QD_ASSIGN(root.filter, optional_filter(fields[kFilter]));
@@ -73,7 +73,7 @@ model::QueryInput nearest_to(model::VectorValue vector) {
     return model::NearestInput{std::move(vector), std::nullopt};
 }
 
-/// `[…]`, or `{"name", "vector"}` with a dense or a sparse vector.
+/// Accepts `[…]`, or `{"name", "vector"}` with a dense or a sparse vector.
 Status decode_named_target(const JsonValue& value, model::QueryStage& stage) {
     model::DenseVector dense;
     if (value.is(Kind::kArray)) {
@@ -96,7 +96,7 @@ Status decode_named_target(const JsonValue& value, model::QueryStage& stage) {
     return {};
 }
 
-Status decode_search_stage(const JsonValue& object, const OlderRequest& fields,
+Status decode_search_stage(const JsonValue& object, const LegacyRequest& fields,
                            model::Query& query) {
     if (fields[kVector] == nullptr) return missing_field(object, "vector");
     QD_TRY(decode_common(object, fields, query));
@@ -104,7 +104,7 @@ Status decode_search_stage(const JsonValue& object, const OlderRequest& fields,
     return decode_named_target(*fields[kVector], query.root);
 }
 
-/// An id, or a dense or sparse vector.
+/// Accepts a point id, or a dense or sparse vector.
 Result<model::VectorInput> decode_example(const JsonValue& value) {
     if (value.is(Kind::kObject)) {
         QD_ASSIGN(auto sparse, decode_sparse(value));
@@ -131,8 +131,8 @@ Result<std::vector<model::VectorInput>> decode_example_list(const JsonValue* val
     return examples;
 }
 
-/// Where the vectors of examples come from.
-Status decode_origin(const OlderRequest& fields, model::Query& query) {
+/// Decodes `using` and `lookup_from`, which say where the vectors of examples are found.
+Status decode_origin(const LegacyRequest& fields, model::Query& query) {
     if (fields[kUsing] != nullptr) {
         QD_ASSIGN(query.root.using_vector, decode_string(*fields[kUsing]));
     }
@@ -141,7 +141,7 @@ Status decode_origin(const OlderRequest& fields, model::Query& query) {
     return {};
 }
 
-Status decode_recommend_stage(const JsonValue& object, const OlderRequest& fields,
+Status decode_recommend_stage(const JsonValue& object, const LegacyRequest& fields,
                               model::Query& query) {
     QD_TRY(decode_common(object, fields, query));
     QD_ASSIGN(query.root.score_threshold, decode_threshold(fields[kScoreThreshold]));
@@ -165,7 +165,7 @@ Result<model::PairInput> decode_example_pair(const JsonValue& value) {
     return pair;
 }
 
-Status decode_discover_stage(const JsonValue& object, const OlderRequest& fields,
+Status decode_discover_stage(const JsonValue& object, const LegacyRequest& fields,
                              model::Query& query) {
     QD_TRY(decode_common(object, fields, query));
     QD_TRY(decode_origin(fields, query));
@@ -185,31 +185,32 @@ Status decode_discover_stage(const JsonValue& object, const OlderRequest& fields
     return {};
 }
 
-/// One of the older calls.
-struct OlderCall {
-    std::string_view request;  // in the paths of validation errors
-    std::string_view form;     // where the body is none
-    Status (*decode_stage)(const JsonValue&, const OlderRequest&, model::Query&);
+/// Describes one legacy endpoint.
+struct LegacyEndpoint {
+    std::string_view request;  // the first segment in the paths of validation errors
+    std::string_view form;     // the expected type, for a body that is not an object
+    Status (*decode_stage)(const JsonValue&, const LegacyRequest&, model::Query&);
     std::string_view with_vector_alias = "with_vectors";
 };
 
-Result<model::Query> decode_older(const JsonValue& value, const OlderCall& call) {
-    const auto internal = value.under(call.request);
+Result<model::Query> decode_legacy(const JsonValue& value, const LegacyEndpoint& endpoint) {
+    const auto internal = value.with_path_segment(endpoint.request);
     QD_ASSIGN(const auto fields,
-              read_fields(internal, older_fields(call.with_vector_alias), call.form));
+              read_fields(internal, legacy_fields(endpoint.with_vector_alias), endpoint.form));
     model::Query query;
-    QD_TRY(call.decode_stage(internal, fields, query));
+    QD_TRY(endpoint.decode_stage(internal, fields, query));
     QD_ASSIGN(const auto offset, optional_u64(fields[kOffset]));
     query.offset = offset.value_or(0);
     return query;
 }
 
-Result<model::GroupsQuery> decode_older_groups(const JsonValue& value, const OlderCall& call) {
-    const auto internal = value.under(call.request);
+Result<model::GroupsQuery> decode_legacy_groups(const JsonValue& value,
+                                                const LegacyEndpoint& endpoint) {
+    const auto internal = value.with_path_segment(endpoint.request);
     QD_ASSIGN(const auto fields,
-              read_fields(internal, older_fields(call.with_vector_alias), call.form));
+              read_fields(internal, legacy_fields(endpoint.with_vector_alias), endpoint.form));
     model::GroupsQuery groups;
-    QD_TRY(call.decode_stage(internal, fields, groups.query));
+    QD_TRY(endpoint.decode_stage(internal, fields, groups.query));
     if (fields[kGroupBy] == nullptr) return missing_field(internal, "group_by");
     if (fields[kGroupSize] == nullptr) return missing_field(internal, "group_size");
     QD_TRY(decode_grouping({fields[kGroupBy], fields[kGroupSize], fields[kWithLookup]}, groups));
@@ -219,7 +220,7 @@ Result<model::GroupsQuery> decode_older_groups(const JsonValue& value, const Old
 }  // namespace
 
 Result<model::Query> decode_search(const JsonValue& value) {
-    return decode_older(value, {"search_request", "struct SearchRequest", decode_search_stage});
+    return decode_legacy(value, {"search_request", "struct SearchRequest", decode_search_stage});
 }
 
 Result<std::vector<model::Query>> decode_search_batch(const JsonValue& value) {
@@ -227,13 +228,13 @@ Result<std::vector<model::Query>> decode_search_batch(const JsonValue& value) {
 }
 
 Result<model::GroupsQuery> decode_search_groups(const JsonValue& value) {
-    return decode_older_groups(
+    return decode_legacy_groups(
         value, {"search_group_request", "struct SearchGroupsRequest", decode_search_stage});
 }
 
 Result<model::Query> decode_recommend(const JsonValue& value) {
-    return decode_older(value,
-                        {"recommend_request", "struct RecommendRequest", decode_recommend_stage});
+    return decode_legacy(value,
+                         {"recommend_request", "struct RecommendRequest", decode_recommend_stage});
 }
 
 Result<std::vector<model::Query>> decode_recommend_batch(const JsonValue& value) {
@@ -241,13 +242,13 @@ Result<std::vector<model::Query>> decode_recommend_batch(const JsonValue& value)
 }
 
 Result<model::GroupsQuery> decode_recommend_groups(const JsonValue& value) {
-    return decode_older_groups(value, {"recommend_group_request", "struct RecommendGroupsRequest",
-                                       decode_recommend_stage});
+    return decode_legacy_groups(value, {"recommend_group_request", "struct RecommendGroupsRequest",
+                                        decode_recommend_stage});
 }
 
 Result<model::Query> decode_discover(const JsonValue& value) {
-    return decode_older(value,
-                        {"discover_request", "struct DiscoverRequest", decode_discover_stage, {}});
+    return decode_legacy(value,
+                         {"discover_request", "struct DiscoverRequest", decode_discover_stage, {}});
 }
 
 Result<std::vector<model::Query>> decode_discover_batch(const JsonValue& value) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bodies of the older calls: search, recommend, discover, their batches and groups (spec search.md
-// §1.2, §2.2, §2.3) into model::Query. Thread safety: free functions. Errors: as decode_common.hpp.
+// Decodes the legacy search, recommend and discover bodies, with their batch and group forms, into
+// model::Query.
+// Thread safety: all functions are stateless.
+// Errors: as in decode_common.hpp.
 #pragma once
 
 #include <vector>

@@ -17,7 +17,7 @@ struct AppendScalar {
     void operator()(std::uint64_t number) const { append_int(out, number); }
 };
 
-/// `[…]` of what `append` writes for each item.
+/// Appends an array whose elements `append` writes.
 template <typename Items, typename Append>
 void append_each(std::string& out, Items& items, Append&& append) {
     out.push_back('[');

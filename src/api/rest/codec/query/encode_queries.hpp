@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Results of groups, distance matrices and facets as JSON text, appended to one string (spec
-// search.md §1.1). Thread safety: free functions.
+// Encodes groups, distance matrices and facets as JSON.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <string>
@@ -10,11 +10,11 @@
 
 namespace qdrantd::rest {
 
-/// Frees the groups one by one, as append_scored_points() does.
+/// Frees each group after encoding it, like append_scored_points().
 void append_groups(std::string& out, std::vector<model::PointGroup> groups);
-/// Each distance with the ids of both points.
+/// Appends each distance with the ids of its two points.
 void append_matrix_pairs(std::string& out, const model::DistanceMatrix& matrix);
-/// The distances as a sparse matrix by coordinates.
+/// Appends the distances as a sparse matrix in coordinate format.
 void append_matrix_offsets(std::string& out, const model::DistanceMatrix& matrix);
 void append_facet_hits(std::string& out, const std::vector<model::FacetHit>& hits);
 

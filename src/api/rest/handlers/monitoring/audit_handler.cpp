@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST /audit/logs (spec operations.md §2.7).
+// The handler for POST /audit/logs.
 #include <fmt/format.h>
 
 #include <qdrantd/model/filter/datetime.hpp>
@@ -10,7 +10,7 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// A line has fewer fields.
+/// An audit record has fewer fields than this.
 constexpr std::size_t kFilterFieldsMax = 16;
 
 Result<std::optional<std::int64_t>> optional_audit_time(const JsonValue* value) {

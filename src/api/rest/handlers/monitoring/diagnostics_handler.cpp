@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The log, and what looks into the running process (spec operations.md §4.4).
+// Handlers for /logger, /debugger and /stacktrace.
 #include <filesystem>
 #include <fstream>
 #include <system_error>
 
 #include <fmt/format.h>
 
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -40,21 +40,21 @@ void append_log_config(std::string& out, const LogConfig& config) {
     out += fmt::format(R"(,"buffer_size_bytes":{}}}}})", file.buffer_size_bytes.value_or(0));
 }
 
-Result<std::optional<std::string>> optional_log_word(const JsonValue* value) {
+Result<std::optional<std::string>> optional_log_setting(const JsonValue* value) {
     if (value == nullptr) return std::optional<std::string>();
     QD_ASSIGN(auto text, decode_string(*value));
     return std::optional(std::move(text));
 }
 
-/// `auto`, or whether there are colours.
+/// Accepts `auto` or a boolean.
 Result<std::optional<std::string>> optional_color(const JsonValue* value) {
-    if (value == nullptr || !value->is(JsonValue::Kind::kBool)) return optional_log_word(value);
+    if (value == nullptr || !value->is(JsonValue::Kind::kBool)) return optional_log_setting(value);
     QD_ASSIGN(const bool colored, value->boolean());
     return std::optional<std::string>(colored ? "true" : "false");
 }
 
-/// Work is not told of in spans here; an empty list, as GET /logger shows it, asks for none.
-Status refuse_spans(const JsonValue* value) {
+/// qdrantd logs no spans. It accepts only the empty list that GET /logger returns.
+Status reject_span_events(const JsonValue* value) {
     if (value == nullptr) return {};
     if (!value->is(JsonValue::Kind::kArray)) return value->wrong_type("a sequence");
     return value->size() == 0 ? Status() : Status(unsupported("`span_events`"));
@@ -66,10 +66,10 @@ Result<LogConfig::File> decode_log_file(const JsonValue& value) {
     QD_ASSIGN(const auto fields, read_fields(value, kNames, "struct OnDiskLoggerConfig"));
     LogConfig::File file;
     QD_ASSIGN(file.enabled, optional_bool(fields[0]));
-    QD_ASSIGN(file.log_level, optional_log_word(fields[1]));
-    QD_ASSIGN(file.format, optional_log_word(fields[2]));
+    QD_ASSIGN(file.log_level, optional_log_setting(fields[1]));
+    QD_ASSIGN(file.format, optional_log_setting(fields[2]));
     QD_ASSIGN(file.buffer_size_bytes, optional_u64(fields[3]));
-    QD_TRY(refuse_spans(fields[4]));
+    QD_TRY(reject_span_events(fields[4]));
     return file;
 }
 
@@ -78,13 +78,13 @@ Result<LogConfig> decode_log_config(const JsonValue& root) {
         {{"log_level"}, {"format"}, {"color"}, {"on_disk"}, {"span_events"}}};
     QD_ASSIGN(const auto fields, read_fields(root, kNames, "struct LoggerConfig"));
     LogConfig config;
-    QD_ASSIGN(config.log_level, optional_log_word(fields[0]));
-    QD_ASSIGN(config.format, optional_log_word(fields[1]));
+    QD_ASSIGN(config.log_level, optional_log_setting(fields[0]));
+    QD_ASSIGN(config.format, optional_log_setting(fields[1]));
     QD_ASSIGN(config.color, optional_color(fields[2]));
     if (fields[3] != nullptr) {
         QD_ASSIGN(config.on_disk, decode_log_file(*fields[3]));
     }
-    QD_TRY(refuse_spans(fields[4]));
+    QD_TRY(reject_span_events(fields[4]));
     return config;
 }
 
@@ -93,14 +93,14 @@ void get_logger(const Services& services, Request& /*request*/, Responder respon
 }
 
 void update_logger(const Services& services, Request& request, Responder responder) {
-    const auto wanted = decode_body(request, decode_log_config);
-    if (!wanted.ok()) return responder.reject(wanted.error());
-    const auto changed = services.options.log->change(*wanted);
+    const auto decoded = decode_body(request, decode_log_config);
+    if (!decoded.ok()) return responder.reject(decoded.error());
+    const auto changed = services.options.log->change(*decoded);
     if (!changed.ok()) return responder.error(changed.error());
     responder.ok([](std::string& out) { out += "true"; });
 }
 
-/// There is no profiler that runs all the time.
+/// qdrantd has no continuous profiler.
 void get_debugger(const Services& /*services*/, Request& /*request*/, Responder responder) {
     responder.ok([](std::string& out) { out += R"({"pyroscope":null})"; });
 }
@@ -113,12 +113,12 @@ Result<bool> decode_debugger(const JsonValue& root) {
 }
 
 void update_debugger(const Services& /*services*/, Request& request, Responder responder) {
-    const auto wanted = decode_body(request, decode_debugger);
-    if (!wanted.ok()) return responder.reject(wanted.error());
+    const auto decoded = decode_body(request, decode_debugger);
+    if (!decoded.ok()) return responder.reject(decoded.error());
     responder.ok([](std::string& out) { out += "true"; });
 }
 
-/// Threads by name. Their frames are not looked at: that would stop each thread where it stands.
+/// Lists the threads by name, without frames, because unwinding would have to pause each thread.
 void get_stacktrace(const Services& /*services*/, Request& /*request*/, Responder responder) {
     responder.ok([](std::string& out) {
         out += R"({"threads":[)";

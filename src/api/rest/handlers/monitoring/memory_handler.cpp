@@ -1,79 +1,80 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /collections/{c}/memory (spec operations.md §4): what the shards of this peer take, by part.
+// The handler for GET /collections/{c}/memory, which reports the memory and disk usage of the local
+// shards by component.
 #include <fmt/core.h>
 
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
 namespace {
 
-/// It looks at every file of the collection.
-constexpr std::chrono::seconds kMemoryWait{60};
+/// The report inspects every file of the collection.
+constexpr std::chrono::seconds kMemoryReportTimeout{60};
 
-/// The four numbers, without braces.
-void append_memory_usage(std::string& out, const model::MemoryUsage& use) {
-    out +=
-        fmt::format(R"("disk_bytes":{},"ram_bytes":{},"cached_bytes":{},"expected_cache_bytes":{})",
-                    use.disk_bytes, use.ram_bytes, use.cached_bytes, use.expected_cache_bytes);
+/// Appends the four counters, without braces.
+void append_memory_usage(std::string& out, const model::MemoryUsage& usage) {
+    out += fmt::format(
+        R"("disk_bytes":{},"ram_bytes":{},"cached_bytes":{},"expected_cache_bytes":{})",
+        usage.disk_bytes, usage.ram_bytes, usage.cached_bytes, usage.expected_cache_bytes);
 }
 
-void append_use(std::string& out, std::string_view name, const model::MemoryUsage& use) {
+void append_usage_field(std::string& out, std::string_view name, const model::MemoryUsage& usage) {
     out += fmt::format(R"("{}":{{)", name);
-    append_memory_usage(out, use);
+    append_memory_usage(out, usage);
     out.push_back('}');
 }
 
-/// A list of `{"name":…, …}`.
-template <typename Uses, typename NameOf, typename Append>
-void append_named(std::string& out, const Uses& uses, NameOf name_of, Append append) {
+/// Appends an array of `{"name":…, …}` objects.
+template <typename Usages, typename NameOf, typename Append>
+void append_named(std::string& out, const Usages& usages, NameOf name_of, Append append) {
     out.push_back('[');
     bool first = true;
-    for (const auto& [name, use] : uses) {
+    for (const auto& [name, usage] : usages) {
         if (!std::exchange(first, false)) out.push_back(',');
         out += R"({"name":)";
         append_json_string(out, name_of(name));
         out.push_back(',');
-        append(use);
+        append(usage);
         out.push_back('}');
     }
     out.push_back(']');
 }
 
-void append_vector_uses(std::string& out,
-                        const std::map<std::string, model::VectorMemory>& vectors) {
-    append_named(out, vectors, std::identity(), [&out](const model::VectorMemory& use) {
-        append_use(out, "storage", use.storage);
+void append_vector_usages(std::string& out,
+                          const std::map<std::string, model::VectorMemory>& vectors) {
+    append_named(out, vectors, std::identity(), [&out](const model::VectorMemory& usage) {
+        append_usage_field(out, "storage", usage.storage);
         out.push_back(',');
-        append_use(out, "index", use.index);
-        if (use.quantized == model::MemoryUsage()) return;
+        append_usage_field(out, "index", usage.index);
+        if (usage.quantized == model::MemoryUsage()) return;
         out.push_back(',');
-        append_use(out, "quantized", use.quantized);
+        append_usage_field(out, "quantized", usage.quantized);
     });
 }
 
 void append_memory(std::string& out, const model::MemoryReport& report) {
     out.push_back('{');
-    append_use(out, "total", report.total());
+    append_usage_field(out, "total", report.total());
     out += R"(,"vectors":)";
-    append_vector_uses(out, report.vectors);
+    append_vector_usages(out, report.vectors);
     out += R"(,"sparse_vectors":)";
-    append_vector_uses(out, report.sparse_vectors);
+    append_vector_usages(out, report.sparse_vectors);
     out.push_back(',');
-    append_use(out, "payload", report.payload);
+    append_usage_field(out, "payload", report.payload);
     out += R"(,"payload_index":)";
     append_named(
         out, report.payload_index, [](const model::JsonPath& path) { return path.to_string(); },
-        [&out](const model::MemoryUsage& use) { append_memory_usage(out, use); });
+        [&out](const model::MemoryUsage& usage) { append_memory_usage(out, usage); });
     out += R"(,"other":{)";
-    append_use(out, "id_tracker", report.id_tracker);
+    append_usage_field(out, "id_tracker", report.id_tracker);
     out += "}}";
 }
 
 void memory(const Services& services, Request& request, Responder responder) {
     services.collections.memory(
-        std::move(request.params[0]), Deadline::after(kMemoryWait),
+        std::move(request.params[0]), Deadline::after(kMemoryReportTimeout),
         [responder = std::move(responder)](const Result<model::MemoryReport>& report) mutable {
             if (!report.ok()) return responder.error(report.error());
             responder.ok([&](std::string& out) { append_memory(out, *report); });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Slow requests, and fields whose index would help (spec operations.md §4.4).
+// Handlers that report slow requests, and payload fields that need an index.
 #include <algorithm>
 #include <cctype>
 
@@ -7,18 +7,18 @@
 
 #include <qdrantd/model/config/collection_config_json.hpp>
 
-#include "api/rest/json/json_text.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
+#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
 namespace {
 
-/// Of GET /profiler/slow_requests, where it names none.
-constexpr std::uint64_t kShownRequests = 10;
+/// The default `limit` of GET /profiler/slow_requests.
+constexpr std::uint64_t kDefaultSlowRequestLimit = 10;
 
-/// An object whose only field is a list.
+/// Appends an object whose only field is the array `name`.
 template <typename Entry>
 void append_entries(std::string& out, std::string_view name, const std::vector<Entry>& entries,
                     void (*append)(std::string&, const Entry&)) {
@@ -30,7 +30,7 @@ void append_entries(std::string& out, std::string_view name, const std::vector<E
     out += "]}";
 }
 
-/// The call that makes the index.
+/// Appends the request that would create the index.
 void append_solution(std::string& out, const cluster::UnindexedField& field,
                      const model::FieldSchema& schema) {
     const auto path = field.field.to_string();
@@ -74,7 +74,7 @@ void append_issue(std::string& out, const cluster::UnindexedField& field) {
 }
 
 void list_issues(const Services& services, Request& request, Responder responder) {
-    services.costs->unindexed_fields(
+    services.usage_service->unindexed_fields(
         [caller = request.caller, responder = std::move(responder)](
             Result<std::vector<cluster::UnindexedField>> fields) mutable {
             if (!fields.ok()) return responder.error(fields.error());
@@ -87,7 +87,7 @@ void list_issues(const Services& services, Request& request, Responder responder
 }
 
 void clear_issues(const Services& services, Request& /*request*/, Responder responder) {
-    services.costs->clear_unindexed_fields(reply_bool(std::move(responder)));
+    services.usage_service->clear_unindexed_fields(reply_bool(std::move(responder)));
 }
 
 void append_slow_request(std::string& out, const cluster::SlowRequest& request) {
@@ -115,23 +115,24 @@ void slow_requests(const Services& services, Request& request, Responder respond
     if (!params.ok()) return responder.reject(params.error());
     const auto limit = params->number("limit");
     if (!limit.ok()) return responder.reject(limit.error());
-    services.costs->slow_requests([name = std::string(params->find("request").value_or("")),
-                                   most = limit->value_or(kShownRequests),
-                                   responder = std::move(responder)](
-                                      Result<std::vector<cluster::SlowRequest>> requests) mutable {
-        if (!requests.ok()) return responder.error(requests.error());
-        std::erase_if(*requests,
-                      [&](const auto& one) { return one.name.find(name) == one.name.npos; });
-        if (requests->size() > most) requests->resize(static_cast<std::size_t>(most));
-        responder.ok([&](std::string& out) {
-            append_entries(out, "requests", *requests, append_slow_request);
+    services.usage_service->slow_requests(
+        [name = std::string(params->find("request").value_or("")),
+         count_max = limit->value_or(kDefaultSlowRequestLimit), responder = std::move(responder)](
+            Result<std::vector<cluster::SlowRequest>> requests) mutable {
+            if (!requests.ok()) return responder.error(requests.error());
+            std::erase_if(*requests, [&](const auto& entry) {
+                return entry.name.find(name) == entry.name.npos;
+            });
+            if (requests->size() > count_max) requests->resize(static_cast<std::size_t>(count_max));
+            responder.ok([&](std::string& out) {
+                append_entries(out, "requests", *requests, append_slow_request);
+            });
         });
-    });
 }
 
 }  // namespace
 
-void add_cost_routes(Router& router, const Services& services) {
+void add_profiler_routes(Router& router, const Services& services) {
     add_route(router, services, Method::kGet, "/issues", list_issues);
     add_route(router, services, Method::kDelete, "/issues", clear_issues);
     add_route(router, services, Method::kGet, "/profiler/slow_requests", slow_requests);

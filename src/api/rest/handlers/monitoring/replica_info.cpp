@@ -18,31 +18,31 @@ namespace {
 using cluster::CollectionClusterInfo;
 using cluster::ShardReplicaInfo;
 
-struct Copy {
+struct ReplicaRef {
     const ShardReplicaInfo* info = nullptr;
-    bool here = false;
+    bool is_local = false;
 };
 
-/// By shard, then by peer.
-std::map<ShardId, std::map<PeerId, Copy>> by_shard(const CollectionClusterInfo& info) {
-    std::map<ShardId, std::map<PeerId, Copy>> shards;
-    for (const auto& copy : info.local)
-        shards[copy.shard][copy.peer] = {&copy, true};
-    for (const auto& copy : info.remote)
-        shards[copy.shard][copy.peer] = {&copy, false};
+/// Indexes the replicas by shard, and then by peer.
+std::map<ShardId, std::map<PeerId, ReplicaRef>> by_shard(const CollectionClusterInfo& info) {
+    std::map<ShardId, std::map<PeerId, ReplicaRef>> shards;
+    for (const auto& replica : info.local)
+        shards[replica.shard][replica.peer] = {&replica, true};
+    for (const auto& replica : info.remote)
+        shards[replica.shard][replica.peer] = {&replica, false};
     return shards;
 }
 
-void append_numbers(std::string& out, const cluster::ReplicaStats& stats) {
+void append_replica_stats(std::string& out, const cluster::ReplicaStats& stats) {
     out += R"(,"status":)";
     append_json_string(out, stats.status);
     out += fmt::format(R"(,"total_optimized_points":{},"vectors_size_bytes":{},)"
                        R"("payloads_size_bytes":{},"num_points":{},"num_vectors":{})",
-                       stats.optimized, stats.vector_bytes, stats.payload_bytes,
-                       stats.points, stats.vectors);
+                       stats.optimized, stats.vector_bytes, stats.payload_bytes, stats.points,
+                       stats.vectors);
 }
 
-void append_shard(std::string& out, ShardId shard, const std::map<PeerId, Copy>& replicas) {
+void append_shard(std::string& out, ShardId shard, const std::map<PeerId, ReplicaRef>& replicas) {
     out += fmt::format(R"({{"id":{})", shard.value);
     if (const auto& key = replicas.begin()->second.info->key) {
         out += R"(,"key":)";
@@ -50,12 +50,13 @@ void append_shard(std::string& out, ShardId shard, const std::map<PeerId, Copy>&
     }
     out += R"(,"replicas":[)";
     std::string_view comma;
-    for (const auto& [peer, copy] : replicas) {
-        out += fmt::format(R"({}{{"peer_id":{},"state":"{}")", comma, peer.value, copy.info->state);
-        if (const auto& stats = copy.info->stats) {
-            append_numbers(out, *stats);
-        } else if (copy.here) {
-            out += fmt::format(R"(,"num_points":{})", copy.info->points);
+    for (const auto& [peer, replica] : replicas) {
+        out +=
+            fmt::format(R"({}{{"peer_id":{},"state":"{}")", comma, peer.value, replica.info->state);
+        if (const auto& stats = replica.info->stats) {
+            append_replica_stats(out, *stats);
+        } else if (replica.is_local) {
+            out += fmt::format(R"(,"num_points":{})", replica.info->points);
         }
         out.push_back('}');
         comma = ",";
@@ -65,32 +66,33 @@ void append_shard(std::string& out, ShardId shard, const std::map<PeerId, Copy>&
 
 }  // namespace
 
-void fetch_all_replicas(cluster::CollectionService& collections, bool everywhere, Deadline deadline,
-                       Reply<ReplicasByCollection> reply) {
-    collections.list([&collections, everywhere, deadline,
+void fetch_all_replicas(cluster::CollectionService& collections, bool from_all_peers,
+                        Deadline deadline, Reply<ReplicasByCollection> reply) {
+    collections.list([&collections, from_all_peers, deadline,
                       reply = std::move(reply)](Result<std::vector<std::string>> names) mutable {
         if (!names.ok()) return reply(std::move(names).error());
-        using One = std::optional<CollectionClusterInfo>;
-        const auto asked = *names;
-        auto gather =
-            Gather<One>::make(asked.size(), [names = *std::move(names), reply = std::move(reply)](
-                                                Result<std::vector<One>> found) mutable {
-                if (!found.ok()) return reply(std::move(found).error());
+        using MaybeInfo = std::optional<CollectionClusterInfo>;
+        const auto requested_names = *names;
+        auto gather = Gather<MaybeInfo>::make(
+            requested_names.size(), [names = *std::move(names), reply = std::move(reply)](
+                                        Result<std::vector<MaybeInfo>> infos) mutable {
+                if (!infos.ok()) return reply(std::move(infos).error());
                 ReplicasByCollection all;
                 for (std::size_t i = 0; i < names.size(); ++i) {
-                    if ((*found)[i]) all.emplace(std::move(names[i]), *std::move((*found)[i]));
+                    if ((*infos)[i]) all.emplace(std::move(names[i]), *std::move((*infos)[i]));
                 }
                 reply(std::move(all));
             });
-        std::size_t number = 0;
-        for (const auto& name : asked) {
-            auto one = [part = gather->part(number++)](Result<CollectionClusterInfo> info) mutable {
-                part(info.ok() ? One(*std::move(info)) : One());
+        std::size_t index = 0;
+        for (const auto& name : requested_names) {
+            auto on_info = [part =
+                                gather->part(index++)](Result<CollectionClusterInfo> info) mutable {
+                part(info.ok() ? MaybeInfo(*std::move(info)) : MaybeInfo());
             };
-            if (everywhere) {
-                collections.cluster_info_from_all_peers(name, deadline, std::move(one));
+            if (from_all_peers) {
+                collections.cluster_info_from_all_peers(name, deadline, std::move(on_info));
             } else {
-                collections.cluster_info(name, false, deadline, std::move(one));
+                collections.cluster_info(name, false, deadline, std::move(on_info));
             }
         }
     });

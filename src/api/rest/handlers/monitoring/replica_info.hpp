@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the copies of the shards of all collections are, as this peer sees it: for telemetry and
-// metrics (spec cluster.md §2.3, operations.md §4.3). Collections that go away meanwhile are left
-// out. Thread safety: free functions.
+// Collects this peer's view of the replicas of all collections, for telemetry and metrics.
+// Collections that are deleted during the call are omitted.
+// Thread safety: all functions are stateless.
 #pragma once
 
 #include <map>
@@ -13,12 +13,12 @@ namespace qdrantd::rest {
 
 using ReplicasByCollection = std::map<std::string, cluster::CollectionClusterInfo>;
 
-/// `everywhere`: with the numbers of copies on other peers, which are asked.
-void fetch_all_replicas(cluster::CollectionService& collections, bool everywhere, Deadline deadline,
-                       Reply<ReplicasByCollection> reply);
+/// With `from_all_peers`, also requests the statistics of the replicas on other peers.
+void fetch_all_replicas(cluster::CollectionService& collections, bool from_all_peers,
+                        Deadline deadline, Reply<ReplicasByCollection> reply);
 
-/// `{"id":…,"shards":[…],"shard_transfers":[…]}`, with the numbers that are known.
+/// Appends `{"id":…,"shards":[…],"shard_transfers":[…]}`, with the statistics that are available.
 void append_replicas(std::string& out, const std::string& name,
-                   const cluster::CollectionClusterInfo& info);
+                     const cluster::CollectionClusterInfo& info);
 
 }  // namespace qdrantd::rest

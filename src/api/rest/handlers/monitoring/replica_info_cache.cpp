@@ -5,34 +5,36 @@ namespace qdrantd::rest {
 
 namespace {
 
-/// What takes less is asked anew each time.
-constexpr Duration kQuick = std::chrono::milliseconds(50);
-constexpr int kKeptFor = 20;
+/// A result that is collected faster than this is not cached.
+constexpr Duration kCacheThreshold = std::chrono::milliseconds(50);
+constexpr int kCacheTimeFactor = 20;
 
 }  // namespace
 
-void ReplicaInfoCache::ask(Deadline deadline, Reply<std::shared_ptr<const ReplicasByCollection>> reply) {
-    const auto began = clock_.now();
-    std::shared_ptr<const ReplicasByCollection> kept;
+void ReplicaInfoCache::get(Deadline deadline,
+                           Reply<std::shared_ptr<const ReplicasByCollection>> reply) {
+    const auto start = clock_.now();
+    std::shared_ptr<const ReplicasByCollection> cached;
     {
         const std::lock_guard lock(mutex_);
-        if (began >= until_) last_.reset();
-        kept = last_;
+        if (start >= expires_at_) cached_.reset();
+        cached = cached_;
     }
-    if (kept) return reply(std::move(kept));
+    if (cached) return reply(std::move(cached));
     fetch_all_replicas(collections_, false, deadline,
-                      [self = shared_from_this(), began,
-                       reply = std::move(reply)](Result<ReplicasByCollection> replicas) mutable {
-                          if (!replicas.ok()) return reply(std::move(replicas).error());
-                          auto found = std::make_shared<const ReplicasByCollection>(*std::move(replicas));
-                          const auto now = self->clock_.now();
-                          if (now - began >= kQuick) {
-                              const std::lock_guard lock(self->mutex_);
-                              self->last_ = found;
-                              self->until_ = now + kKeptFor * (now - began);
-                          }
-                          reply(std::move(found));
-                      });
+                       [self = shared_from_this(), start,
+                        reply = std::move(reply)](Result<ReplicasByCollection> replicas) mutable {
+                           if (!replicas.ok()) return reply(std::move(replicas).error());
+                           auto fetched =
+                               std::make_shared<const ReplicasByCollection>(*std::move(replicas));
+                           const auto now = self->clock_.now();
+                           if (now - start >= kCacheThreshold) {
+                               const std::lock_guard lock(self->mutex_);
+                               self->last_ = fetched;
+                               self->until_ = now + kCacheTimeFactor * (now - start);
+                           }
+                           reply(std::move(fetched));
+                       });
 }
 
 }  // namespace qdrantd::rest

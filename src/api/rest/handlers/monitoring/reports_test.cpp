@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reports on the shards of this peer, over a facade that answers what it was given.
+// Tests the memory and optimization reports against fake services.
 #include <gtest/gtest.h>
 
 #include <qdrantd/api/rest/server.hpp>
@@ -20,7 +20,9 @@ class ReportsTest : public testing::Test {
         const auto started = server_->start();
         ASSERT_TRUE(started.ok()) << started.error().message;
     }
-    RawResponse get(const std::string& path) { return RawClient(server_->port()).ask("GET", path); }
+    RawResponse get(const std::string& path) {
+        return RawClient(server_->port()).request("GET", path);
+    }
 
     FakePoints points_;
     FakeQueries queries_;
@@ -30,18 +32,18 @@ class ReportsTest : public testing::Test {
 };
 
 model::Optimization ended_at(std::int64_t second, model::Optimization::End end) {
-    model::Optimization one;
-    one.id = model::PointId::uuid({1});
-    one.end = end;
-    one.reason = "the shard is stopping";
-    one.started_micros = second * 1'000'000 - 1'500'000;
-    one.ended_micros = second * 1'000'000;
-    one.points = 7;
-    one.indexed_vectors = 6;
-    return one;
+    model::Optimization optimization;
+    optimization.id = model::PointId::uuid({1});
+    optimization.end = end;
+    optimization.reason = "the shard is stopping";
+    optimization.started_micros = second * 1'000'000 - 1'500'000;
+    optimization.ended_micros = second * 1'000'000;
+    optimization.points = 7;
+    optimization.indexed_vectors = 6;
+    return optimization;
 }
 
-TEST_F(ReportsTest, MemoryIsToldByPart) {
+TEST_F(ReportsTest, ReportsMemoryByComponent) {
     auto& report = collections_.memory_report;
     report.vectors[""].storage = {10, 20, 5, 3};
     report.vectors[""].index.ram_bytes = 7;
@@ -49,8 +51,8 @@ TEST_F(ReportsTest, MemoryIsToldByPart) {
     report.payload.disk_bytes = 100;
     report.payload_index[*model::JsonPath::parse("a.b")].ram_bytes = 9;
     report.id_tracker.ram_bytes = 50;
-    const auto answer = get("/collections/c/memory");
-    EXPECT_EQ(answer.status, 200);
+    const auto response = get("/collections/c/memory");
+    EXPECT_EQ(response.status, 200);
     const std::string_view zeros =
         R"("disk_bytes":0,"ram_bytes":0,"cached_bytes":0,"expected_cache_bytes":0)";
     for (const auto& part : {
@@ -61,19 +63,19 @@ TEST_F(ReportsTest, MemoryIsToldByPart) {
              std::string(R"("payload_index":[{"name":"a.b","disk_bytes":0,"ram_bytes":9,)"),
              std::string(R"("other":{"id_tracker":{"disk_bytes":0,"ram_bytes":50,)"),
          })
-        EXPECT_NE(answer.body.find(part), std::string::npos) << part << "\n" << answer.body;
+        EXPECT_NE(response.body.find(part), std::string::npos) << part << "\n" << response.body;
     collections_.failure = Error{ErrorCode::kNotFound, "Collection `c` doesn't exist!"};
     EXPECT_EQ(get("/collections/c/memory").status, 404);
 }
 
-TEST_F(ReportsTest, EndedOptimizationsComeTheNewestFirst) {
+TEST_F(ReportsTest, ListsCompletedOptimizationsNewestFirst) {
     using End = model::Optimization::End;
-    collections_.work.resize(2);
-    collections_.work[0].id = model::PointId::uuid({2});
-    collections_.work[1].id = model::PointId::uuid({3});
-    collections_.work[0].info.optimizations = {ended_at(30, End::kFailed),
-                                               ended_at(10, End::kDone)};
-    collections_.work[1].info.optimizations = {ended_at(20, End::kCancelled)};
+    collections_.optimization_info.resize(2);
+    collections_.optimization_info[0].id = model::PointId::uuid({2});
+    collections_.optimization_info[1].id = model::PointId::uuid({3});
+    collections_.optimization_info[0].info.optimizations = {ended_at(30, End::kFailed),
+                                                            ended_at(10, End::kDone)};
+    collections_.optimization_info[1].info.optimizations = {ended_at(20, End::kCancelled)};
     const std::string path = "/collections/c/optimizations";
     EXPECT_EQ(get(path).body.find("completed"), std::string::npos);
     const auto all = get(path + "?with=completed").body;
@@ -89,9 +91,9 @@ TEST_F(ReportsTest, EndedOptimizationsComeTheNewestFirst) {
                        R"("done":6,"total":6}})"),
               std::string::npos)
         << all;
-    const auto one = get(path + "?with=completed&completed_limit=1").body;
-    EXPECT_NE(one.find(R"("error":)"), std::string::npos);
-    EXPECT_EQ(one.find(R"("cancelled":)"), std::string::npos) << one;
+    const auto limited = get(path + "?with=completed&completed_limit=1").body;
+    EXPECT_NE(limited.find(R"("error":)"), std::string::npos);
+    EXPECT_EQ(limited.find(R"("cancelled":)"), std::string::npos) << limited;
     EXPECT_NE(get(path + "?with=completed&completed_limit=0").body.find(R"("completed":[])"),
               std::string::npos);
     EXPECT_EQ(get(path + "?with=completed&completed_limit=x").status, 400);

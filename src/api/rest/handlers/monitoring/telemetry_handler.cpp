@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /telemetry and GET /cluster/telemetry. What a level wants is asked for side by side.
+// Handlers for GET /telemetry and GET /cluster/telemetry. The parts that a level requires are
+// fetched concurrently.
 #include <algorithm>
 #include <memory>
 #include <variant>
@@ -16,15 +17,15 @@ namespace qdrantd::rest {
 
 namespace {
 
-constexpr std::uint64_t kLevelOfCollections = 1;
-/// From this level on telemetry tells what other peers say of themselves.
-constexpr std::uint64_t kLevelOfPeers = 3;
-constexpr std::uint64_t kLevelOfWork = 4;
+constexpr std::uint64_t kCollectionsLevel = 1;
+/// From this level on, telemetry includes what other peers report about themselves.
+constexpr std::uint64_t kPeersLevel = 3;
+constexpr std::uint64_t kOptimizationsLevel = 4;
 
-/// The same for all answers of this process.
+/// Returns the identity of this process, which never changes.
 const ProcessIdentity& this_process() {
     static const ProcessIdentity process = [] {
-        // Random, as RFC 9562 wants it of version 4.
+        // A random UUID of version 4 (RFC 9562).
         const auto high = (Random::entropy() & ~std::uint64_t{0xf000}) | 0x4000;
         const auto low = (Random::entropy() >> 2) | (std::uint64_t{1} << 63);
         return ProcessIdentity{
@@ -36,192 +37,198 @@ const ProcessIdentity& this_process() {
 }
 
 template <typename Value>
-void keep_seen(const access::Caller& caller, std::map<std::string, Value>& by_collection) {
-    std::erase_if(by_collection, [&](const auto& one) { return !access::can_see(caller, one.first); });
+void retain_visible(const access::Caller& caller, std::map<std::string, Value>& by_collection) {
+    std::erase_if(by_collection,
+                  [&](const auto& entry) { return !access::can_see(caller, entry.first); });
 }
 
-Result<TelemetryRequest> wish_of(const Request& request, const QueryParams& params) {
-    TelemetryRequest wish;
-    QD_ASSIGN(wish.level, params.details_level());
-    QD_ASSIGN(wish.anonymize, params.flag("anonymize", false));
-    QD_ASSIGN(wish.per_collection, params.flag("per_collection", false));
-    wish.caller = request.caller;
-    return wish;
+Result<TelemetryRequest> parse_telemetry_request(const Request& request,
+                                                 const QueryParams& params) {
+    TelemetryRequest selection;
+    QD_ASSIGN(selection.level, params.details_level());
+    QD_ASSIGN(selection.anonymize, params.flag("anonymize", false));
+    QD_ASSIGN(selection.per_collection, params.flag("per_collection", false));
+    selection.caller = request.caller;
+    return selection;
 }
 
-/// What was asked for, with room for each part of it: parts come on any thread.
-struct AskedTelemetry {
+/// The state of one request. Each part of `data` is filled in separately, on any thread.
+struct TelemetryState {
     const Services& services;
-    const TelemetryRequest wish;
+    const TelemetryRequest selection;
     const Deadline deadline;
-    TelemetryData told;
+    TelemetryData data;
 };
-using AskedPtr = std::shared_ptr<AskedTelemetry>;
-using PartsAsked = std::vector<UniqueFunction<void(Reply<std::monostate>)>>;
+using TelemetryStatePtr = std::shared_ptr<TelemetryState>;
+using TelemetryFetches = std::vector<UniqueFunction<void(Reply<std::monostate>)>>;
 
-/// Keeps what comes in `place`; what fails is left out, for all else is worth telling.
-template <typename Place, typename Value>
-Reply<Value> keep_in(AskedPtr asked, Place& place, Reply<std::monostate> done) {
-    return [asked = std::move(asked), &place, done = std::move(done)](Result<Value> value) mutable {
-        if (value.ok()) place = *std::move(value);
-        done(std::monostate());
-    };
+/// Returns a callback that stores its value in `target`. A failed part is omitted, because the rest
+/// is still useful.
+template <typename Target, typename Value>
+Reply<Value> store_in(TelemetryStatePtr state, Target& target, Reply<std::monostate> done) {
+    return
+        [state = std::move(state), &target, done = std::move(done)](Result<Value> value) mutable {
+            if (value.ok()) target = *std::move(value);
+            done(std::monostate());
+        };
 }
 
-void ask_of_collections(const AskedPtr& asked, PartsAsked& parts) {
+void fetch_collections(const TelemetryStatePtr& state, TelemetryFetches& fetches) {
     using cluster::CollectionClusterInfo;
     using cluster::CollectionInfo;
-    using Works = std::vector<cluster::ShardOptimizationInfo>;
-    auto& service = asked->services.collections;
-    for (auto& one : asked->told.collections) {
-        parts.emplace_back([asked, &one, &service](Reply<std::monostate> done) {
-            service.get(one.name, keep_in<std::optional<CollectionInfo>, CollectionInfo>(
-                                      asked, one.info, std::move(done)));
+    using Infos = std::vector<cluster::ShardOptimizationInfo>;
+    auto& service = state->services.collections;
+    for (auto& entry : state->data.collections) {
+        fetches.emplace_back([state, &entry, &service](Reply<std::monostate> done) {
+            service.get(entry.name, store_in<std::optional<CollectionInfo>, CollectionInfo>(
+                                        state, entry.info, std::move(done)));
         });
-        parts.emplace_back([asked, &one, &service](Reply<std::monostate> done) {
+        fetches.emplace_back([state, &entry, &service](Reply<std::monostate> done) {
             service.cluster_info(
-                one.name, false, asked->deadline,
-                keep_in<std::optional<CollectionClusterInfo>, CollectionClusterInfo>(
-                    asked, one.replicas, std::move(done)));
+                entry.name, false, state->deadline,
+                store_in<std::optional<CollectionClusterInfo>, CollectionClusterInfo>(
+                    state, entry.replicas, std::move(done)));
         });
-        if (asked->wish.level < kLevelOfWork) continue;
-        parts.emplace_back([asked, &one, &service](Reply<std::monostate> done) {
-            service.shard_optimizations(one.name, asked->deadline,
-                               keep_in<Works, Works>(asked, one.optimization_info, std::move(done)));
+        if (state->selection.level < kOptimizationsLevel) continue;
+        fetches.emplace_back([state, &entry, &service](Reply<std::monostate> done) {
+            service.shard_optimizations(
+                entry.name, state->deadline,
+                store_in<Infos, Infos>(state, entry.optimization_info, std::move(done)));
         });
     }
 }
 
-/// The keys that users keep in the cluster's metadata.
-void ask_of_keys(const AskedPtr& asked, Reply<std::monostate> done) {
-    asked->services.cluster.list_keys(
-        [asked, done = std::move(done)](Result<std::vector<std::string>> keys) mutable {
+/// Fetches the user-defined keys of the cluster metadata.
+void fetch_metadata_keys(const TelemetryStatePtr& state, Reply<std::monostate> done) {
+    state->services.cluster.list_keys(
+        [state, done = std::move(done)](Result<std::vector<std::string>> keys) mutable {
             if (!keys.ok()) return done(std::monostate());
             auto gather = Gather<std::optional<std::string>>::make(
-                keys->size(), [asked, keys = *keys, done = std::move(done)](
+                keys->size(), [state, keys = *keys, done = std::move(done)](
                                   Result<std::vector<std::optional<std::string>>> values) mutable {
                     for (std::size_t i = 0; values.ok() && i < keys.size(); ++i) {
-                        if ((*values)[i]) asked->told.keys.emplace(keys[i], *(*values)[i]);
+                        if ((*values)[i]) state->data.keys.emplace(keys[i], *(*values)[i]);
                     }
                     done(std::monostate());
                 });
-            std::size_t place = 0;
+            std::size_t index = 0;
             for (const auto& key : *keys)
-                asked->services.cluster.get_key(key, gather->part(place++));
+                state->services.cluster.get_key(key, gather->part(index++));
         });
 }
 
-void ask_of_cluster(const AskedPtr& asked, PartsAsked& parts) {
-    parts.emplace_back(
-        [asked](Reply<std::monostate> done) { ask_of_keys(asked, std::move(done)); });
-    if (asked->wish.level < kLevelOfPeers) return;
-    parts.emplace_back([asked](Reply<std::monostate> done) {
-        asked->services.cluster.peers_health(asked->deadline,
-                                             keep_in<std::optional<PeersHealth>, PeersHealth>(
-                                                 asked, asked->told.health, std::move(done)));
+void fetch_cluster(const TelemetryStatePtr& state, TelemetryFetches& fetches) {
+    fetches.emplace_back(
+        [state](Reply<std::monostate> done) { fetch_metadata_keys(state, std::move(done)); });
+    if (state->selection.level < kPeersLevel) return;
+    fetches.emplace_back([state](Reply<std::monostate> done) {
+        state->services.cluster.peers_health(state->deadline,
+                                             store_in<std::optional<PeersHealth>, PeersHealth>(
+                                                 state, state->data.health, std::move(done)));
     });
 }
 
-/// What is known here without asking.
-void tell_at_once(AskedTelemetry& asked) {
-    auto& told = asked.told;
-    const auto& services = asked.services;
-    told.process = this_process();
-    told.cluster = services.cluster.info();
-    if (services.snapshots != nullptr) told.snapshots = services.snapshots->counts();
-    if (services.costs != nullptr) told.usage = services.costs->usage();
-    keep_seen(*asked.wish.caller, told.snapshots);
-    keep_seen(*asked.wish.caller, told.usage);
-    told.memory = metrics::read_allocator_statistics();
-    if (auto* quotas = services.cluster.quotas()) told.quotas = quotas->here();
-    const auto& served = *services.options.served;
-    told.rest = served.rest.read();
-    told.grpc = served.grpc.read();
-    if (!asked.wish.per_collection) return;
-    told.rest_by_collection = served.rest.read_by_collection();
-    told.grpc_by_collection = served.grpc.read_by_collection();
+/// Fills in the data that is available locally without waiting.
+void fill_local_telemetry(TelemetryState& state) {
+    auto& data = state.data;
+    const auto& services = state.services;
+    data.process = this_process();
+    data.cluster = services.cluster.info();
+    if (services.snapshots != nullptr) data.snapshots = services.snapshots->counts();
+    if (services.usage_service != nullptr) data.usage = services.usage_service->usage();
+    retain_visible(*state.selection.caller, data.snapshots);
+    retain_visible(*state.selection.caller, data.usage);
+    data.memory = metrics::read_allocator_statistics();
+    if (auto* quotas = services.cluster.quotas()) data.quotas = quotas->here();
+    const auto& statistics = *services.options.served;
+    data.rest = statistics.rest.read();
+    data.grpc = statistics.grpc.read();
+    if (!state.selection.per_collection) return;
+    data.rest_by_collection = statistics.rest.read_by_collection();
+    data.grpc_by_collection = statistics.grpc.read_by_collection();
 }
 
-void gather_telemetry(const AskedPtr& asked, Responder responder) {
-    PartsAsked parts;
+void gather_telemetry(const TelemetryStatePtr& state, Responder responder) {
+    TelemetryFetches fetches;
     const bool sees_cluster =
-        asked->told.cluster.enabled && asked->wish.caller->global_access != access::GlobalAccess::kListed;
-    if (asked->wish.level >= kLevelOfCollections) {
-        ask_of_collections(asked, parts);
-        if (sees_cluster) ask_of_cluster(asked, parts);
+        state->data.cluster.enabled &&
+        state->selection.caller->global_access != access::GlobalAccess::kListed;
+    if (state->selection.level >= kCollectionsLevel) {
+        fetch_collections(state, fetches);
+        if (sees_cluster) fetch_cluster(state, fetches);
     }
     auto gather = Gather<std::monostate>::make(
-        parts.size(), [asked, responder = std::move(responder)](
-                          const Result<std::vector<std::monostate>>&) mutable {
-            if (asked->wish.anonymize) anonymize_telemetry(asked->told);
+        fetches.size(), [state, responder = std::move(responder)](
+                            const Result<std::vector<std::monostate>>&) mutable {
+            if (state->selection.anonymize) anonymize_telemetry(state->data);
             responder.ok([&](std::string& out) {
-                append_telemetry(out, asked->services.options, asked->wish, asked->told);
+                append_telemetry(out, state->services.options, state->selection, state->data);
             });
         });
-    for (std::size_t i = 0; i < parts.size(); ++i)
-        parts[i](gather->part(i));
+    for (std::size_t i = 0; i < fetches.size(); ++i)
+        fetches[i](gather->part(i));
 }
 
 void telemetry(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
     if (!params.ok()) return responder.reject(params.error());
-    const auto wish = wish_of(request, *params);
-    if (!wish.ok()) return responder.reject(wish.error());
+    const auto selection = parse_telemetry_request(request, *params);
+    if (!selection.ok()) return responder.reject(selection.error());
     const auto context = params->read_context(services.options.read_timeout);
     if (!context.ok()) return responder.reject(context.error());
-    const auto asked =
-        std::make_shared<AskedTelemetry>(AskedTelemetry{services, *wish, context->deadline, {}});
-    services.collections.list([asked, responder = std::move(responder)](
+    const auto state = std::make_shared<TelemetryState>(
+        TelemetryState{services, *selection, context->deadline, {}});
+    services.collections.list([state, responder = std::move(responder)](
                                   const Result<std::vector<std::string>>& names) mutable {
         if (!names.ok()) return responder.error(names.error());
         for (const auto& name : *names) {
-            if (access::can_see(*asked->wish.caller, name))
-                asked->told.collections.push_back({name, {}, {}, {}});
+            if (access::can_see(*state->selection.caller, name))
+                state->data.collections.push_back({name, {}, {}, {}});
         }
-        tell_at_once(*asked);
-        gather_telemetry(asked, std::move(responder));
+        fill_local_telemetry(*state);
+        gather_telemetry(state, std::move(responder));
     });
 }
 
 void distributed_telemetry(const Services& services, Request& request, Responder responder) {
     const auto params = QueryParams::parse(request.query);
     if (!params.ok()) return responder.reject(params.error());
-    // The level is checked only: everything there is to tell is told at the lowest, which is 2.
+    // The level is only validated. The lowest level, 2, already includes everything.
     if (const auto level = params->details_level(); !level.ok()) {
         return responder.reject(level.error());
     }
     const auto context = params->read_context(services.options.read_timeout);
     if (!context.ok()) return responder.reject(context.error());
-    const auto unresponsive = [] {
+    const auto cluster_error = [] {
         return Error{ErrorCode::kInternal, "Could not get telemetry from cluster"};
     };
-    if (!services.cluster.info().enabled) return responder.error(unresponsive());
+    if (!services.cluster.info().enabled) return responder.error(cluster_error());
     services.cluster.peers_health(
         context->deadline,
-        [&services, unresponsive, deadline = context->deadline, caller = request.caller,
+        [&services, cluster_error, deadline = context->deadline, caller = request.caller,
          responder = std::move(responder)](Result<PeersHealth> health) mutable {
             if (!health.ok()) return responder.error(health.error());
             const bool any = std::any_of(health->begin(), health->end(),
                                          [](const auto& peer) { return peer.second.responsive; });
-            if (!any) return responder.error(unresponsive());
-            fetch_all_replicas(services.collections, true, deadline,
-                              [responder = std::move(responder), caller = std::move(caller),
-                               peers = *std::move(health)](Result<ReplicasByCollection> replicas) mutable {
-                                  if (!replicas.ok()) return responder.error(replicas.error());
-                                  keep_seen(*caller, *replicas);
-                                  const bool all = caller->global_access != access::GlobalAccess::kListed;
-                                  responder.ok([&](std::string& out) {
-                                      append_distributed_telemetry(out, *replicas,
-                                                                   all ? &peers : nullptr);
-                                  });
-                              });
+            if (!any) return responder.error(cluster_error());
+            fetch_all_replicas(
+                services.collections, true, deadline,
+                [responder = std::move(responder), caller = std::move(caller),
+                 peers = *std::move(health)](Result<ReplicasByCollection> replicas) mutable {
+                    if (!replicas.ok()) return responder.error(replicas.error());
+                    retain_visible(*caller, *replicas);
+                    const bool all = caller->global_access != access::GlobalAccess::kListed;
+                    responder.ok([&](std::string& out) {
+                        append_distributed_telemetry(out, *replicas, all ? &peers : nullptr);
+                    });
+                });
         });
 }
 
 }  // namespace
 
 void add_telemetry_routes(Router& router, const Services& services) {
-    static_cast<void>(this_process());  // it begins now
+    static_cast<void>(this_process());  // records the start time
     add_route(router, services, Method::kGet, "/telemetry", telemetry);
     add_route(router, services, Method::kGet, "/cluster/telemetry", distributed_telemetry);
 }
