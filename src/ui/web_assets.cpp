@@ -5,42 +5,44 @@
 #include <array>
 #include <cstddef>
 
-// Written by pack.py: all contents one after the other, and QD_PAGE_FILES, which names their
-// places.
-#include "ui/page_list.hpp"
+// pack.py generates this header. QD_WEB_ASSETS_FILE names the file with the concatenated contents,
+// and QD_WEB_ASSETS lists the path, offset, size and tag of each asset.
+#include "ui/web_assets_index.hpp"
 
-// The assembler reads the contents, for which a compiler would take minutes.
+// The assembler includes the contents, because compiling them as an array would take minutes.
 asm(".pushsection .rodata\n"
     ".balign 16\n"
-    ".type qd_page_content, @object\n"
-    "qd_page_content:\n"
-    ".incbin \"" QD_PAGE_CONTENT
+    ".type qd_web_assets_content, @object\n"
+    "qd_web_assets_content:\n"
+    ".incbin \"" QD_WEB_ASSETS_FILE
     "\"\n"
-    ".size qd_page_content, . - qd_page_content\n"
+    ".size qd_web_assets_content, . - qd_web_assets_content\n"
     ".popsection\n");
-extern "C" const char qd_page_content[];
+extern "C" const char qd_web_assets_content[];
 
 namespace qdrantd::ui {
 namespace {
 
-struct Place {
+struct AssetEntry {
     std::string_view path;
     std::size_t offset;
     std::size_t size;
     std::string_view tag;
 };
 
-constexpr std::array kPlaces{QD_PAGE_FILES};
+constexpr std::array kEntries{QD_WEB_ASSETS};
 
 }  // namespace
 
 std::span<const WebAsset> web_assets() {
     static const auto files = [] {
-        std::array<WebAsset, kPlaces.size()> made;
-        std::transform(kPlaces.begin(), kPlaces.end(), made.begin(), [](const Place& place) {
-            return WebAsset{place.path, {qd_page_content + place.offset, place.size}, place.tag};
-        });
-        return made;
+        std::array<WebAsset, kEntries.size()> assets;
+        std::transform(
+            kEntries.begin(), kEntries.end(), assets.begin(), [](const AssetEntry& entry) {
+                return WebAsset{
+                    entry.path, {qd_web_assets_content + entry.offset, entry.size}, entry.tag};
+            });
+        return assets;
     }();
     return files;
 }

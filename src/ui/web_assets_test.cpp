@@ -6,7 +6,7 @@
 namespace qdrantd::ui {
 namespace {
 
-TEST(PageFiles, AreFoundByTheirPaths) {
+TEST(WebAssets, FindsEveryAssetByPath) {
     ASSERT_FALSE(web_assets().empty());
     for (const auto& file : web_assets()) {
         EXPECT_EQ(find_web_asset(file.path), &file) << file.path;
@@ -16,7 +16,7 @@ TEST(PageFiles, AreFoundByTheirPaths) {
     EXPECT_EQ(find_web_asset(""), nullptr);
 }
 
-TEST(PageFiles, BeginWithAPageWhole) {
+TEST(WebAssets, ContainsCompleteIndexPage) {
     const auto* index = find_web_asset("index.html");
     ASSERT_NE(index, nullptr);
     EXPECT_TRUE(index->content.starts_with("<!doctype html>")) << index->content.substr(0, 40);

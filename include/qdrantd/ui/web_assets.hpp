@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files of the web page that were built into this program (src/ui/web), by their path below
-// the page's folder. Where the program was built without Node.js there is one that says so.
-// Thread safety: constants.
+// The files of the web UI (src/ui/web) that are embedded in the binary, by their path relative to
+// the UI's root. A build without Node.js embeds a placeholder page that says so.
+// Thread safety: the assets are constant.
 #pragma once
 
 #include <span>
@@ -11,13 +11,13 @@ namespace qdrantd::ui {
 
 struct WebAsset {
     std::string_view path;     // such as `assets/main.js`
-    std::string_view content;  // as it is
-    std::string_view tag;      // differs where the content does
+    std::string_view content;  // uncompressed
+    std::string_view tag;      // a hash of the content, for the ETag
 };
 
-/// In the order of their paths.
+/// Returns all assets, sorted by path.
 std::span<const WebAsset> web_assets();
-/// Null where there is none.
+/// Returns null if there is no such asset.
 const WebAsset* find_web_asset(std::string_view path);
 
 }  // namespace qdrantd::ui
