@@ -39,7 +39,7 @@ struct Options {
     /// Limit on the size of a message after decompression.
     std::size_t max_request_bytes = std::size_t{256} * 1024 * 1024;
     /// Memory budget for all requests in progress. A request that does not fit fails with
-    /// UNAVAILABLE.
+    /// UNAVAILABLE. Messages that are still being received have a quota of the same size.
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;
     /// Larger messages are decoded on a separate pool, so that they do not delay small ones.
     std::size_t inline_decode_bytes = std::size_t{256} * 1024;

@@ -7,6 +7,7 @@
 #include <absl/synchronization/mutex.h>
 #include <grpc/grpc.h>
 #include <grpcpp/generic/async_generic_service.h>
+#include <grpcpp/resource_quota.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
@@ -15,6 +16,7 @@
 
 #include "api/grpc/server/authentication.hpp"
 #include "api/grpc/server/method_registry.hpp"
+#include "api/grpc/server/request_memory.hpp"
 #include "api/grpc/server/request_record.hpp"
 #include "api/grpc/server/status_codes.hpp"
 #include "api/grpc/server/streams.hpp"
@@ -63,6 +65,10 @@ void apply_limits(const Options& options, grpc::ServerBuilder& builder) {
     builder.SetMaxReceiveMessageSize(static_cast<int>(
         std::min<std::size_t>(options.max_request_bytes, std::numeric_limits<int>::max())));
     builder.SetMaxSendMessageSize(kAnySize);
+    // gRPC buffers a whole message before the request budget can be charged. Beyond this quota it
+    // closes idle connections and then cancels calls with RESOURCE_EXHAUSTED.
+    grpc::ResourceQuota quota("qdrantd-api");
+    builder.SetResourceQuota(quota.Resize(receive_quota(options)));
     builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, options.max_streams);
     // A JWT that lists many collections is long. REST has the same limit on headers.
     builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, 32 * 1024);

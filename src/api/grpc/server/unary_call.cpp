@@ -7,15 +7,13 @@
 #include <qdrantd/cluster/services/required_point.hpp>
 
 #include "api/grpc/server/gzip.hpp"
+#include "api/grpc/server/request_memory.hpp"
 #include "api/grpc/server/request_record.hpp"
 #include "api/grpc/server/status_codes.hpp"
 
 namespace qdrantd::grpc_api {
 
 namespace {
-
-/// Estimates the memory of a request in progress: wire bytes, decoded message and model form.
-std::size_t cost_of(std::size_t bytes) { return 1024 + 4 * bytes; }
 
 Deadline call_deadline(std::chrono::system_clock::time_point when) {
     if (when == std::chrono::system_clock::time_point::max()) return Deadline::never();
@@ -104,7 +102,7 @@ class UnaryCall final : public grpc::ServerGenericBidiReactor {
     /// Replaces the reservation with one for the current size of the message.
     Status reserve_memory() {
         reservation_.shrink(0);
-        auto reservation = state_.decoded->take(cost_of(request_.Length()));
+        auto reservation = state_.decoded->take(request_charge(state_.options, request_.Length()));
         if (!reservation)
             return Error{ErrorCode::kUnavailable, "too many requests are in progress; retry later",
                          1};
