@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <charconv>
 
+#include <fmt/core.h>
+
 #include "api/rest/codec/monitoring/encode_cluster.hpp"
 #include "api/rest/codec/monitoring/encode_health.hpp"
 #include "api/rest/handlers/metadata_read.hpp"
