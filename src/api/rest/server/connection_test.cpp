@@ -209,7 +209,7 @@ TEST_F(ConnectionTest, ResponsesHoldTheirReservationUntilRead) {
     EXPECT_EQ(rejected.status, 503);
     EXPECT_NE(rejected.head.find("retry-after: 1\r\n"), std::string::npos);
     // Small responses have a separate budget.
-    holds(1000);
+    set_payload_size(1000);
     send_query(other);
     EXPECT_EQ(other.receive().status, 200);
     set_payload_size(50'000'001);

@@ -30,8 +30,8 @@ void ReplicaInfoCache::get(Deadline deadline,
                            const auto now = self->clock_.now();
                            if (now - start >= kCacheThreshold) {
                                const std::lock_guard lock(self->mutex_);
-                               self->last_ = fetched;
-                               self->until_ = now + kCacheTimeFactor * (now - start);
+                               self->cached_ = fetched;
+                               self->expires_at_ = now + kCacheTimeFactor * (now - start);
                            }
                            reply(std::move(fetched));
                        });
