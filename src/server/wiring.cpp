@@ -492,7 +492,7 @@ int serve(const LoadedSettings& loaded,
     if (const auto opened = open_file_backed_heap(options.storage_path); !opened.ok())
         log_warn("daemon", "file_backed_memory_unavailable", "error={:?}", opened.error().message);
     auto grpc_options = to_grpc_options(settings);
-    grpc_options.served = server_options.served;
+    grpc_options.statistics = server_options.statistics;
     grpc_options.commit = server_options.commit = commit;
     if (settings.service.enable_tls) grpc_options.certificates = *certificates;
     const MemoryGauge mapped_files("mapped_files", metrics::mapped_memory);

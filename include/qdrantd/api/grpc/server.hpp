@@ -31,7 +31,7 @@ namespace qdrantd::grpc_api {
 struct Options {
     std::shared_ptr<const access::Authenticator> authenticator;  // null: authentication is off
     /// Request statistics, shared with the REST front end.
-    std::shared_ptr<metrics::ApiStatistics> served = std::make_shared<metrics::ApiStatistics>();
+    std::shared_ptr<metrics::ApiStatistics> statistics = std::make_shared<metrics::ApiStatistics>();
     std::shared_ptr<const net::Certificates> certificates;  // null: TLS is off
     std::shared_ptr<audit::AuditLog> audit;                 // null: calls are not audited
     std::string host = "0.0.0.0";

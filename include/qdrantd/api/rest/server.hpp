@@ -56,7 +56,7 @@ struct ReportedSettings {
 struct Options {
     std::shared_ptr<const access::Authenticator> authenticator;  // null: authentication is off
     /// Request statistics, shared with the gRPC front end.
-    std::shared_ptr<metrics::ApiStatistics> served = std::make_shared<metrics::ApiStatistics>();
+    std::shared_ptr<metrics::ApiStatistics> statistics = std::make_shared<metrics::ApiStatistics>();
     std::shared_ptr<const net::Certificates> certificates;  // null: plain HTTP
     /// The audit log and the service that searches it. Both are null if auditing is off.
     std::shared_ptr<audit::AuditLog> audit;

@@ -50,12 +50,12 @@ void record_request(const Options& options, const RequestRecord& record) {
         counter("qdrantd_grpc_answers_total", "gRPC responses over all endpoints");
     responses.add();
     const auto endpoint = record.method != nullptr ? record.method->path : kUnknownMethod;
-    options.served->grpc.record({{},
-                                 endpoint,
-                                 static_cast<int>(record.status),
-                                 record.status == grpc::StatusCode::OK,
-                                 record.collection,
-                                 record.latency});
+    options.statistics->grpc.record({{},
+                                     endpoint,
+                                     static_cast<int>(record.status),
+                                     record.status == grpc::StatusCode::OK,
+                                     record.collection,
+                                     record.latency});
     if (options.audit) write_audit_event(*options.audit, record);
 }
 

@@ -53,8 +53,9 @@ void record_request(const Options& options, const RequestRecord& record) {
     responses.add();
     const auto endpoint = record.route != nullptr ? record.route->pattern : kUnknownEndpoint;
     const auto status = static_cast<int>(record.status);
-    options.served->rest.record({method_name(record.method), endpoint, status,
-                                 status >= 200 && status < 300, record.collection, record.latency});
+    options.statistics->rest.record({method_name(record.method), endpoint, status,
+                                     status >= 200 && status < 300, record.collection,
+                                     record.latency});
     if (options.audit) write_audit_event(*options.audit, record);
 }
 

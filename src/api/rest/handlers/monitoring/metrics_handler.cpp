@@ -44,7 +44,7 @@ void append_cheap_metrics(MetricText& out, const Services& services,
     if (auto* const quotas = services.cluster.quotas()) append_quota_metrics(out, quotas->here());
     if (services.usage_service != nullptr)
         append_hardware_metrics(out, services.usage_service->usage(), names);
-    append_request_metrics(out, *services.options.served, selection.by_collection, names);
+    append_request_metrics(out, *services.options.statistics, selection.by_collection, names);
     metrics::append_process_metrics(out);
 }
 

@@ -140,7 +140,7 @@ void fill_local_telemetry(TelemetryState& state) {
     retain_visible(*state.selection.caller, data.usage);
     data.memory = metrics::read_allocator_statistics();
     if (auto* quotas = services.cluster.quotas()) data.quotas = quotas->here();
-    const auto& statistics = *services.options.served;
+    const auto& statistics = *services.options.statistics;
     data.rest = statistics.rest.read();
     data.grpc = statistics.grpc.read();
     if (!state.selection.per_collection) return;
