@@ -26,17 +26,17 @@ namespace {
 namespace ssl = boost::asio::ssl;
 using boost::system::error_code;
 
-/// After a failure: the file of the key may be a moment behind that of the certificate.
-constexpr std::chrono::seconds kRetry{60};
-constexpr std::chrono::seconds kLongestPause = std::chrono::hours(24 * 365);
-/// Of TLS 1.2: keys that are gone with the connection, and ciphers that authenticate. 1.3 has no
-/// others.
+/// A failed reload is retried soon, because a renewal may replace the key just after the
+/// certificate.
+constexpr std::chrono::seconds kReloadRetryDelay{60};
+constexpr std::chrono::seconds kReloadPeriodMax = std::chrono::hours(24 * 365);
+/// Restricts TLS 1.2 to AEAD ciphers with forward secrecy. TLS 1.3 has no others.
 constexpr const char* kCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 constexpr std::string_view kHttp = "http/1.1";
 
-Error wrong_file(const PemFile& file, std::string_view what, const std::string& reason) {
+Error pem_file_error(const PemFile& file, std::string_view problem, const std::string& reason) {
     return {ErrorCode::kBadInput,
-            fmt::format("{}: {} {} ({})", file.setting, file.path, what, reason)};
+            fmt::format("{}: {} {} ({})", file.setting, file.path, problem, reason)};
 }
 
 Result<std::string> read_pem(const PemFile& file) {
@@ -46,7 +46,7 @@ Result<std::string> read_pem(const PemFile& file) {
     return Error{ErrorCode::kBadInput, fmt::format("{}: {}", file.setting, text.error().message)};
 }
 
-Result<PemBundle> read_texts(const CertificateOptions& options) {
+Result<PemBundle> read_pem_bundle(const CertificateOptions& options) {
     PemBundle texts;
     QD_ASSIGN(texts.certificate, read_pem(options.certificate));
     QD_ASSIGN(texts.key, read_pem(options.key));
@@ -54,7 +54,7 @@ Result<PemBundle> read_texts(const CertificateOptions& options) {
     return texts;
 }
 
-/// Takes HTTP/1.1 where a client names protocols; one that speaks only others is refused.
+/// The ALPN callback. It selects HTTP/1.1 and rejects clients that offer only other protocols.
 int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_length,
                     const unsigned char* offered, unsigned int offered_length, void* /*unused*/) {
     const std::string_view names(reinterpret_cast<const char*>(offered), offered_length);
@@ -70,33 +70,33 @@ int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* c
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-void set_up(SSL_CTX* context) {
+void configure_tls_context(SSL_CTX* context) {
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
     SSL_CTX_set_cipher_list(context, kCiphers);
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
     // An idle connection keeps no buffers.
     SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                                   SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_CTX_set_read_ahead(context, 1);  // a record takes one call of the system
-    // Clients that come back bring what is needed to go on, encrypted; nothing is kept here.
+    SSL_CTX_set_read_ahead(context, 1);  // one system call per record
+    // Sessions are resumed from tickets, so the server keeps no session cache.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_session_id_context(context, reinterpret_cast<const unsigned char*>("qdrantd"), 7);
     SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
 }
 
-/// Clients with several certificates choose by the names of the authorities.
-void demand_certificates(SSL_CTX* context) {
+/// Also advertises the names of the CAs, so that a client with several certificates can pick one.
+void require_client_certificates(SSL_CTX* context) {
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
     // Any listed certificate is a trust anchor, including an intermediate CA, as between peers.
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-    const auto* known = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
-    for (int i = 0; i < sk_X509_OBJECT_num(known); ++i) {
-        auto* authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(known, i));
+    const auto* store_objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+    for (int i = 0; i < sk_X509_OBJECT_num(store_objects); ++i) {
+        auto* authority = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(store_objects, i));
         if (authority != nullptr) SSL_CTX_add_client_CA(context, authority);
     }
 }
 
-std::int64_t end_of(const SSL_CTX* context) {
+std::int64_t expiry_of(const SSL_CTX* context) {
     std::tm end{};
     const auto* certificate = SSL_CTX_get0_certificate(context);
     if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
@@ -104,102 +104,102 @@ std::int64_t end_of(const SSL_CTX* context) {
     return ::timegm(&end);
 }
 
-/// What an operator wants to know of the certificate that counts from now on.
-void tell_end(const CertificateOptions& options, const SSL_CTX* context) {
-    static auto& shown = gauge("qdrantd_net_certificate_end_seconds",
-                               "When the certificate of this server ends, in seconds since 1970");
-    const auto end = end_of(context);
-    shown.set(end);
+/// Exports the expiry time of the active certificate, and warns if it has passed.
+void report_expiry(const CertificateOptions& options, const SSL_CTX* context) {
+    static auto& expiry_gauge =
+        gauge("qdrantd_net_certificate_end_seconds",
+              "Expiry time of this server's certificate, in seconds since the Unix epoch");
+    const auto end = expiry_of(context);
+    expiry_gauge.set(end);
     if (end > std::time(nullptr)) return;
-    log_warn("net", "the certificate has ended", "file={} setting={}", options.certificate.path,
+    log_warn("net", "certificate_expired", "file={} setting={}", options.certificate.path,
              options.certificate.setting);
 }
 
 }  // namespace
 
-Result<Certificates::Read> Certificates::check(const CertificateOptions& options,
-                                               PemBundle texts) {
+Result<Certificates::Loaded> Certificates::check(const CertificateOptions& options,
+                                                 PemBundle texts) {
     error_code code;
     auto context = std::make_shared<ssl::context>(ssl::context::tls_server);
     auto* handle = context->native_handle();
-    set_up(handle);
-    // Nobody is there to type the password of a key.
+    configure_tls_context(handle);
+    // Fail on an encrypted key instead of prompting for its password.
     context->set_password_callback([](auto...) { return std::string(); }, code);
     context->use_certificate_chain(boost::asio::buffer(texts.certificate), code);
-    if (code) return wrong_file(options.certificate, "holds no certificate", code.message());
+    if (code) return pem_file_error(options.certificate, "holds no certificate", code.message());
     context->use_private_key(boost::asio::buffer(texts.key), ssl::context::pem, code);
     const bool mismatch =
         ERR_GET_REASON(static_cast<unsigned long>(code.value())) == X509_R_KEY_VALUES_MISMATCH;
     if (code && !mismatch)
-        return wrong_file(options.key, "holds no key without a password", code.message());
+        return pem_file_error(options.key, "holds no unencrypted private key", code.message());
     if (code || SSL_CTX_check_private_key(handle) != 1)
-        return wrong_file(options.key, "is not the key of the certificate",
-                          options.certificate.path);
+        return pem_file_error(options.key, "is not the key of the certificate",
+                              options.certificate.path);
     if (!options.ca_certificates.path.empty()) {
         context->add_certificate_authority(boost::asio::buffer(texts.ca_certificates), code);
-        // A file without any counts as read.
-        const auto* known = X509_STORE_get0_objects(SSL_CTX_get_cert_store(handle));
-        if (code || sk_X509_OBJECT_num(known) == 0)
-            return wrong_file(options.ca_certificates, "holds no certificate", code.message());
+        // OpenSSL accepts a file that contains no certificate.
+        const auto* store_objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(handle));
+        if (code || sk_X509_OBJECT_num(store_objects) == 0)
+            return pem_file_error(options.ca_certificates, "holds no certificate", code.message());
     }
-    if (options.require_client_certificate) demand_certificates(handle);
+    if (options.require_client_certificate) require_client_certificates(handle);
     ERR_clear_error();
-    return Read{std::make_shared<const PemBundle>(std::move(texts)),
-                std::shared_ptr<SSL_CTX>(context, handle)};
+    return Loaded{std::make_shared<const PemBundle>(std::move(texts)),
+                  std::shared_ptr<SSL_CTX>(context, handle)};
 }
 
 Result<std::shared_ptr<Certificates>> Certificates::load(CertificateOptions options) {
-    QD_ASSIGN(auto texts, read_texts(options));
-    QD_ASSIGN(auto read, check(options, std::move(texts)));
-    return std::shared_ptr<Certificates>(new Certificates(std::move(options), std::move(read)));
+    QD_ASSIGN(auto texts, read_pem_bundle(options));
+    QD_ASSIGN(auto loaded, check(options, std::move(texts)));
+    return std::shared_ptr<Certificates>(new Certificates(std::move(options), std::move(loaded)));
 }
 
-Certificates::Certificates(CertificateOptions options, Read read)
-    : options_(std::move(options)), read_(std::move(read)) {
-    tell_end(options_, read_.http_context.get());
+Certificates::Certificates(CertificateOptions options, Loaded loaded)
+    : options_(std::move(options)), loaded_(std::move(loaded)) {
+    report_expiry(options_, loaded_.http_context.get());
 }
 
 Certificates::~Certificates() = default;
 
 std::shared_ptr<const PemBundle> Certificates::texts() const {
     const std::lock_guard lock(mutex_);
-    return read_.texts;
+    return loaded_.texts;
 }
 
 std::shared_ptr<ssl_ctx_st> Certificates::http_context() const {
     const std::lock_guard lock(mutex_);
-    return read_.http_context;
+    return loaded_.http_context;
 }
 
 Status Certificates::reload() {
-    QD_ASSIGN(auto found, read_texts(options_));
-    // Clients go on with what they know of the old context.
-    if (found == *texts()) return {};
-    QD_ASSIGN(auto read, check(options_, std::move(found)));
-    tell_end(options_, read.http_context.get());
+    QD_ASSIGN(auto current, read_pem_bundle(options_));
+    // Keeping the context keeps the clients' session tickets valid.
+    if (current == *texts()) return {};
+    QD_ASSIGN(auto loaded, check(options_, std::move(current)));
+    report_expiry(options_, loaded.http_context.get());
     log_info("net", "certificate_renewed", "file={}", options_.certificate.path);
     const std::lock_guard lock(mutex_);
-    read_ = std::move(read);
+    loaded_ = std::move(loaded);
     return {};
 }
 
 void Certificates::reload_every(std::chrono::seconds period) {
-    reloader_ =
-        std::jthread([this, period = std::min(period, kLongestPause)](const std::stop_token& stop) {
-            ::pthread_setname_np(::pthread_self(), "certificates");
-            std::mutex mutex;
-            std::condition_variable_any wake;
-            std::unique_lock lock(mutex);
-            for (auto pause = period;;) {
-                wake.wait_for(lock, stop, pause, [] { return false; });
-                if (stop.stop_requested()) return;
-                const auto renewed = reload();
-                pause = renewed.ok() ? period : std::min(period, kRetry);
-                if (renewed.ok()) continue;
-                log_error("net", "the certificate that was read before stays in use", "error={:?}",
-                          renewed.error().message);
-            }
-        });
+    reloader_ = std::jthread([this, period = std::min(period, kReloadPeriodMax)](
+                                 const std::stop_token& stop) {
+        ::pthread_setname_np(::pthread_self(), "certificates");
+        std::mutex mutex;
+        std::condition_variable_any wake;
+        std::unique_lock lock(mutex);
+        for (auto pause = period;;) {
+            wake.wait_for(lock, stop, pause, [] { return false; });
+            if (stop.stop_requested()) return;
+            const auto renewed = reload();
+            pause = renewed.ok() ? period : std::min(period, kReloadRetryDelay);
+            if (renewed.ok()) continue;
+            log_error("net", "certificate_reload_failed", "error={:?}", renewed.error().message);
+        }
+    });
 }
 
 }  // namespace qdrantd::net

@@ -23,10 +23,10 @@ class CertificatesTest : public ::testing::Test {
         std::ofstream(directory_ + name, std::ios::trunc) << text;
         return directory_ + name;
     }
-    CertificateOptions files(const TestCertificate& made) const {
-        return {{"tls.cert", write("cert.pem", made.certificate)},
-                {"tls.key", write("key.pem", made.key)},
-                {"tls.ca_cert", write("ca.pem", made.certificate)}};
+    CertificateOptions files(const TestCertificate& generated) const {
+        return {{"tls.cert", write("cert.pem", generated.certificate)},
+                {"tls.key", write("key.pem", generated.key)},
+                {"tls.ca_cert", write("ca.pem", generated.certificate)}};
     }
     static std::string rejection(const CertificateOptions& options) {
         const auto loaded = Certificates::load(options);
@@ -39,25 +39,26 @@ class CertificatesTest : public ::testing::Test {
 };
 
 TEST_F(CertificatesTest, NamesTheSettingAndTheFileThatCannotBeUsed) {
-    const auto mine = make_certificate("mine");
-    const auto good = files(mine);
+    const auto server_pair = make_certificate("mine");
+    const auto good = files(server_pair);
     auto options = good;
     options.certificate.path = directory_ + "absent.pem";
     EXPECT_EQ(rejection(options), "tls.cert: no file " + directory_ + "absent.pem");
     options = good;
     options.key.path = write("text.pem", "no key");
-    EXPECT_TRUE(rejection(options).starts_with("tls.key: " + directory_ + "text.pem holds no key"));
+    EXPECT_TRUE(rejection(options).starts_with("tls.key: " + directory_ +
+                                               "text.pem holds no unencrypted private key"));
     options.key.path = write("other.pem", make_certificate("other").key);
     EXPECT_TRUE(rejection(options).starts_with("tls.key: " + directory_ +
-                                             "other.pem is not the key of the certificate"));
+                                               "other.pem is not the key of the certificate"));
     options = good;
-    options.certificate.path = write("text.pem", mine.key);
-    EXPECT_TRUE(
-        rejection(options).starts_with("tls.cert: " + directory_ + "text.pem holds no certificate"));
+    options.certificate.path = write("text.pem", server_pair.key);
+    EXPECT_TRUE(rejection(options).starts_with("tls.cert: " + directory_ +
+                                               "text.pem holds no certificate"));
     options = good;
     options.ca_certificates.path = write("text.pem", "");
-    EXPECT_TRUE(
-        rejection(options).starts_with("tls.ca_cert: " + directory_ + "text.pem holds no certificate"));
+    EXPECT_TRUE(rejection(options).starts_with("tls.ca_cert: " + directory_ +
+                                               "text.pem holds no certificate"));
 }
 
 TEST_F(CertificatesTest, FindsTheCaBundleOfOtherDistributions) {
@@ -69,7 +70,7 @@ TEST_F(CertificatesTest, FindsTheCaBundleOfOtherDistributions) {
     EXPECT_EQ(find_ca_bundle(directory_), directory_ + "/etc/ssl/certs/ca-certificates.crt");
 }
 
-TEST_F(CertificatesTest, TakesARenewedPairAndKeepsTheOldOneWhereTheNewIsBroken) {
+TEST_F(CertificatesTest, ReloadsRenewedPairAndKeepsOldOneIfNewIsInvalid) {
     const auto first = make_certificate("first");
     const auto loaded = Certificates::load(files(first));
     ASSERT_TRUE(loaded.ok()) << loaded.error().message;
@@ -78,7 +79,7 @@ TEST_F(CertificatesTest, TakesARenewedPairAndKeepsTheOldOneWhereTheNewIsBroken) 
     EXPECT_TRUE(certificates.reload().ok());
     EXPECT_EQ(certificates.http_context(), context) << "nothing had changed";
 
-    // The certificate is there before its key.
+    // The certificate is replaced before its key.
     const auto second = make_certificate("second");
     write("cert.pem", second.certificate);
     EXPECT_FALSE(certificates.reload().ok());

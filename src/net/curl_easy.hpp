@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What transfers with libcurl share. For this module's sources alone. Thread safety: free
-// functions; a handle has one user.
+// libcurl utilities that the transfers of this module share.
+// Thread safety: free functions; a handle is used by one thread at a time.
 #pragma once
 
 #include <curl/curl.h>
@@ -16,7 +16,7 @@ namespace qdrantd::net {
 using EasyHandle = std::unique_ptr<CURL, void (*)(CURL*)>;
 using HeaderList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
-/// Null where memory is short.
+/// Returns null if memory ran out.
 inline EasyHandle make_easy() {
     static std::once_flag once;
     std::call_once(once, [] { static_cast<void>(curl_global_init(CURL_GLOBAL_DEFAULT)); });
@@ -29,22 +29,22 @@ inline void add_header(HeaderList& headers, const std::string& line) {
     headers.reset(curl_slist_append(headers.release(), line.c_str()));
 }
 
-/// Nothing that would begin another header.
+/// A line break in a header would allow header injection.
 inline bool has_line_break(const std::string& value) {
     return value.find_first_of("\r\n") != std::string::npos;
 }
 
 template <typename T>
 void set_option(CURL* handle, CURLoption option, T value) {
-    // Refused only by a library built without the feature; the transfer then fails by itself.
+    // This fails only if libcurl was built without the feature, and then the transfer fails too.
     static_cast<void>(curl_easy_setopt(handle, option, value));
 }
 
-/// Certificates are checked, whatever was asked for. `trust` lives as long as the transfer.
+/// Certificate verification is always enabled. `trust` must outlive the transfer.
 void set_tls_options(CURL* handle, const TlsClientConfig& trust);
-/// Whether certificates are at fault, which no repetition mends.
+/// Whether the error concerns a certificate, so that a retry would not help.
 bool is_certificate_error(CURLcode code);
-/// For the caller, with what he may do about it.
+/// Describes the error, with the likely cause if it concerns a certificate.
 std::string describe_curl_error(CURLcode code, const TlsClientConfig& trust);
 
 }  // namespace qdrantd::net

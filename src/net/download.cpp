@@ -23,18 +23,19 @@ namespace {
 constexpr long kRedirectsMax = 10;
 constexpr long kNotModified = 304;
 
-struct Target {
+struct DownloadTarget {
     int file = -1;
     std::string path;
     std::optional<Error> error;
     const std::function<Status()>* check_cancelled = nullptr;
     curl_off_t bytes = 0;
-    TimePoint moved{};                                  // when the last of them came
-    std::optional<std::chrono::seconds> stall_timeout;  // where the library does not look after it
+    TimePoint last_progress_at{};
+    // Set if libcurl's own stall check cannot be used.
+    std::optional<std::chrono::seconds> stall_timeout;
 };
 
-std::size_t take(char* bytes, std::size_t size, std::size_t count, void* self) {
-    auto& target = *static_cast<Target*>(self);
+std::size_t write_to_file(char* bytes, std::size_t size, std::size_t count, void* self) {
+    auto& target = *static_cast<DownloadTarget*>(self);
     const auto total = size * count;
     for (std::size_t done = 0; done < total;) {
         const auto n = ::write(target.file, bytes + done, total - done);
@@ -48,22 +49,23 @@ std::size_t take(char* bytes, std::size_t size, std::size_t count, void* self) {
     return total;
 }
 
-int progress(void* self, curl_off_t, curl_off_t bytes, curl_off_t, curl_off_t) {
-    auto& target = *static_cast<Target*>(self);
+int on_download_progress(void* self, curl_off_t, curl_off_t bytes, curl_off_t, curl_off_t) {
+    auto& target = *static_cast<DownloadTarget*>(self);
     const auto at = SystemClock::instance().now();
-    if (std::exchange(target.bytes, bytes) != bytes) target.moved = at;
-    if (target.stall_timeout && bytes > 0 && at - target.moved > *target.stall_timeout) {
-        target.error = Error{ErrorCode::kInternal, "Failed to download tar: no more of it comes"};
+    if (std::exchange(target.bytes, bytes) != bytes) target.last_progress_at = at;
+    if (target.stall_timeout && bytes > 0 && at - target.last_progress_at > *target.stall_timeout) {
+        target.error = Error{ErrorCode::kInternal, "Failed to download tar: the transfer stalled"};
         return 1;
     }
     if (!*target.check_cancelled) return 0;
-    auto going = (*target.check_cancelled)();
-    if (going.ok()) return 0;
-    target.error = going.error();
+    auto status = (*target.check_cancelled)();
+    if (status.ok()) return 0;
+    target.error = status.error();
     return 1;
 }
 
-void set_up(CURL* handle, const std::string& url, const DownloadOptions& options, Target& target) {
+void configure_download(CURL* handle, const std::string& url, const DownloadOptions& options,
+                        DownloadTarget& target) {
     set_option(handle, CURLOPT_URL, url.c_str());
     set_option(handle, CURLOPT_PROTOCOLS_STR, "http,https");
     set_option(handle, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
@@ -75,17 +77,19 @@ void set_up(CURL* handle, const std::string& url, const DownloadOptions& options
     set_option(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
     set_option(handle, CURLOPT_LOW_SPEED_TIME,
                static_cast<long>(options.response_timeout.value_or(options.stall_timeout).count()));
-    set_option(handle, CURLOPT_TCP_KEEPALIVE, 1L);  // finds a host that is gone while it is silent
-    set_option(handle, CURLOPT_WRITEFUNCTION, take);
+    // Detects a dead host while waiting for the response.
+    set_option(handle, CURLOPT_TCP_KEEPALIVE, 1L);
+    set_option(handle, CURLOPT_WRITEFUNCTION, write_to_file);
     set_option(handle, CURLOPT_WRITEDATA, &target);
     set_option(handle, CURLOPT_NOPROGRESS, 0L);
-    set_option(handle, CURLOPT_XFERINFOFUNCTION, progress);
+    set_option(handle, CURLOPT_XFERINFOFUNCTION, on_download_progress);
     set_option(handle, CURLOPT_XFERINFODATA, &target);
     set_option(handle, CURLOPT_USERAGENT, "qdrantd");
     set_tls_options(handle, options.trust);
 }
 
-Error error_of(CURLcode code, CURL* handle, const std::string& url, const TlsClientConfig& trust) {
+Error download_error(CURLcode code, CURL* handle, const std::string& url,
+                     const TlsClientConfig& trust) {
     long status = 0;
     static_cast<void>(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
     if (code == CURLE_HTTP_RETURNED_ERROR || code == CURLE_OK) {
@@ -99,15 +103,16 @@ Error error_of(CURLcode code, CURL* handle, const std::string& url, const TlsCli
     return {stalled ? ErrorCode::kInternal : ErrorCode::kBadInput, text};
 }
 
-/// Whether there was something to fetch.
-Result<bool> transfer(const std::string& url, const DownloadOptions& options, Target& target) {
+/// Returns false if the response is 304 Not Modified.
+Result<bool> transfer(const std::string& url, const DownloadOptions& options,
+                      DownloadTarget& target) {
     const auto handle = make_easy();
-    if (!handle) return Error{ErrorCode::kUnavailable, "no memory for a download"};
-    set_up(handle.get(), url, options, target);
+    if (!handle) return Error{ErrorCode::kUnavailable, "out of memory while starting a download"};
+    configure_download(handle.get(), url, options, target);
     auto headers = make_headers();
     if (!options.api_key.empty()) {
         if (has_line_break(options.api_key))
-            return Error{ErrorCode::kBadInput, "the api_key has line breaks"};
+            return Error{ErrorCode::kBadInput, "the api_key contains a line break"};
         add_header(headers, "api-key: " + options.api_key);
     }
     if (options.json) {
@@ -123,7 +128,7 @@ Result<bool> transfer(const std::string& url, const DownloadOptions& options, Ta
     static_cast<void>(curl_easy_getinfo(handle.get(), CURLINFO_RESPONSE_CODE, &status));
     if (code == CURLE_OK && status == kNotModified) return false;
     if (code != CURLE_OK || status < 200 || status > 299)
-        return error_of(code, handle.get(), url, options.trust);
+        return download_error(code, handle.get(), url, options.trust);
     QD_TRY(storage::sync_file(target.file, target.path));
     return true;
 }
@@ -137,17 +142,17 @@ Result<bool> download_if_newer(const std::string& url, const std::string& path,
         return Error{ErrorCode::kBadInput,
                      fmt::format("URL {} with scheme {} is not supported", url, scheme)};
     }
-    Target target;
+    DownloadTarget target;
     target.path = path;
     target.check_cancelled = &options.check_cancelled;
     if (options.response_timeout) target.stall_timeout = options.stall_timeout;
     target.file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (target.file < 0) return storage::file_error(errno, "open", path);
-    auto done = transfer(url, options, target);
+    auto downloaded = transfer(url, options, target);
     ::close(target.file);
-    if (!done.ok() || !*done)
-        ignore_result(storage::remove_file(path), "what it was to be for says more");
-    return done;
+    if (!downloaded.ok() || !*downloaded)
+        ignore_result(storage::remove_file(path), "the download's result matters more");
+    return downloaded;
 }
 
 Status download(const std::string& url, const std::string& path, const DownloadOptions& options) {

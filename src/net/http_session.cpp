@@ -18,21 +18,21 @@ namespace qdrantd::net {
 
 namespace {
 
-/// Of the request and the headers that its options name.
 Result<HeaderList> headers_of(const HttpRequest& request, const HttpRequestOptions& options) {
     auto headers = make_headers();
     if (request.method != "GET")
         add_header(headers, fmt::format("content-type: {}", request.content_type));
-    add_header(headers, "expect:");  // some services never say that they do
+    add_header(headers, "expect:");  // some services never send 100 Continue
     for (const auto& [name, value] : options.headers) {
         if (has_line_break(name) || has_line_break(value))
-            return Error{ErrorCode::kBadInput, fmt::format("the header {} has line breaks", name)};
+            return Error{ErrorCode::kBadInput,
+                         fmt::format("the header {} contains a line break", name)};
         add_header(headers, fmt::format("{}: {}", name, value));
     }
     return headers;
 }
 
-void set_times(CURL* curl, const HttpRequestOptions& options, Deadline deadline) {
+void set_timeouts(CURL* curl, const HttpRequestOptions& options, Deadline deadline) {
     const auto milliseconds = [](Duration time) {
         return std::max(
             1L, static_cast<long>(std::chrono::ceil<std::chrono::milliseconds>(time).count()));
@@ -71,15 +71,15 @@ std::string safe_redirect(CURL* curl, const std::string& from, long status) {
     return safe ? to : std::string();
 }
 
-Result<HttpResponse> send_once(CURL* curl, const HttpRequest& request, const HttpRequestOptions& options,
-                             Deadline deadline) {
+Result<HttpResponse> send_once(CURL* curl, const HttpRequest& request,
+                               const HttpRequestOptions& options, Deadline deadline) {
     QD_ASSIGN(const auto headers, headers_of(request, options));
     ResponseBuffer received{options.response_bytes_max, options.check_cancelled, {}, {}};
     set_option(curl, CURLOPT_URL, request.url.c_str());
     set_option(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     set_option(curl, CURLOPT_NOSIGNAL, 1L);
     set_tls_options(curl, options.trust);
-    set_times(curl, options, deadline);
+    set_timeouts(curl, options, deadline);
     receive_into(curl, received);
     set_option(curl, CURLOPT_USERAGENT, "qdrantd");
     set_option(curl, CURLOPT_HTTPHEADER, headers.get());
@@ -92,9 +92,9 @@ Result<HttpResponse> send_once(CURL* curl, const HttpRequest& request, const Htt
     if (received.error) return std::move(*received.error);
     const auto url = code == CURLE_OK ? std::string() : redact_credentials(request.url);
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT)
-        return Error{ErrorCode::kBadInput, fmt::format("{} is no URL of http or https", url)};
+        return Error{ErrorCode::kBadInput, fmt::format("{} is not an http or https URL", url)};
     if (code == CURLE_OPERATION_TIMEDOUT)
-        return Error{ErrorCode::kTimeout, fmt::format("{} did not answer in time", url)};
+        return Error{ErrorCode::kTimeout, fmt::format("{} did not respond in time", url)};
     if (code != CURLE_OK)
         return Error{
             is_certificate_error(code) ? ErrorCode::kPreconditionFailed : ErrorCode::kInternal,
@@ -109,13 +109,14 @@ HttpSession::~HttpSession() = default;
 HttpSession::HttpSession(HttpSession&&) noexcept = default;
 HttpSession& HttpSession::operator=(HttpSession&&) noexcept = default;
 
-Result<HttpResponse> HttpSession::send(const HttpRequest& request, const HttpRequestOptions& options) const {
+Result<HttpResponse> HttpSession::send(const HttpRequest& request,
+                                       const HttpRequestOptions& options) const {
     const auto deadline = Deadline::after(options.timeout);
     auto current = request;
     for (unsigned redirects = 0;; ++redirects) {
         const HandlePool::Lease handle(*handles_);
         if (handle.get() == nullptr)
-            return Error{ErrorCode::kUnavailable, "no memory for a request"};
+            return Error{ErrorCode::kUnavailable, "out of memory while starting an HTTP request"};
         auto response = send_once(handle.get(), current, options, deadline);
         if (!response.ok() || redirects == options.redirects_max) return response;
         current.url = safe_redirect(handle.get(), current.url, response->status);

@@ -8,23 +8,23 @@
 namespace qdrantd::net {
 namespace {
 
-TEST(HttpSession, SendsMethodsWithBodiesAndTellsWhenToTryAgain) {
+TEST(HttpSession, SendsBodyAndReportsRetryAfter) {
     OneShotServer server(
         "HTTP/1.1 429 Slow\r\nretry-after: 7\r\ncontent-length: 5\r\nconnection: close\r\n\r\n"
         "later");
     HttpSession session;
-    const auto answer = session.send({"PUT", server.url(), R"({"a":1})"}, {});
-    ASSERT_TRUE(answer.ok()) << describe(answer.error());
-    EXPECT_EQ(answer->status, 429);
-    EXPECT_EQ(answer->body, "later");
-    EXPECT_EQ(answer->retry_after, std::chrono::seconds(7));
+    const auto response = session.send({"PUT", server.url(), R"({"a":1})"}, {});
+    ASSERT_TRUE(response.ok()) << describe(response.error());
+    EXPECT_EQ(response->status, 429);
+    EXPECT_EQ(response->body, "later");
+    EXPECT_EQ(response->retry_after, std::chrono::seconds(7));
     EXPECT_TRUE(server.request().starts_with("PUT /a.snapshot "));
 
-    // The same session, another server, and nothing left of the first request.
+    // Nothing of the first request may leak into the next one of the same session.
     OneShotServer other("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok");
-    const auto got = session.send({"GET", other.url(), {}}, {});
-    ASSERT_TRUE(got.ok()) << describe(got.error());
-    EXPECT_EQ(got->body, "ok");
+    const auto second_response = session.send({"GET", other.url(), {}}, {});
+    ASSERT_TRUE(second_response.ok()) << describe(second_response.error());
+    EXPECT_EQ(second_response->body, "ok");
     const auto request = other.request();
     EXPECT_TRUE(request.starts_with("GET /a.snapshot ")) << request;
     EXPECT_EQ(request.find("content-"), std::string::npos) << request;

@@ -23,16 +23,16 @@ using boost::system::error_code;
 namespace {
 
 /// Whether this machine cannot listen on the address, whatever the port.
-bool is_wrong_address(const error_code& code) {
+bool is_unusable_address(const error_code& code) {
     namespace errc = boost::system::errc;
     return code == errc::address_not_available || code == errc::address_family_not_supported ||
            code == errc::invalid_argument;
 }
 
-/// Lets the system ignore requests for new connections; those that are half open go on. Closing a
-/// socket would reset a connection that is made between the last accept and the close. False where
-/// it is not allowed: the gap stays.
-bool refuse_new(int socket) {
+/// Makes the kernel drop SYN packets, while half-open connections still complete. Without this,
+/// closing the socket would reset a connection that was established after the last accept. Returns
+/// false if the filter cannot be attached, in which case that race remains.
+bool drop_new_connections(int socket) {
     constexpr std::uint32_t kFlagsOffset = 13;  // in the TCP header (RFC 9293 §3.1)
     constexpr std::uint32_t kSyn = 0x02;
     std::array<sock_filter, 4> code{{BPF_STMT(BPF_LD | BPF_B | BPF_ABS, kFlagsOffset),
@@ -42,12 +42,12 @@ bool refuse_new(int socket) {
     return ::setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
 }
 
-/// Longer than the last step of a handshake takes between neighbours.
+/// Longer than the last step of a TCP handshake takes on a local network.
 constexpr int kHandshakeMs = 5;
 
 bool readable_within(int socket, int ms) {
-    pollfd waited{.fd = socket, .events = POLLIN, .revents = 0};
-    return ::poll(&waited, 1, ms) > 0;
+    pollfd entry{.fd = socket, .events = POLLIN, .revents = 0};
+    return ::poll(&entry, 1, ms) > 0;
 }
 
 }  // namespace
@@ -61,49 +61,49 @@ Listener::Listener(asio::io_context& context, Options options, Callbacks callbac
 Status Listener::open() {
     error_code code;
     asio::ip::tcp::resolver resolver(acceptor_.get_executor());
-    const auto found = resolver.resolve(options_.host, "", code);
+    const auto resolved = resolver.resolve(options_.host, "", code);
     if (code) {
         return Error{ErrorCode::kBadInput, fmt::format("cannot find an address of host '{}': {}",
                                                        options_.host, code.message())};
     }
     std::vector<asio::ip::tcp::endpoint> endpoints;
-    for (const auto& entry : found)
+    for (const auto& entry : resolved)
         endpoints.emplace_back(entry.endpoint().address(), options_.port);
-    // IPv4 first, as by default: clients of `localhost` may say 127.0.0.1.
+    // Prefer IPv4, like the default host, because clients of `localhost` may dial 127.0.0.1.
     std::stable_partition(endpoints.begin(), endpoints.end(),
                           [](const auto& endpoint) { return endpoint.address().is_v4(); });
-    Status tried;
+    Status status;
     for (const auto& endpoint : endpoints) {
-        tried = bind_to(endpoint);
-        // A port that is taken is told: on another address clients might find the other server.
-        if (tried.ok() || tried.error().code != ErrorCode::kBadInput) break;
+        status = bind_to(endpoint);
+        // If the port is in use, trying another address would let clients reach the wrong server.
+        if (status.ok() || status.error().code != ErrorCode::kBadInput) break;
     }
-    return tried;
+    return status;
 }
 
-Error Listener::refused(std::string_view step, const error_code& code) const {
-    return {is_wrong_address(code) ? ErrorCode::kBadInput : ErrorCode::kIo,
+Error Listener::socket_error(std::string_view step, const error_code& code) const {
+    return {is_unusable_address(code) ? ErrorCode::kBadInput : ErrorCode::kIo,
             fmt::format("cannot {} {}:{}: {}", step, options_.host, options_.port, code.message())};
 }
 
 Status Listener::bind_to(const asio::ip::tcp::endpoint& endpoint) {
     error_code code;
-    acceptor_.close(code);  // of an address before
+    acceptor_.close(code);  // it may be open from the previous address
     acceptor_.open(endpoint.protocol(), code);
-    if (code) return refused("open a socket for", code);
+    if (code) return socket_error("open a socket for", code);
     acceptor_.set_option(asio::socket_base::reuse_address(true), code);
-    if (code) return refused("prepare", code);
+    if (code) return socket_error("prepare", code);
     acceptor_.bind(endpoint, code);
-    if (code) return refused("bind", code);
+    if (code) return socket_error("bind", code);
     port_ = acceptor_.local_endpoint(code).port();
-    if (code) return refused("ask the port of", code);
+    if (code) return socket_error("get the port of", code);
     return {};
 }
 
 Status Listener::start() {
     error_code code;
     acceptor_.listen(options_.backlog, code);
-    if (code) return refused("listen on", code);
+    if (code) return socket_error("listen on", code);
     accept_next();
     return {};
 }
@@ -111,11 +111,11 @@ Status Listener::start() {
 void Listener::stop() {
     stopped_ = true;
     error_code ignored;
-    // Clients that are connected already, as they see it, are served.
+    // Serve the clients whose connect() has already succeeded.
     acceptor_.non_blocking(true, ignored);
-    // While new ones come, waiting for the last of them could go on for ever.
-    const int patience = refuse_new(acceptor_.native_handle()) ? kHandshakeMs : 0;
-    while (readable_within(acceptor_.native_handle(), patience)) {
+    // If new connections keep arriving, waiting for the last one might never end.
+    const int wait_ms = drop_new_connections(acceptor_.native_handle()) ? kHandshakeMs : 0;
+    while (readable_within(acceptor_.native_handle(), wait_ms)) {
         auto* chosen = callbacks_.choose();
         if (chosen == nullptr) break;
         error_code code;
@@ -142,10 +142,10 @@ void Listener::accept_next() {
             if (!code) callbacks_.accepted(std::move(socket), chosen);
             if (stopped_ || code == asio::error::operation_aborted) return;
             if (!code) return accept_next();
-            // Out of descriptors or memory: the connection waits in the queue. Others, such as one
-            // aborted by its client, are over already.
-            static auto& failures =
-                counter("qdrantd_net_accept_failures_total", "Connections that could not be taken");
+            // If the process is out of descriptors or memory, the connection stays in the backlog.
+            // After other errors, such as an abort by the client, it is already gone.
+            static auto& failures = counter("qdrantd_net_accept_failures_total",
+                                            "Connections that could not be accepted");
             failures.add();
             log_warn("net", "accept_failed", "reason=\"{}\"", code.message());
             pause();

@@ -19,28 +19,28 @@ using asio::ip::tcp;
 
 struct Fixture {
     asio::io_context context;
-    std::vector<tcp::socket> taken;
-    bool room = true;
+    std::vector<tcp::socket> sockets;
+    bool has_capacity = true;
     Listener listener;
 
     explicit Fixture(std::uint16_t port = 0, std::string host = "127.0.0.1")
         : listener(
               context, {.host = std::move(host), .port = port},
-              {.choose = [this] { return room ? &context : nullptr; },
+              {.choose = [this] { return has_capacity ? &context : nullptr; },
                .accepted = [this](tcp::socket socket,
-                                  asio::io_context*) { taken.push_back(std::move(socket)); }}) {}
+                                  asio::io_context*) { sockets.push_back(std::move(socket)); }}) {}
 
     tcp::socket connect() {
         tcp::socket socket(context);
         socket.connect({asio::ip::make_address("127.0.0.1"), listener.port()});
         return socket;
     }
-    /// Runs until `count` connections were taken, half a minute at most.
+    /// Runs until `count` connections have been accepted, for at most 30 seconds.
     bool run_until(std::size_t count) {
         const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-        while (taken.size() < count && std::chrono::steady_clock::now() < end)
+        while (sockets.size() < count && std::chrono::steady_clock::now() < end)
             context.run_one_for(std::chrono::milliseconds(50));
-        return taken.size() == count;
+        return sockets.size() == count;
     }
 };
 
@@ -71,15 +71,15 @@ TEST(Listener, ListensAtTheAddressOfAName) {
     ASSERT_TRUE(fixture.listener.start().ok());
     auto client = fixture.connect();
     EXPECT_TRUE(fixture.run_until(1));
-    // Not evaded by another address of the name.
+    // The listener must not fall back to another address of the same name.
     Fixture second(fixture.listener.port(), "localhost");
-    const auto taken = second.listener.open();
-    ASSERT_FALSE(taken.ok());
-    EXPECT_EQ(taken.error().code, ErrorCode::kIo);
+    const auto conflict = second.listener.open();
+    ASSERT_FALSE(conflict.ok());
+    EXPECT_EQ(conflict.error().code, ErrorCode::kIo);
 }
 
-TEST(Listener, TellsAWrongHostFromATakenPort) {
-    // No name at all, and an address that is kept for documents.
+TEST(Listener, DistinguishesBadHostFromPortInUse) {
+    // An empty name, and an address that is reserved for documentation (RFC 5737).
     for (const auto* host : {"", "192.0.2.1"}) {
         Fixture fixture(0, host);
         const auto status = fixture.listener.open();
@@ -88,26 +88,26 @@ TEST(Listener, TellsAWrongHostFromATakenPort) {
     }
 }
 
-TEST(Listener, LeavesConnectionsInTheQueueWhileThereIsNoRoom) {
+TEST(Listener, LeavesConnectionsInBacklogWhileAtCapacity) {
     Fixture fixture;
     ASSERT_TRUE(fixture.listener.open().ok());
-    fixture.room = false;
+    fixture.has_capacity = false;
     ASSERT_TRUE(fixture.listener.start().ok());
     auto client = fixture.connect();
     fixture.context.run_for(std::chrono::milliseconds(100));
-    EXPECT_TRUE(fixture.taken.empty());
-    fixture.room = true;
+    EXPECT_TRUE(fixture.sockets.empty());
+    fixture.has_capacity = true;
     EXPECT_TRUE(fixture.run_until(1));
 }
 
-TEST(Listener, SurvivesTheLackOfDescriptors) {
+TEST(Listener, SurvivesRunningOutOfDescriptors) {
     Fixture fixture;
     ASSERT_TRUE(fixture.listener.open().ok());
     ASSERT_TRUE(fixture.listener.start().ok());
     auto client = fixture.connect();
     rlimit before{};
     ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
-    // The lowest free number becomes the limit: no descriptor can be made.
+    // With the lowest free descriptor as the limit, no new descriptor can be opened.
     const int lowest = ::dup(0);
     ASSERT_GE(lowest, 0);
     ::close(lowest);
@@ -116,10 +116,10 @@ TEST(Listener, SurvivesTheLackOfDescriptors) {
     set_log_level(LogLevel::kOff);
     ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
     fixture.context.run_for(std::chrono::milliseconds(100));
-    const bool none_taken = fixture.taken.empty();
+    const bool none_accepted = fixture.sockets.empty();
     ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
     set_log_level(LogLevel::kWarn);
-    EXPECT_TRUE(none_taken);
+    EXPECT_TRUE(none_accepted);
     EXPECT_TRUE(fixture.run_until(1));
 }
 

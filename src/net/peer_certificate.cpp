@@ -87,7 +87,8 @@ bool matches_host(std::string_view certified, std::string_view dialed) {
 }
 
 /// Why the chain does not verify against the CAs; empty if it does.
-std::string verification_error(const CertificateList& chain, const CertificateList& ca_certificates) {
+std::string verification_error(const CertificateList& chain,
+                               const CertificateList& ca_certificates) {
     const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> context(X509_STORE_CTX_new(),
                                                                              X509_STORE_CTX_free);
     if (!context || X509_STORE_CTX_init(context.get(), nullptr, sk_X509_value(chain.get(), 0),

@@ -9,8 +9,8 @@ namespace qdrantd::net {
 namespace {
 
 PemBundle self_trusted(const CertificateExtensions& extensions, long valid_seconds = 3600) {
-    const auto made = make_certificate("common-name", valid_seconds, extensions);
-    return {made.certificate, made.key, made.certificate};
+    const auto generated = make_certificate("common-name", valid_seconds, extensions);
+    return {generated.certificate, generated.key, generated.certificate};
 }
 
 void expect_problem(const PemBundle& texts, std::string_view host, std::string_view part,

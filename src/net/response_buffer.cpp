@@ -10,35 +10,35 @@ namespace qdrantd::net {
 
 namespace {
 
-std::size_t take_part(char* bytes, std::size_t size, std::size_t count, void* self) {
-    auto& answer = *static_cast<ResponseBuffer*>(self);
+std::size_t append_to_buffer(char* bytes, std::size_t size, std::size_t count, void* self) {
+    auto& buffer = *static_cast<ResponseBuffer*>(self);
     const auto total = size * count;
-    if (total > answer.bytes_max - answer.body.size()) {
-        answer.error = Error{ErrorCode::kInternal,
-                             fmt::format("the answer has more than {} bytes", answer.bytes_max)};
+    if (total > buffer.bytes_max - buffer.body.size()) {
+        buffer.error = Error{ErrorCode::kInternal,
+                             fmt::format("the response is larger than {} bytes", buffer.bytes_max)};
         return 0;
     }
-    answer.body.append(bytes, total);
+    buffer.body.append(bytes, total);
     return total;
 }
 
-int ask_to_go_on(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-    auto& answer = *static_cast<ResponseBuffer*>(self);
-    if (!answer.check_cancelled) return 0;
-    auto going = answer.check_cancelled();
-    if (going.ok()) return 0;
-    answer.error = std::move(going).error();
+int poll_cancellation(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+    auto& buffer = *static_cast<ResponseBuffer*>(self);
+    if (!buffer.check_cancelled) return 0;
+    auto status = buffer.check_cancelled();
+    if (status.ok()) return 0;
+    buffer.error = std::move(status).error();
     return 1;
 }
 
 }  // namespace
 
-void receive_into(CURL* curl, ResponseBuffer& answer) {
-    set_option(curl, CURLOPT_WRITEFUNCTION, take_part);
-    set_option(curl, CURLOPT_WRITEDATA, &answer);
+void receive_into(CURL* curl, ResponseBuffer& buffer) {
+    set_option(curl, CURLOPT_WRITEFUNCTION, append_to_buffer);
+    set_option(curl, CURLOPT_WRITEDATA, &buffer);
     set_option(curl, CURLOPT_NOPROGRESS, 0L);
-    set_option(curl, CURLOPT_XFERINFOFUNCTION, ask_to_go_on);
-    set_option(curl, CURLOPT_XFERINFODATA, &answer);
+    set_option(curl, CURLOPT_XFERINFOFUNCTION, poll_cancellation);
+    set_option(curl, CURLOPT_XFERINFODATA, &buffer);
 }
 
 HttpResponse completed_response(CURL* curl, ResponseBuffer& received) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The body of an answer that libcurl hands over in parts, within its limit, and why the transfer
-// was ended. How to use: receive_into() before the transfer. Thread safety: one user. Ownership:
-// borrows `check_cancelled`; both live as long as the transfer.
+// Collects a response body from libcurl up to a size limit, and records why the transfer was
+// aborted. Call receive_into() before the transfer.
+// Thread safety: none.
+// Ownership: borrows `check_cancelled`. It and the buffer must outlive the transfer.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +24,7 @@ struct ResponseBuffer {
     std::optional<Error> error;
 };
 
-void receive_into(CURL* curl, ResponseBuffer& answer);
+void receive_into(CURL* curl, ResponseBuffer& buffer);
 /// The response of a transfer that succeeded. Moves the body out of `received`.
 HttpResponse completed_response(CURL* curl, ResponseBuffer& received);
 

@@ -55,10 +55,11 @@ SignedSession::SignedSession() : handles_(std::make_unique<HandlePool>()) {}
 SignedSession::~SignedSession() = default;
 
 Result<HttpResponse> SignedSession::send(const SignedRequest& request,
-                                       const SignedRequestOptions& options) const {
+                                         const SignedRequestOptions& options) const {
     QD_ASSIGN(const auto headers, signed_headers(request));
     const HandlePool::Lease handle(*handles_);
-    if (handle.get() == nullptr) return Error{ErrorCode::kUnavailable, "no memory for a request"};
+    if (handle.get() == nullptr)
+        return Error{ErrorCode::kUnavailable, "out of memory while starting an HTTP request"};
     ResponseBuffer received{options.response_bytes_max, options.check_cancelled, {}, {}};
     auto* curl = handle.get();
     const auto url =
@@ -87,9 +88,9 @@ Result<HttpResponse> SignedSession::send(const SignedRequest& request,
     if (received.error) return std::move(*received.error);
     const auto host = host_of(request.url);
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT)
-        return Error{ErrorCode::kBadInput, fmt::format("{} is no URL of http or https", host)};
+        return Error{ErrorCode::kBadInput, fmt::format("{} is not an http or https URL", host)};
     if (code == CURLE_OPERATION_TIMEDOUT)
-        return Error{ErrorCode::kTimeout, fmt::format("{} did not answer in time", host)};
+        return Error{ErrorCode::kTimeout, fmt::format("{} did not respond in time", host)};
     if (code != CURLE_OK)
         return Error{ErrorCode::kUnavailable,
                      fmt::format("{}: {}", host, describe_curl_error(code, options.trust))};

@@ -8,7 +8,7 @@
 namespace qdrantd::net {
 namespace {
 
-SignedRequest to(const std::string& url) {
+SignedRequest request_to(const std::string& url) {
     SignedRequest request;
     request.url = url;
     request.region = "eu-test-1";
@@ -18,12 +18,12 @@ SignedRequest to(const std::string& url) {
     return request;
 }
 
-TEST(SignedRequestTest, SignsAndGivesTheAnswer) {
+TEST(SignedRequestTest, SignsRequestAndReturnsResponse) {
     OneShotServer server("HTTP/1.1 404 Not Found\r\ncontent-length: 2\r\n\r\nno");
-    const auto answer = SignedSession().send(to(server.url()), {});
-    ASSERT_TRUE(answer.ok()) << describe(answer.error());
-    EXPECT_EQ(answer->status, 404);
-    EXPECT_EQ(answer->body, "no");
+    const auto response = SignedSession().send(request_to(server.url()), {});
+    ASSERT_TRUE(response.ok()) << describe(response.error());
+    EXPECT_EQ(response->status, 404);
+    EXPECT_EQ(response->body, "no");
     const auto request = server.request();
     EXPECT_NE(request.find("Authorization: AWS4-HMAC-SHA256 Credential=the-access-key/"),
               std::string::npos)
@@ -34,7 +34,7 @@ TEST(SignedRequestTest, SignsAndGivesTheAnswer) {
 
 TEST(SignedRequestTest, SignsTheSessionTokenAndTheChecksum) {
     OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n");
-    auto put = to(server.url());
+    auto put = request_to(server.url());
     put.method = "PUT";
     put.body = "abc";
     put.session_token = "the-token";
@@ -51,18 +51,18 @@ TEST(SignedRequestTest, SignsTheSessionTokenAndTheChecksum) {
     EXPECT_EQ(rejected.error().code, ErrorCode::kBadInput);
 }
 
-TEST(SignedRequestTest, ErrorsHaveNoKeys) {
+TEST(SignedRequestTest, ErrorsDoNotRevealKeys) {
     OneShotServer server("HTTP/1.1 200 OK\r\ncontent-length: 50\r\n\r\ncut");
-    const auto answer = SignedSession().send(to(server.url()), {});
-    ASSERT_FALSE(answer.ok());
-    EXPECT_EQ(answer.error().code, ErrorCode::kUnavailable);
-    EXPECT_EQ(answer.error().message.find("key"), std::string::npos) << answer.error().message;
+    const auto response = SignedSession().send(request_to(server.url()), {});
+    ASSERT_FALSE(response.ok());
+    EXPECT_EQ(response.error().code, ErrorCode::kUnavailable);
+    EXPECT_EQ(response.error().message.find("key"), std::string::npos) << response.error().message;
 }
 
-TEST(SignedRequestTest, OtherSchemesAreRefused) {
-    const auto answer = SignedSession().send(to("file:///a"), {});
-    ASSERT_FALSE(answer.ok());
-    EXPECT_EQ(answer.error().code, ErrorCode::kBadInput);
+TEST(SignedRequestTest, RejectsOtherSchemes) {
+    const auto response = SignedSession().send(request_to("file:///a"), {});
+    ASSERT_FALSE(response.ok());
+    EXPECT_EQ(response.error().code, ErrorCode::kBadInput);
 }
 
 }  // namespace

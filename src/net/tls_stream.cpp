@@ -13,8 +13,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-// Asio allocates the frames of coroutines and frees them by functions of its own. Where GCC inlines
-// the one and not the other, it takes them for a mismatch.
+// Asio allocates and frees coroutine frames with its own operators. A compiler that inlines only
+// one of the two may report a mismatch.
 #pragma GCC diagnostic ignored "-Wmismatched-new-delete"
 
 namespace qdrantd::net {
@@ -24,11 +24,11 @@ using asio::ip::tcp;
 
 namespace {
 
-constexpr auto kWaited = asio::as_tuple(asio::use_awaitable);
-/// Of one record of TLS.
+constexpr auto kAwaitWithErrorCode = asio::as_tuple(asio::use_awaitable);
+/// The largest payload of a TLS record.
 constexpr std::size_t kRecordBytes = std::size_t{16} * 1024;
-/// Records that are read or sent at once before others have their turn.
-constexpr unsigned kStepsInTurn = 16;
+/// The number of reads and writes without a wait after which other connections get to run.
+constexpr unsigned kStepsBeforeYield = 16;
 
 std::string reason_text(unsigned long error) {
     const char* reason = ERR_reason_error_string(error);
@@ -47,10 +47,10 @@ TlsStream::TlsStream(tcp::socket& socket, ssl_ctx_st& context)
 }
 
 asio::awaitable<void> TlsStream::begun() {
-    static_cast<void>(co_await socket_.async_wait(tcp::socket::wait_read, kWaited));
+    static_cast<void>(co_await socket_.async_wait(tcp::socket::wait_read, kAwaitWithErrorCode));
 }
 
-asio::awaitable<bool> TlsStream::again(int result) {
+asio::awaitable<bool> TlsStream::wait_for_retry(int result) {
     const int wanted = SSL_get_error(ssl_.get(), result);
     if (wanted != SSL_ERROR_WANT_READ && wanted != SSL_ERROR_WANT_WRITE) {
         failed_ = true;
@@ -58,7 +58,7 @@ asio::awaitable<bool> TlsStream::again(int result) {
     }
     const auto event =
         wanted == SSL_ERROR_WANT_READ ? tcp::socket::wait_read : tcp::socket::wait_write;
-    const auto [code] = co_await socket_.async_wait(event, kWaited);
+    const auto [code] = co_await socket_.async_wait(event, kAwaitWithErrorCode);
     steps_ = 0;
     co_return !code;
 }
@@ -69,39 +69,39 @@ asio::awaitable<void> TlsStream::yield_to_others() {
 }
 
 asio::awaitable<Status> TlsStream::handshake() {
-    // A closed socket's number may be another one's by now.
+    // The descriptor of a closed socket may already belong to another connection.
     while (!failed_ && socket_.is_open()) {
         ERR_clear_error();
         const int result = SSL_accept(ssl_.get());
         if (result == 1) co_return Status();
         const auto error = ERR_peek_error();
-        if (co_await again(result)) continue;
+        if (co_await wait_for_retry(result)) continue;
         if (ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_HTTP_REQUEST)
-            co_return Error{ErrorCode::kBadRequest, "plain HTTP where TLS is spoken"};
+            co_return Error{ErrorCode::kBadRequest, "received plain HTTP on a TLS port"};
         co_return Error{ErrorCode::kCancelled, reason_text(error)};
     }
     co_return Error{ErrorCode::kCancelled, "the connection ended"};
 }
 
-asio::awaitable<std::size_t> TlsStream::read_some(char* into, std::size_t most) {
-    if (++steps_ >= kStepsInTurn) co_await yield_to_others();
+asio::awaitable<std::size_t> TlsStream::read_some(char* buffer, std::size_t bytes_max) {
+    if (++steps_ >= kStepsBeforeYield) co_await yield_to_others();
     while (!failed_ && socket_.is_open()) {
         ERR_clear_error();
         std::size_t bytes = 0;
-        const int result = SSL_read_ex(ssl_.get(), into, most, &bytes);
+        const int result = SSL_read_ex(ssl_.get(), buffer, bytes_max, &bytes);
         if (result == 1) co_return bytes;
-        if (!co_await again(result)) break;
+        if (!co_await wait_for_retry(result)) break;
     }
     co_return 0;
 }
 
 asio::awaitable<std::size_t> TlsStream::write_some(std::string_view first,
                                                    std::string_view second) {
-    if (++steps_ >= kStepsInTurn) co_await yield_to_others();
+    if (++steps_ >= kStepsBeforeYield) co_await yield_to_others();
     while (!failed_ && socket_.is_open()) {
         ERR_clear_error();
-        // A short head and its body are one record. It is joined anew for another try, since
-        // other connections of the thread use the same room meanwhile.
+        // Send a short header and its body as one record. They are joined again on every retry,
+        // because the thread's other connections use the same buffer in between.
         static thread_local std::array<char, kRecordBytes> joined;
         auto piece = first.empty() ? second : first;
         if (!first.empty() && !second.empty() && first.size() < joined.size()) {
@@ -113,7 +113,7 @@ asio::awaitable<std::size_t> TlsStream::write_some(std::string_view first,
         std::size_t bytes = 0;
         const int result = SSL_write_ex(ssl_.get(), piece.data(), piece.size(), &bytes);
         if (result == 1) co_return bytes;
-        if (!co_await again(result)) break;
+        if (!co_await wait_for_retry(result)) break;
     }
     co_return 0;
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The certificate of this server with its key, read from files and read anew while it runs, so that
-// one that was renewed needs no restart. How to use: load() at the start, then reload_every(); who
-// accepts or makes a connection asks for the current ones.
-// Thread safety: all methods; reload_every() once, by the owner.
-// Ownership: shared; a connection keeps what it was made with.
-// Errors: kBadInput that names the setting and its file. Broken files change nothing while it runs:
-// what was read before stays, and the log says so.
+// This server's certificate and key. They are reloaded from their files at run time, so a renewal
+// needs no restart.
+// How to use: call load() at startup, then reload_every(). Fetch the current certificates for each
+// new connection.
+// Thread safety: all methods; only the owner calls reload_every(), and only once.
+// Ownership: shared; a connection keeps the certificates that it was opened with.
+// Errors: kBadInput, naming the setting and its file. A failed reload is logged, and the previous
+// certificates stay in use.
 #pragma once
 
 #include <chrono>
@@ -21,22 +22,22 @@ struct ssl_ctx_st;
 namespace qdrantd::net {
 
 struct PemFile {
-    std::string setting;  // that names it, for messages
+    std::string setting;  // the setting that names the file, for error messages
     std::string path;
 };
 
 struct CertificateOptions {
-    PemFile certificate;  // with those between it and its authority behind it
+    PemFile certificate;  // followed by its intermediate certificates
     PemFile key;
-    PemFile ca_certificates;  // who may sign the certificates of others; without a path: none are read
-    bool require_client_certificate = false;  // of REST: whoever connects shows one
+    PemFile ca_certificates;  // the trusted CAs; none are loaded if the path is empty
+    bool require_client_certificate = false;  // mutual TLS for REST clients
 };
 
-/// What fits together, as one reading found it.
+/// A certificate, its key and the trusted CAs, read together.
 struct PemBundle {
     std::string certificate;
     std::string key;
-    std::string ca_certificates;  // empty: none were asked for
+    std::string ca_certificates;  // empty if none are configured
     bool operator==(const PemBundle&) const = default;
 };
 
@@ -52,23 +53,23 @@ class Certificates {
     /// For TlsStream: HTTP/1.1 over TLS 1.2 or 1.3. Never null.
     [[nodiscard]] std::shared_ptr<ssl_ctx_st> http_context() const;
 
-    /// Reads the files once more.
+    /// Reads the files again.
     Status reload();
-    /// Does so again and again, and sooner after a failure.
+    /// Reloads the files periodically. A failed reload is retried sooner.
     void reload_every(std::chrono::seconds period);
 
   private:
-    struct Read {
+    struct Loaded {
         std::shared_ptr<const PemBundle> texts;
         std::shared_ptr<ssl_ctx_st> http_context;
     };
 
-    Certificates(CertificateOptions options, Read read);
-    static Result<Read> check(const CertificateOptions& options, PemBundle texts);
+    Certificates(CertificateOptions options, Loaded loaded);
+    static Result<Loaded> check(const CertificateOptions& options, PemBundle texts);
 
     const CertificateOptions options_;
     mutable std::mutex mutex_;
-    Read read_;  // guarded by mutex_
+    Loaded loaded_;  // guarded by mutex_
     std::jthread reloader_;
 };
 

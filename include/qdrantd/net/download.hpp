@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fetches a URL into a file; libcurl behind it (download.cpp). How to use: on a thread that may
-// block. Thread safety: free functions. Errors: kBadInput for other schemes than http and https,
-// for hosts that cannot be reached and for answers other than 2xx; kInternal where the answer
-// stands still; kIo, kInsufficientStorage of the file; those of `check_cancelled`. Nothing is left at
-// the path then.
+// Downloads a URL into a file with libcurl. The functions block.
+// Thread safety: free functions.
+// Errors: kBadInput for schemes other than http and https, unreachable hosts and non-2xx responses;
+// kInternal if the transfer stalls; kIo or kInsufficientStorage from the file; the error of
+// `check_cancelled`. A failed download leaves no file behind.
 #pragma once
 
 #include <cstdint>
@@ -18,21 +18,22 @@
 namespace qdrantd::net {
 
 struct DownloadOptions {
-    /// Sent as the header `api-key`, to the host of the URL only: with one, no other URL that the
-    /// answer points to is followed.
+    /// Sent in the `api-key` header. If it is set, redirects are not followed, so that the key
+    /// reaches only the host of the URL.
     std::string api_key;
     std::chrono::seconds connect_timeout{10};
     std::chrono::seconds stall_timeout{60};
-    /// Until the first byte of the answer, where that may take longer.
+    /// Replaces `stall_timeout` until the first byte arrives, for responses that are slow to start.
     std::optional<std::chrono::seconds> response_timeout;
     TlsClientConfig trust;
-    std::function<Status()> check_cancelled;  // asked once a second at least
-    std::optional<std::string> json;     // body of a POST, which this is then
+    std::function<Status()> check_cancelled;  // called at least once a second
+    std::optional<std::string> json;          // if set, the request is a POST with this body
 };
 
-/// REQUIRES: nothing is at `path`. The file is durable then.
+/// The file is durable on success.
+/// REQUIRES: `path` does not exist.
 Status download(const std::string& url, const std::string& path, const DownloadOptions& options);
-/// The same; false, and nothing at `path`, where the answer is "not modified" (304).
+/// Like download(), but returns false and creates no file if the response is 304 Not Modified.
 Result<bool> download_if_newer(const std::string& url, const std::string& path,
                                const DownloadOptions& options);
 

@@ -19,9 +19,9 @@ struct HttpRequestOptions {
     std::vector<std::pair<std::string, std::string>> headers;
     TlsClientConfig trust;
     std::chrono::milliseconds connect_timeout{10'000};
-    std::chrono::milliseconds timeout{60'000};  // of all of it
+    std::chrono::milliseconds timeout{60'000};  // for the whole request
     std::size_t response_bytes_max = std::size_t{256} << 20;
-    std::function<Status()> check_cancelled;  // asked several times a second
+    std::function<Status()> check_cancelled;  // called several times a second
     /// Headers and bodies carry keys, so a redirect is followed only within the same origin, or
     /// from HTTP to HTTPS on the same host. Any other redirect is returned as the response.
     unsigned redirects_max = 0;
@@ -29,7 +29,7 @@ struct HttpRequestOptions {
 struct HttpResponse {
     long status = 0;
     std::string body;
-    std::chrono::seconds retry_after{0};  // as the answer asks; 0: it does not
+    std::chrono::seconds retry_after{0};  // from the Retry-After header; 0 if it is absent
 };
 
 }  // namespace qdrantd::net

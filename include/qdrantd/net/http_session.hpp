@@ -2,7 +2,8 @@
 // An HTTP client that keeps its connections open between requests, built on libcurl. send() blocks.
 // Thread safety: send() may be called concurrently; each concurrent call uses its own connection.
 // Errors: kBadInput for schemes other than http and https; kTimeout; kPreconditionFailed if a
-// certificate is rejected; kInternal for an incomplete or oversized response; that of `check_cancelled`.
+// certificate is rejected; kInternal for an incomplete or oversized response; that of
+// `check_cancelled`.
 #pragma once
 
 #include <memory>
@@ -29,7 +30,7 @@ class HttpSession {
     HttpSession(HttpSession&&) noexcept;
     HttpSession& operator=(HttpSession&&) noexcept;
 
-    /// The answer, whatever its status.
+    /// Returns the response, whatever its status.
     Result<HttpResponse> send(const HttpRequest& request, const HttpRequestOptions& options) const;
 
   private:

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Accepts TCP connections on one address and hands each socket to its owner, bound to the
-// io_context the owner chose for it. A lack of descriptors or of room pauses accepting; it never
-// spins and never ends it.
-// Thread safety: open() before the io_context runs; the rest on the io_context's thread.
+// Accepts TCP connections on one address and passes each socket to the owner, bound to the
+// io_context that the owner chose. Accepting pauses, without spinning, while the process is out of
+// file descriptors or the owner is at capacity.
+// Thread safety: call open() before the io_context runs, and the other methods on its thread.
 // Ownership: borrows the io_context. The callbacks must stay valid until stop() has run.
-// Errors: open() and start() give kBadInput when the host has no address that this machine can
-// listen on, kIo when the port cannot be had; both with the host and the system's reason.
+// Errors: open() and start() return kBadInput if the host has no local address, and kIo if the port
+// cannot be bound. Both name the host and the system error.
 #pragma once
 
 #include <chrono>
@@ -25,15 +25,15 @@ namespace qdrantd::net {
 class Listener {
   public:
     struct Options {
-        /// An address or a name, of which the first address is taken that this machine has.
+        /// An IP address or a host name. The first local address of a name is used.
         std::string host = "0.0.0.0";
-        std::uint16_t port = 0;  // 0: any free one
+        std::uint16_t port = 0;  // 0 picks a free port
         int backlog = 4096;
-        /// Pause when no connection can be taken.
+        /// How long accepting pauses when no connection can be accepted.
         std::chrono::milliseconds retry{20};
     };
     struct Callbacks {
-        /// Where the next connection shall live; null while there is no room for one.
+        /// Returns the io_context for the next connection, or null while the owner is at capacity.
         std::function<boost::asio::io_context*()> choose;
         /// Called on the listener's thread; the socket belongs to the chosen io_context.
         std::function<void(boost::asio::ip::tcp::socket, boost::asio::io_context*)> accepted;
@@ -41,19 +41,20 @@ class Listener {
 
     Listener(boost::asio::io_context& context, Options options, Callbacks callbacks);
 
-    /// Takes the port; nobody can connect yet. May block while a name is looked up.
+    /// Binds the port without listening. May block on a DNS lookup.
     Status open();
     /// The port in use. REQUIRES: opened.
     [[nodiscard]] std::uint16_t port() const { return port_; }
     /// Listens and begins to accept. REQUIRES: opened.
     Status start();
-    /// Takes the connections that wait and closes the socket; one more may follow that was being
-    /// taken.
+    /// Accepts the connections in the backlog and closes the socket. One accept that was already in
+    /// flight may still complete afterwards.
     void stop();
 
   private:
     Status bind_to(const boost::asio::ip::tcp::endpoint& endpoint);
-    [[nodiscard]] Error refused(std::string_view step, const boost::system::error_code& code) const;
+    [[nodiscard]] Error socket_error(std::string_view step,
+                                     const boost::system::error_code& code) const;
     void accept_next();
     void pause();
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether an address can be listened on, asked before something happens that is hard to take back.
-// Thread safety: free function. Errors: as Listener::open().
+// Checks that an address can be bound, before a step that is hard to undo.
+// Thread safety: free function.
+// Errors: those of Listener::open().
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@
 
 namespace qdrantd::net {
 
-/// Takes the port for a moment, without listening. Another process may be quicker afterwards.
+/// Binds the port briefly without listening. Another process may still take it afterwards.
 Status check_port(const std::string& host, std::uint16_t port);
 
 }  // namespace qdrantd::net

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// One request to an object store that speaks the protocol of Amazon S3, signed by libcurl (AWS
-// Signature Version 4). How to use: on a thread that may block. Connections are kept open between
-// requests. Thread safety: send() may be called concurrently. Errors: kBadInput for other schemes
-// than http and https; kTimeout, kUnavailable where no whole answer came; that of `check_cancelled`.
-// Messages name the host only: never keys, nor signatures. Redirections are not followed.
+// Sends requests to an S3-compatible object store, signed by libcurl with AWS Signature Version 4.
+// send() blocks and does not follow redirects. Connections stay open between requests.
+// Thread safety: send() may be called concurrently.
+// Errors: kBadInput for schemes other than http and https; kTimeout or kUnavailable if no complete
+// response arrived; the error of `check_cancelled`. Messages name the host, but never keys or
+// signatures.
 #pragma once
 
 #include <chrono>
@@ -23,13 +24,13 @@ class HandlePool;
 
 struct SignedRequest {
     std::string method = "GET";
-    std::string url;    // without a query; its path in the form that is signed
-    std::string query;  // encoded, and sorted by names; may be empty
+    std::string url;    // without a query; the path is already in canonical form
+    std::string query;  // percent-encoded and sorted by name; may be empty
     std::string_view body;
     std::string body_sha256;  // 64 lower-case hex digits
     std::string region;
     std::string access_key, secret_key;
-    std::string session_token;         // of temporary credentials; otherwise empty
+    std::string session_token;         // set only for temporary credentials
     std::vector<std::string> headers;  // additional `name: value` lines
 };
 struct SignedRequestOptions {
@@ -37,7 +38,7 @@ struct SignedRequestOptions {
     std::chrono::milliseconds connect_timeout{10'000};
     std::chrono::seconds stall_timeout{30};  // without a byte in either direction
     std::size_t response_bytes_max = std::size_t{256} << 20;
-    std::function<Status()> check_cancelled;  // asked several times a second
+    std::function<Status()> check_cancelled;  // called several times a second
 };
 
 class SignedSession {
@@ -48,7 +49,8 @@ class SignedSession {
     SignedSession& operator=(const SignedSession&) = delete;
 
     /// Returns the response, whatever its status.
-    Result<HttpResponse> send(const SignedRequest& request, const SignedRequestOptions& options) const;
+    Result<HttpResponse> send(const SignedRequest& request,
+                              const SignedRequestOptions& options) const;
 
   private:
     const std::unique_ptr<HandlePool> handles_;

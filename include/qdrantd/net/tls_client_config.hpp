@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whom this server believes when it calls others by HTTPS, and what it shows them. Certificates are
-// always checked. Thread safety: value. Errors: a call fails where a file cannot be used.
+// The CAs that this server trusts in outgoing HTTPS requests, and the client certificate that it
+// presents. Server certificates are always verified.
+// Thread safety: value type.
+// Errors: a request fails if one of the files is unusable.
 #pragma once
 
 #include <string>
 
 namespace qdrantd::net {
 
-/// Files, PEM; read with each call.
+/// Paths of PEM files, which are read for each request.
 struct TlsClientConfig {
-    std::string ca_certificates;  // beside those of the system; empty: those alone
-    std::string certificate;  // shown to servers that ask for one; empty: none
+    std::string ca_certificates;  // trusted in addition to the system's CAs; may be empty
+    std::string certificate;      // presented to servers that request one; may be empty
     std::string key;
     bool operator==(const TlsClientConfig&) const = default;
 };

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The server's side of TLS over a connected socket of Asio. It works on the socket itself and not
-// on Asio's own stream, which keeps 70 KiB of buffers for each connection: this one keeps none
-// while it is idle. How to use: handshake(), then read_some() and write_some() one after the other;
-// close the socket to end whatever waits. Thread safety: none; the thread of the socket. Ownership:
-// borrows the socket, which lives longer. Errors: 0 bytes once the connection has ended or failed.
+// The server side of TLS over a connected Asio socket. Asio's own TLS stream keeps 70 KiB of
+// buffers per connection; this class uses the socket directly and keeps none while it is idle.
+// How to use: call handshake(), then read_some() and write_some(), one call at a time. Close the
+// socket to cancel a pending call.
+// Thread safety: none; use it on the socket's thread.
+// Ownership: borrows the socket, which must outlive the stream.
+// Errors: reads and writes return 0 once the connection has closed or failed.
 // REQUIRES: SIGPIPE is ignored.
 #pragma once
 
@@ -23,20 +25,20 @@ namespace qdrantd::net {
 
 class TlsStream {
   public:
-    /// `context`: of Certificates::http_context().
+    /// `context` comes from Certificates::http_context().
     TlsStream(boost::asio::ip::tcp::socket& socket, ssl_ctx_st& context);
 
-    /// Until the client has sent something, or is gone.
+    /// Waits until the client has sent data or has disconnected.
     boost::asio::awaitable<void> begun();
-    /// kBadRequest for a client that speaks plain HTTP; kCancelled with the reason otherwise.
+    /// Fails with kBadRequest if the client speaks plain HTTP, and otherwise with kCancelled.
     boost::asio::awaitable<Status> handshake();
-    boost::asio::awaitable<std::size_t> read_some(char* into, std::size_t most);
-    /// Sends from the beginning of `first` and `second`, joined.
+    boost::asio::awaitable<std::size_t> read_some(char* buffer, std::size_t bytes_max);
+    /// Sends a prefix of the concatenation of `first` and `second`.
     boost::asio::awaitable<std::size_t> write_some(std::string_view first, std::string_view second);
 
-    /// Whether a part of something was received that read_some() waits for the rest of.
+    /// Whether part of a TLS record has arrived, and read_some() is waiting for the rest.
     [[nodiscard]] bool has_partial_record() const;
-    /// Tells the client that nothing more is sent, if that can be done at once.
+    /// Sends a close_notify alert if that is possible without blocking.
     void send_close_notify();
 
   private:
@@ -44,10 +46,10 @@ class TlsStream {
         void operator()(ssl_st* ssl) const;
     };
 
-    /// Whether the step that gave `result` is to be made once more: when the socket is ready for
-    /// it.
-    boost::asio::awaitable<bool> again(int result);
-    /// Lets other connections of the thread have their turn.
+    /// If the OpenSSL call that returned `result` must be retried, waits until the socket is ready
+    /// and returns true.
+    boost::asio::awaitable<bool> wait_for_retry(int result);
+    /// Lets the thread's other connections run.
     boost::asio::awaitable<void> yield_to_others();
 
     boost::asio::ip::tcp::socket& socket_;

@@ -21,22 +21,23 @@ using asio::ip::tcp;
 
 namespace {
 
-/// gRPC writes to stderr in a form of its own, a line for every stranger who speaks no TLS.
-void tell(gpr_log_func_args* said) {
-    log_info("grpc", "library", "severity={} message={:?}", gpr_log_severity_string(said->severity),
-             std::string_view(said->message));
+/// By default gRPC logs to stderr in its own format, with a line for every failed TLS handshake.
+void forward_grpc_log(gpr_log_func_args* entry) {
+    log_info("grpc", "grpc_library", "severity={} message={:?}",
+             gpr_log_severity_string(entry->severity), std::string_view(entry->message));
 }
 
 }  // namespace
 
 GrpcPort::GrpcPort(GrpcPortOptions options)
     : options_(std::move(options)),
-      credentials_(make_server_credentials(options_.certificates, options_.require_client_certificate)),
+      credentials_(
+          make_server_credentials(options_.certificates, options_.require_client_certificate)),
       listener_(context_, {.host = options_.host, .port = options_.port},
                 {.choose = [this] { return &context_; },
                  .accepted = [this](tcp::socket socket,
-                                    asio::io_context*) { hand_over(std::move(socket)); }}) {
-    gpr_set_log_function(tell);
+                                    asio::io_context*) { pass_to_grpc(std::move(socket)); }}) {
+    gpr_set_log_function(forward_grpc_log);
 }
 
 GrpcPort::~GrpcPort() { stop(); }
@@ -63,7 +64,7 @@ void GrpcPort::stop() {
     std::promise<void> closed;
     asio::post(context_, [&] {
         listener_.stop();
-        // After the connection that was being taken.
+        // This runs after the completion of an accept that was in flight.
         asio::post(context_, [&] { closed.set_value(); });
     });
     closed.get_future().wait();
@@ -71,7 +72,7 @@ void GrpcPort::stop() {
     thread_.join();
 }
 
-void GrpcPort::hand_over(tcp::socket socket) {
+void GrpcPort::pass_to_grpc(tcp::socket socket) {
     boost::system::error_code code;
     socket.set_option(tcp::no_delay(true), code);
     const int file = socket.release(code);

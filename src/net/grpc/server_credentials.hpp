@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a server of gRPC shows and asks for, as its certificates are when a connection comes. gRPC's
-// own C++ credentials keep those of the start; its C core asks anew for each handshake.
-// Thread safety: free function. Ownership: shares the certificates.
+// gRPC server credentials that use the current certificates for each new connection. gRPC's C++
+// credentials are fixed at startup, but its C core can fetch them for every handshake.
+// Thread safety: free function.
+// Ownership: shares the certificates.
 #pragma once
 
 #include <memory>
@@ -12,7 +13,7 @@
 
 namespace qdrantd::net {
 
-/// Without certificates: no TLS.
+/// Returns plaintext credentials if `certificates` is null.
 std::shared_ptr<grpc::ServerCredentials> make_server_credentials(
     std::shared_ptr<const Certificates> certificates, bool require_client_certificate);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A server that answers one request with fixed bytes. For tests only.
+// A test server that responds to one request with fixed bytes.
 #pragma once
 
 #include <string>
@@ -15,16 +15,16 @@ namespace qdrantd::net {
 
 class OneShotServer {
   public:
-    explicit OneShotServer(std::string answer)
+    explicit OneShotServer(std::string response)
         : acceptor_(context_, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)),
-          thread_([this, answer = std::move(answer)] {
+          thread_([this, response = std::move(response)] {
               boost::system::error_code code;
               tcp::socket socket(context_);
               acceptor_.accept(socket, code);
               if (code) return;
               boost::asio::read_until(socket, boost::asio::dynamic_buffer(request_), "\r\n\r\n",
                                       code);
-              boost::asio::write(socket, boost::asio::buffer(answer), code);
+              boost::asio::write(socket, boost::asio::buffer(response), code);
           }) {}
     ~OneShotServer() { thread_.join(); }
     OneShotServer(const OneShotServer&) = delete;

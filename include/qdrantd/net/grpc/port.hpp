@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The port of a server of gRPC. gRPC takes 0.0.0.0 for every address of the machine, IPv6 as well;
-// this listens on what was asked for, as the REST door does, and hands each connection over.
-// How to use: open(), attach() to the builder, start() once the server is built, stop() before its
-// Shutdown().
-// Thread safety: none; connections are taken on a thread of its own.
-// Ownership: the server uses its credentials: the port lives longer.
-// Errors: open() and start() give those of net::Listener.
+// The listening port of a gRPC server. gRPC interprets 0.0.0.0 as all addresses, including IPv6.
+// This class binds exactly the configured address, as the REST server does, and passes each
+// accepted connection to gRPC.
+// How to use: call open(), attach() to the builder, start() once the server is built, and stop()
+// before the server's Shutdown().
+// Thread safety: none; connections are accepted on a dedicated thread.
+// Ownership: the port must outlive the server, which uses its credentials.
+// Errors: open() and start() return those of net::Listener.
 #pragma once
 
 #include <cstdint>
@@ -25,33 +26,33 @@ namespace qdrantd::net {
 
 struct GrpcPortOptions {
     std::string host = "0.0.0.0";
-    std::uint16_t port = 0;                            // 0: any free one
-    std::shared_ptr<const Certificates> certificates;  // null: no TLS
-    bool require_client_certificate = false;  // a certificate that one of the authorities signed
-    std::string name = "grpc";       // of its thread
+    std::uint16_t port = 0;                            // 0 picks a free port
+    std::shared_ptr<const Certificates> certificates;  // null disables TLS
+    bool require_client_certificate = false;           // it must be signed by a trusted CA
+    std::string name = "grpc";                         // the name of the accepting thread
 };
 
 class GrpcPort {
   public:
     explicit GrpcPort(GrpcPortOptions options);
-    /// Stops.
+    /// Calls stop().
     ~GrpcPort();
     GrpcPort(const GrpcPort&) = delete;
     GrpcPort& operator=(const GrpcPort&) = delete;
 
-    /// Takes the port; nobody can connect yet.
+    /// Binds the port without listening.
     Status open();
-    /// REQUIRES: before the server is built.
+    /// REQUIRES: the server has not been built yet.
     void attach(grpc::ServerBuilder& builder);
     /// REQUIRES: attached, and the server is built.
     Status start();
-    /// Takes no more connections. May be called more than once.
+    /// Stops accepting connections. Idempotent.
     void stop();
     /// The port in use. REQUIRES: opened.
     [[nodiscard]] std::uint16_t port() const { return listener_.port(); }
 
   private:
-    void hand_over(boost::asio::ip::tcp::socket socket);
+    void pass_to_grpc(boost::asio::ip::tcp::socket socket);
 
     const GrpcPortOptions options_;
     const std::shared_ptr<grpc::ServerCredentials> credentials_;
