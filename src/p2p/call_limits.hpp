@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bounds of the calls between peers, the same on both sides.
+// Limits on calls between peers. The client and the server use the same values.
 #pragma once
 
 #include <chrono>
@@ -9,17 +9,17 @@
 
 namespace qdrantd::p2p {
 
-/// Of one call or message; below what gRPC is told to take.
+/// The largest call or message. It is slightly below gRPC's receive limit.
 inline constexpr std::size_t kRequestBytesMax = (64U << 20) - (64U << 10);
-/// Of one answer, which goes in parts where it is large.
+/// The largest response. Large responses are sent in chunks.
 inline constexpr std::size_t kResponseBytesMax = 256U << 20;
 inline constexpr std::size_t kResponseChunkBytes = 4U << 20;
-/// Of all answers that wait for one stream; calls are refused beyond it.
+/// New calls are rejected while this many bytes of responses are queued on their stream.
 inline constexpr std::size_t kQueuedResponseBytesMax = 512U << 20;
-/// Calls under way on one stream.
+/// The maximum number of calls in flight on one stream.
 inline constexpr std::size_t kCallsMax = 4096;
-/// Small ones by which the cluster lives: they go in front of all others, and are never refused for
-/// the sake of those.
+/// Small calls that keep the cluster running. They go to the front of the queue and are never
+/// rejected because of other traffic.
 constexpr bool is_urgent(cluster::CallKind kind) {
     return kind == cluster::CallKind::kReport || kind == cluster::CallKind::kPropose;
 }
@@ -29,10 +29,10 @@ constexpr bool is_cancellable(cluster::CallKind kind) {
     return kind == kQuery || kind == kRetrieve || kind == kScroll || kind == kCount ||
            kind == kFacet || kind == kTermStatistics || kind == kQueryWithStatistics;
 }
-/// Waiting to be written to one stream: calls, and messages apart from them.
+/// The limits of a stream's send queue. Calls and one-way messages are counted separately.
 inline constexpr std::size_t kWaitingBytesMax = 128U << 20;
 inline constexpr std::size_t kMessagesMax = 4096;
-/// What goes into one frame, unless a single item is larger.
+/// The limits of one frame. A single larger item gets a frame of its own.
 inline constexpr int kFrameItemsMax = 64;
 inline constexpr std::size_t kFrameBytes = 1U << 20;
 inline constexpr std::chrono::milliseconds kCallTimeoutMax = std::chrono::hours(24);

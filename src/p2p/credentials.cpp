@@ -18,7 +18,7 @@ std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const PeerUri& uri
                                                               const DialOptions& options) {
     if (!options.certificates)
         return uri.tls ? grpc::SslCredentials({}) : grpc::InsecureChannelCredentials();
-    // As they are now: a connection that is made anew shows the renewed one.
+    // Each new channel presents the current certificate.
     const auto texts = options.certificates->texts();
     return grpc::SslCredentials({texts->ca_certificates, texts->key, texts->certificate});
 }
@@ -28,21 +28,21 @@ std::shared_ptr<grpc::ChannelCredentials> channel_credentials(const PeerUri& uri
 std::shared_ptr<grpc::Channel> make_channel(const PeerUri& uri, const DialOptions& options) {
     grpc::ChannelArguments arguments;
     arguments.SetMaxReceiveMessageSize(limit(options.message_bytes));
-    // What is sent is bounded before it gets here.
+    // The size of outgoing messages is limited before they reach gRPC.
     arguments.SetMaxSendMessageSize(-1);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, milliseconds(options.keepalive_time));
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, milliseconds(options.keepalive_timeout));
     arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-    // gRPC bounds an attempt to connect by the shortest pause between attempts.
+    // gRPC uses the minimum reconnect backoff as its connect timeout.
     arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, milliseconds(options.connection_timeout));
     arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
     arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
-    // A peer that moved is found at its next start, not half a minute later.
+    // Resolve the name of a peer that moved promptly, instead of after gRPC's default 30 seconds.
     arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, 1000);
-    // A new channel shall connect anew, whatever became of the one before it.
+    // A new channel must not inherit the connection or the backoff of its predecessor.
     arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-    // Peers talk to each other, never through the proxy of the environment.
+    // Peers connect directly and ignore proxies that are set in the environment.
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
     return grpc::CreateCustomChannel(uri.target(), channel_credentials(uri, options), arguments);
@@ -61,7 +61,7 @@ void apply_limits(const ServerOptions& options, grpc::ServerBuilder& builder) {
                                milliseconds(options.keepalive_timeout));
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-    // Our own peers ask for signs of life every few seconds, calls or no calls.
+    // Peers send keepalive pings every few seconds, even without calls.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one place that turns what a peer shows into gRPC's credentials, and limits into arguments.
+// Builds gRPC's credentials and channel arguments from the peer options.
 #pragma once
 
 #include <memory>
@@ -15,10 +15,11 @@
 
 namespace qdrantd::p2p {
 
-/// With certificates every connection has TLS, whatever the scheme of the address: a cluster that
-/// turns it on keeps its addresses. Without them `https` fails: no key is sent in the open.
+/// If certificates are configured, every connection uses TLS regardless of the URI's scheme, so a
+/// cluster can enable TLS without changing its addresses. Without certificates an `https` URI
+/// fails, so that the API key is never sent in plaintext by mistake.
 std::shared_ptr<grpc::Channel> make_channel(const PeerUri& uri, const DialOptions& options);
-/// Sends the key with the call that is about to begin.
+/// Adds the API key, if there is one, to the metadata of a call that has not started yet.
 void add_api_key(const std::string& api_key, grpc::ClientContext& context);
 void apply_limits(const ServerOptions& options, grpc::ServerBuilder& builder);
 

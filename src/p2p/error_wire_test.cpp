@@ -56,7 +56,7 @@ std::vector<LegacyCase> write_cases() {
     };
 }
 
-Error through_answer(const Error& error) {
+Error round_trip(const Error& error) {
     const auto wire = encode_error(error);
     return decode_error(error.code, wire.text, wire.reason);
 }
@@ -76,11 +76,11 @@ TEST(ErrorWire, EveryReasonSurvivesWithAnyWording) {
         for (const auto code : codes) {
             for (const auto& message : messages) {
                 auto error = make_error(code, static_cast<ErrorReason>(value), message);
-                EXPECT_EQ(through_answer(error), error) << value << " " << message;
+                EXPECT_EQ(round_trip(error), error) << value << " " << message;
                 error.message.insert(0, "label: ");
                 error.cause_offset = 7;
                 error.primary = PeerId(UINT64_MAX);
-                EXPECT_EQ(through_answer(error), error) << value << " " << message;
+                EXPECT_EQ(round_trip(error), error) << value << " " << message;
                 error.retry_after_sec = 2;
                 EXPECT_EQ(from_grpc(to_grpc(error)), error) << value << " " << message;
             }
@@ -99,23 +99,23 @@ TEST(ErrorWire, EncodingIsStable) {
 }
 
 TEST(ErrorWire, DerivesReasonsFromLegacyPhrases) {
-    for (const auto& one : phrase_cases()) {
-        const auto expected = make_error(one.code, one.reason, one.sent);
-        EXPECT_EQ(decode_error(one.code, one.sent, ""), expected);
-        EXPECT_EQ(from_grpc({grpc::StatusCode::UNKNOWN, one.sent, legacy_details(one.code)}),
+    for (const auto& legacy : phrase_cases()) {
+        const auto expected = make_error(legacy.code, legacy.reason, legacy.sent);
+        EXPECT_EQ(decode_error(legacy.code, legacy.sent, ""), expected);
+        EXPECT_EQ(from_grpc({grpc::StatusCode::UNKNOWN, legacy.sent, legacy_details(legacy.code)}),
                   expected);
-        EXPECT_EQ(decode_error(ErrorCode::kInternal, one.sent, "").reason, ErrorReason::kNone);
+        EXPECT_EQ(decode_error(ErrorCode::kInternal, legacy.sent, "").reason, ErrorReason::kNone);
     }
 }
 
 TEST(ErrorWire, DerivesWriteFailuresFromLegacyLabels) {
-    for (const auto& one : write_cases()) {
-        const auto error = decode_error(one.code, one.sent, "");
-        EXPECT_EQ(error.reason, one.reason) << one.sent;
-        EXPECT_EQ(error.message, one.sent);
+    for (const auto& legacy : write_cases()) {
+        const auto error = decode_error(legacy.code, legacy.sent, "");
+        EXPECT_EQ(error.reason, legacy.reason) << legacy.sent;
+        EXPECT_EQ(error.message, legacy.sent);
         EXPECT_EQ(error.primary, PeerId(UINT64_MAX));
         EXPECT_EQ(cause_of(error), kWriteCause);
-        EXPECT_EQ(decode_error(ErrorCode::kInternal, one.sent, "").reason, ErrorReason::kNone);
+        EXPECT_EQ(decode_error(ErrorCode::kInternal, legacy.sent, "").reason, ErrorReason::kNone);
     }
     for (const auto* text : {"", "write refused, primary=x: x", "write refused, primary=1",
                              "shard 3: write refused, primary=1: x"})
@@ -124,26 +124,27 @@ TEST(ErrorWire, DerivesWriteFailuresFromLegacyLabels) {
 }
 
 TEST(ErrorWire, ReleasedPeersFindTheirPhrases) {
-    for (const auto& one : phrase_cases()) {
-        auto error = make_error(one.code, one.reason, one.sent);
-        EXPECT_EQ(encode_error(error).text, one.sent);
+    for (const auto& legacy : phrase_cases()) {
+        auto error = make_error(legacy.code, legacy.reason, legacy.sent);
+        EXPECT_EQ(encode_error(error).text, legacy.sent);
         error.message = "new wording";
-        EXPECT_EQ(encode_error(error).text, one.searched + ": new wording");
+        EXPECT_EQ(encode_error(error).text, legacy.searched + ": new wording");
         // A status truncates long messages.
-        error.message = std::string(5000, 'x') + one.searched;
+        error.message = std::string(5000, 'x') + legacy.searched;
         const auto status = to_grpc(error);
-        EXPECT_TRUE(status.error_message().starts_with(one.searched));
+        EXPECT_TRUE(status.error_message().starts_with(legacy.searched));
         EXPECT_LT(status.error_message().size(), 2200U);
-        EXPECT_TRUE(status.error_details().starts_with(legacy_details(one.code)));
+        EXPECT_TRUE(status.error_details().starts_with(legacy_details(legacy.code)));
     }
 }
 
 TEST(ErrorWire, ReleasedPeersFindTheirLabels) {
-    for (const auto& one : write_cases()) {
-        auto error = make_error(one.code, one.reason, "new label: " + std::string(kWriteCause));
+    for (const auto& legacy : write_cases()) {
+        auto error =
+            make_error(legacy.code, legacy.reason, "new label: " + std::string(kWriteCause));
         error.cause_offset = 11;
         error.primary = PeerId(UINT64_MAX);
-        EXPECT_EQ(encode_error(error).text, one.sent);
+        EXPECT_EQ(encode_error(error).text, legacy.sent);
     }
 }
 

@@ -54,40 +54,40 @@ bool read_port(std::string_view text, std::uint16_t& port) {
 }  // namespace
 
 Result<PeerUri> PeerUri::parse(std::string_view text) {
-    const auto refuse = [&](std::string_view why) {
+    const auto invalid = [&](std::string_view problem) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("peer URI '{}' {}", text.substr(0, 300), why)};
+                     fmt::format("peer URI '{}' {}", text.substr(0, 300), problem)};
     };
     auto rest = text;
     PeerUri uri;
     if (const auto end = rest.find("://"); end != std::string_view::npos) {
         const auto scheme = url_scheme(rest);
         uri.tls = scheme == "https";
-        if (!uri.tls && scheme != "http") return refuse("must begin with http:// or https://");
+        if (!uri.tls && scheme != "http") return invalid("must begin with http:// or https://");
         rest.remove_prefix(end + 3);
     }
     if (rest.ends_with('/')) rest.remove_suffix(1);
     if (take_prefix(rest, "[")) {
         const auto end = rest.find(']');
-        if (end == std::string_view::npos) return refuse("lacks the closing bracket");
+        if (end == std::string_view::npos) return invalid("lacks the closing bracket");
         uri.host = rest.substr(0, end);
         rest.remove_prefix(end + 1);
         if (!is_ipv6(uri.host) ||
             !std::all_of(uri.host.begin(), uri.host.end(), is_address_character)) {
-            return refuse("has no IPv6 address between its brackets");
+            return invalid("has no IPv6 address between its brackets");
         }
     } else {
         const auto end = std::min(rest.find(':'), rest.size());
         uri.host = rest.substr(0, end);
         rest.remove_prefix(end);
         if (!std::all_of(uri.host.begin(), uri.host.end(), is_host_character)) {
-            return refuse("has a character that no host name has");
+            return invalid("has an invalid character in its host name");
         }
     }
-    if (uri.host.empty()) return refuse("names no host");
-    if (uri.host.size() > kHostMax) return refuse("has a host name that is too long");
+    if (uri.host.empty()) return invalid("names no host");
+    if (uri.host.size() > kHostMax) return invalid("has a host name that is too long");
     if (!rest.empty() && (!take_prefix(rest, ":") || !read_port(rest, uri.port))) {
-        return refuse("has no valid port");
+        return invalid("has no valid port");
     }
     return uri;
 }
@@ -106,8 +106,9 @@ std::string PeerUri::target() const {
 Result<std::string> caller_host(std::string_view grpc_peer) {
     auto rest = grpc_peer;
     const auto unknown = [&] {
-        return Error{ErrorCode::kBadInput, fmt::format("cannot tell the address of caller '{}'",
-                                                       grpc_peer.substr(0, 100))};
+        return Error{
+            ErrorCode::kBadInput,
+            fmt::format("cannot determine the address of caller '{}'", grpc_peer.substr(0, 100))};
     };
     if (take_prefix(rest, "ipv4:")) {
         const auto host = rest.substr(0, rest.rfind(':'));

@@ -12,7 +12,7 @@ constexpr int kEntriesMax = 1 << 17;
 constexpr int kPeersMax = 4096;
 constexpr std::size_t kMessageOverheadBytes = 96;
 
-Error refuse(const char* why) { return {ErrorCode::kFormat, why}; }
+Error malformed(const char* problem) { return {ErrorCode::kFormat, problem}; }
 
 void encode_snapshot(const raft::Snapshot& snapshot, std::uint64_t checksum,
                      internal::RaftSnapshotHead& out) {
@@ -26,13 +26,13 @@ void encode_snapshot(const raft::Snapshot& snapshot, std::uint64_t checksum,
     out.set_checksum(checksum);
 }
 
-bool sorted_without_repeats(const std::vector<PeerId>& peers) {
+bool is_strictly_ascending(const std::vector<PeerId>& peers) {
     return std::adjacent_find(peers.begin(), peers.end(), std::greater_equal<>()) == peers.end();
 }
 
 Result<std::shared_ptr<raft::Snapshot>> decode_snapshot(const internal::RaftSnapshotHead& in) {
     if (in.voters_size() > kPeersMax || in.learners_size() > kPeersMax) {
-        return refuse("snapshot with too many members");
+        return malformed("snapshot with too many members");
     }
     auto out = std::make_shared<raft::Snapshot>();
     out->index = in.index();
@@ -41,16 +41,15 @@ Result<std::shared_ptr<raft::Snapshot>> decode_snapshot(const internal::RaftSnap
         out->conf.voters.emplace_back(peer);
     for (const auto peer : in.learners())
         out->conf.learners.emplace_back(peer);
-    if (!sorted_without_repeats(out->conf.voters) || !sorted_without_repeats(out->conf.learners)) {
-        return refuse("snapshot with members out of order");
+    if (!is_strictly_ascending(out->conf.voters) || !is_strictly_ascending(out->conf.learners)) {
+        return malformed("snapshot with members out of order");
     }
     return out;
 }
 
-/// All but the snapshot.
-Result<raft::Message> decode_archive_header(internal::RaftMessage& in, PeerId from, PeerId to) {
+Result<raft::Message> decode_without_snapshot(internal::RaftMessage& in, PeerId from, PeerId to) {
     if (in.kind() == 0 || in.kind() > raft::kMessageKinds) {
-        return refuse("message of an unknown kind");
+        return malformed("message of an unknown kind");
     }
     raft::Message out;
     out.kind = static_cast<raft::MessageKind>(in.kind() - 1);
@@ -70,15 +69,15 @@ Result<raft::Message> decode_archive_header(internal::RaftMessage& in, PeerId fr
     out.target = PeerId(in.target());
     if (in.entries_size() == 0) return out;
     if (out.kind != raft::MessageKind::kAppend && out.kind != raft::MessageKind::kPropose) {
-        return refuse("entries in a message of a kind that has none");
+        return malformed("entries in a message of a kind that has none");
     }
-    if (in.entries_size() > kEntriesMax) return refuse("message with too many entries");
-    // They are here already, each of at least two bytes: this allocates no more than was sent.
+    if (in.entries_size() > kEntriesMax) return malformed("message with too many entries");
+    // The entries have already arrived, so this allocation is bounded by the size of the message.
     out.entries.reserve(static_cast<std::size_t>(in.entries_size()));
     for (auto& entry : *in.mutable_entries()) {
         if (entry.kind() == 0 ||
             entry.kind() > static_cast<std::uint32_t>(raft::EntryKind::kConfig) + 1) {
-            return refuse("entry of an unknown kind");
+            return malformed("entry of an unknown kind");
         }
         out.entries.push_back({entry.index(), entry.term(),
                                static_cast<raft::EntryKind>(entry.kind() - 1),
@@ -122,8 +121,8 @@ void encode(raft::Message message, internal::RaftMessage& out) {
 }
 
 Result<raft::Message> decode(internal::RaftMessage&& in, PeerId from, PeerId to) {
-    QD_ASSIGN(auto out, decode_archive_header(in, from, to));
-    if (in.has_snapshot()) return refuse("snapshot outside of parts");
+    QD_ASSIGN(auto out, decode_without_snapshot(in, from, to));
+    if (in.has_snapshot()) return malformed("snapshot outside of parts");
     return out;
 }
 
@@ -145,29 +144,29 @@ void SnapshotSplitter::next(std::size_t bytes_max, internal::SnapshotPart& out) 
     offset_ += bytes;
 }
 
-Result<std::optional<raft::Message>> SnapshotAssembler::add(internal::SnapshotPart&& part, PeerId from,
-                                                         PeerId to) {
+Result<std::optional<raft::Message>> SnapshotAssembler::add(internal::SnapshotPart&& part,
+                                                            PeerId from, PeerId to) {
     if (part.has_message()) {
         message_.reset();
         auto& head = *part.mutable_message();
-        QD_ASSIGN(auto message, decode_archive_header(head, from, to));
+        QD_ASSIGN(auto message, decode_without_snapshot(head, from, to));
         if (message.kind != raft::MessageKind::kSnapshot || !head.has_snapshot()) {
-            return refuse("parts of a message that has no snapshot");
+            return malformed("parts of a message that has no snapshot");
         }
-        if (head.snapshot().size() > bytes_max_) return refuse("snapshot above the limit");
+        if (head.snapshot().size() > bytes_max_) return malformed("snapshot above the limit");
         QD_ASSIGN(snapshot_, decode_snapshot(head.snapshot()));
         size_ = head.snapshot().size();
         checksum_ = head.snapshot().checksum();
         message_ = std::move(message);
     }
-    if (!message_) return refuse("part without the parts before it");
+    if (!message_) return malformed("part without the parts before it");
     if (part.offset() != snapshot_->data.size() || part.data().size() > size_ - part.offset()) {
         message_.reset();
-        return refuse("part in the wrong place");
+        return malformed("part in the wrong place");
     }
     snapshot_->data += part.data();
     if (snapshot_->data.size() < size_) {
-        if (part.data().empty()) return refuse("empty part");
+        if (part.data().empty()) return malformed("empty part");
         return std::optional<raft::Message>();
     }
     auto message = std::move(*message_);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Raft messages as they travel. A snapshot's bytes travel apart from its message, in parts, so that
-// heartbeats pass between them: SnapshotSplitter makes the parts, SnapshotAssembler puts them
-// together. Thread safety: none. Errors: kFormat for what no peer of ours sends; kChecksum for a
-// snapshot that does not match its sum. Nothing is reserved by a size that the other side names.
+// Converts Raft messages to and from their wire form. Snapshot data is sent in parts, so that
+// heartbeats can be interleaved: SnapshotSplitter produces the parts, and SnapshotAssembler
+// reassembles them. No memory is reserved on the basis of a size that the sender claims.
+// Thread safety: none.
+// Errors: kFormat for a malformed message; kChecksum for a snapshot with the wrong checksum.
 #pragma once
 
 #include <cstddef>
@@ -16,12 +17,12 @@
 
 namespace qdrantd::p2p {
 
-/// Weight of a message against limits; a snapshot's bytes included.
+/// The size that counts against limits, including any snapshot data.
 std::size_t message_bytes(const raft::Message& message);
 
-/// Everything but sender, receiver and the bytes of a snapshot.
+/// Encodes everything except the sender, the receiver and the snapshot.
 void encode(raft::Message message, internal::RaftMessage& out);
-/// A message without a snapshot; one of kind kSnapshot asks for it.
+/// Decodes a message that carries no snapshot. Such a message of kind kSnapshot requests one.
 Result<raft::Message> decode(internal::RaftMessage&& in, PeerId from, PeerId to);
 
 class SnapshotSplitter {
@@ -45,7 +46,8 @@ class SnapshotAssembler {
   public:
     explicit SnapshotAssembler(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-    /// The whole message with the last part. A first part ends the snapshot before it.
+    /// Returns the complete message with the last part. A first part discards any incomplete
+    /// snapshot.
     Result<std::optional<raft::Message>> add(internal::SnapshotPart&& part, PeerId from, PeerId to);
 
   private:

@@ -19,18 +19,18 @@ constexpr PeerId kFrom{7};
 constexpr PeerId kTo{9};
 
 std::uint64_t seed() {
-    const char* given = std::getenv("QDRANTD_SEED");
-    return given != nullptr ? std::strtoull(given, nullptr, 10) : Random::entropy();
+    const char* configured = std::getenv("QDRANTD_SEED");
+    return configured != nullptr ? std::strtoull(configured, nullptr, 10) : Random::entropy();
 }
 
-std::string random_bytes(Random& random, std::size_t most) {
-    std::string bytes(random.below(most + 1), '\0');
+std::string random_bytes(Random& random, std::size_t size_max) {
+    std::string bytes(random.below(size_max + 1), '\0');
     for (auto& byte : bytes)
         byte = static_cast<char>(random.below(256));
     return bytes;
 }
 
-/// Small numbers, and the largest.
+/// Returns mostly small numbers, and sometimes any 64-bit number.
 std::uint64_t random_number(Random& random) {
     return random.chance(0.2) ? random.next() : random.below(100);
 }
@@ -85,53 +85,53 @@ bool same(const Message& a, const Message& b) {
             a.snapshot->conf == b.snapshot->conf && a.snapshot->data == b.snapshot->data);
 }
 
-/// Through bytes, as between two processes.
+/// Serializes and parses the message, as between two processes.
 template <typename T>
 T over_the_wire(const T& message) {
-    T back;
-    EXPECT_TRUE(back.ParseFromString(message.SerializeAsString()));
-    return back;
+    T received;
+    EXPECT_TRUE(received.ParseFromString(message.SerializeAsString()));
+    return received;
 }
 
-Result<Message> travel(const Message& message, std::size_t part_bytes) {
+Result<Message> transmit(const Message& message, std::size_t part_bytes) {
     if (!message.snapshot) {
         internal::RaftMessage out;
         encode(message, out);
         return decode(over_the_wire(out), kFrom, kTo);
     }
     SnapshotSplitter splitter(message);
-    SnapshotAssembler joiner(1U << 20);
+    SnapshotAssembler assembler(1U << 20);
     while (!splitter.done()) {
         internal::SnapshotPart part;
         splitter.next(part_bytes, part);
-        QD_ASSIGN(auto whole, joiner.add(over_the_wire(part), kFrom, kTo));
-        if (whole) {
+        QD_ASSIGN(auto assembled, assembler.add(over_the_wire(part), kFrom, kTo));
+        if (assembled) {
             EXPECT_TRUE(splitter.done());
-            return std::move(*whole);
+            return std::move(*assembled);
         }
     }
-    return Error{ErrorCode::kInternal, "never whole"};
+    return Error{ErrorCode::kInternal, "the snapshot was never completed"};
 }
 
-TEST(RaftCodec, EveryMessageArrivesAsItWasSent) {
+TEST(RaftCodec, RoundTripsRandomMessages) {
     const auto start = seed();
     SCOPED_TRACE("replay: QDRANTD_SEED=" + std::to_string(start) +
                  " p2p_test --gtest_filter=RaftCodec.*");
     Random random(start);
     for (int i = 0; i < 3000; ++i) {
         const auto message = random_message(random);
-        const auto back = travel(message, 1 + random.below(2000));
-        ASSERT_TRUE(back.ok()) << describe(back.error());
-        ASSERT_TRUE(same(message, *back)) << raft::describe(message);
+        const auto received = transmit(message, 1 + random.below(2000));
+        ASSERT_TRUE(received.ok()) << describe(received.error());
+        ASSERT_TRUE(same(message, *received)) << raft::describe(message);
     }
 }
 
-TEST(RaftCodec, DamagedBytesAreRefusedOrReadWithinTheirRanges) {
+TEST(RaftCodec, CorruptBytesAreRejectedOrDecodeToValidValues) {
     const auto start = seed();
     SCOPED_TRACE("replay: QDRANTD_SEED=" + std::to_string(start) +
                  " p2p_test --gtest_filter=RaftCodec.*");
     Random random(start);
-    int refused = 0;
+    int rejected = 0;
     int read = 0;
     for (int i = 0; i < 5000; ++i) {
         const auto message = random_message(random);
@@ -146,34 +146,35 @@ TEST(RaftCodec, DamagedBytesAreRefusedOrReadWithinTheirRanges) {
             bytes[random.below(bytes.size())] ^= static_cast<char>(1U << random.below(8));
         internal::SnapshotPart corrupt;
         if (!corrupt.ParseFromString(bytes)) {
-            ++refused;
+            ++rejected;
             continue;
         }
-        SnapshotAssembler joiner(1U << 16);
+        SnapshotAssembler assembler(1U << 16);
         auto head = corrupt.message();
-        ignore_result(joiner.add(std::move(corrupt), kFrom, kTo), "only its safety counts");
-        const auto back = decode(std::move(head), kFrom, kTo);
-        if (!back.ok()) {
-            ++refused;
+        ignore_result(assembler.add(std::move(corrupt), kFrom, kTo),
+                      "only memory safety is tested");
+        const auto received = decode(std::move(head), kFrom, kTo);
+        if (!received.ok()) {
+            ++rejected;
             continue;
         }
         ++read;
-        EXPECT_LT(static_cast<std::uint8_t>(back->kind), raft::kMessageKinds);
-        for (const auto& entry : back->entries)
+        EXPECT_LT(static_cast<std::uint8_t>(received->kind), raft::kMessageKinds);
+        for (const auto& entry : received->entries)
             EXPECT_LE(entry.kind, EntryKind::kConfig);
-        EXPECT_EQ(back->from, kFrom);
-        EXPECT_EQ(back->to, kTo);
+        EXPECT_EQ(received->from, kFrom);
+        EXPECT_EQ(received->to, kTo);
     }
-    EXPECT_GT(refused, 0);
+    EXPECT_GT(rejected, 0);
     EXPECT_GT(read, 0);
 }
 
 Error rejection(internal::RaftMessage message) {
     const auto result = decode(std::move(message), kFrom, kTo);
-    return result.ok() ? Error{ErrorCode::kInternal, "taken"} : result.error();
+    return result.ok() ? Error{ErrorCode::kInternal, "accepted"} : result.error();
 }
 
-TEST(RaftCodec, RefusesWhatNoPeerSends) {
+TEST(RaftCodec, RejectsMalformedMessages) {
     internal::RaftMessage message;
     EXPECT_EQ(rejection(message).message, "message of an unknown kind");
     message.set_kind(raft::kMessageKinds + 1U);
@@ -182,22 +183,22 @@ TEST(RaftCodec, RefusesWhatNoPeerSends) {
     message.add_entries()->set_kind(1);
     EXPECT_EQ(rejection(message).message, "entries in a message of a kind that has none");
     message.set_kind(static_cast<std::uint32_t>(MessageKind::kAppend) + 1);
-    EXPECT_EQ(rejection(message).message, "taken");
+    EXPECT_EQ(rejection(message).message, "accepted");
     for (const std::uint32_t kind : {0U, 4U}) {
         message.mutable_entries(0)->set_kind(kind);
         EXPECT_EQ(rejection(message).message, "entry of an unknown kind");
     }
     message.clear_entries();
     message.set_kind(static_cast<std::uint32_t>(MessageKind::kSnapshot) + 1);
-    EXPECT_EQ(rejection(message).message, "taken");
+    EXPECT_EQ(rejection(message).message, "accepted");
     message.mutable_snapshot();
     EXPECT_EQ(rejection(message).message, "snapshot outside of parts");
 }
 
-struct Parts {
+struct SplitSnapshot {
     std::vector<internal::SnapshotPart> parts;
 
-    Parts() {
+    SplitSnapshot() {
         auto snapshot = std::make_shared<raft::Snapshot>();
         snapshot->index = 5;
         snapshot->term = 2;
@@ -212,39 +213,39 @@ struct Parts {
             splitter.next(400, parts.emplace_back());
     }
     std::string joined(const std::vector<std::size_t>& order, std::size_t limit = 1000) const {
-        SnapshotAssembler joiner(limit);
+        SnapshotAssembler assembler(limit);
         for (const auto i : order) {
             auto part = parts[i];
-            const auto whole = joiner.add(std::move(part), kFrom, kTo);
-            if (!whole.ok()) return whole.error().message;
-            if (*whole) return "whole";
+            const auto assembled = assembler.add(std::move(part), kFrom, kTo);
+            if (!assembled.ok()) return assembled.error().message;
+            if (*assembled) return "complete";
         }
         return "waiting";
     }
 };
 
-TEST(SnapshotAssembler, TakesPartsInTheirOrderOnly) {
-    Parts made;
-    ASSERT_EQ(made.parts.size(), 3U);
-    EXPECT_EQ(made.joined({0, 1, 2}), "whole");
-    EXPECT_EQ(made.joined({0, 1}), "waiting");
-    EXPECT_EQ(made.joined({1}), "part without the parts before it");
-    EXPECT_EQ(made.joined({0, 2}), "part in the wrong place");
-    EXPECT_EQ(made.joined({0, 1, 1}), "part in the wrong place");
-    EXPECT_EQ(made.joined({0, 1, 0, 1, 2}), "whole");
-    EXPECT_EQ(made.joined({0, 1, 2}, 999), "snapshot above the limit");
+TEST(SnapshotAssembler, AcceptsPartsOnlyInOrder) {
+    SplitSnapshot split;
+    ASSERT_EQ(split.parts.size(), 3U);
+    EXPECT_EQ(split.joined({0, 1, 2}), "complete");
+    EXPECT_EQ(split.joined({0, 1}), "waiting");
+    EXPECT_EQ(split.joined({1}), "part without the parts before it");
+    EXPECT_EQ(split.joined({0, 2}), "part in the wrong place");
+    EXPECT_EQ(split.joined({0, 1, 1}), "part in the wrong place");
+    EXPECT_EQ(split.joined({0, 1, 0, 1, 2}), "complete");
+    EXPECT_EQ(split.joined({0, 1, 2}, 999), "snapshot above the limit");
 }
 
-TEST(SnapshotAssembler, RefusesDamage) {
-    Parts made;
-    made.parts[1].mutable_data()->at(7) = 'y';
-    EXPECT_EQ(made.joined({0, 1, 2}), "snapshot does not match its checksum");
-    made = Parts();
-    made.parts[1].clear_data();
-    EXPECT_EQ(made.joined({0, 1}), "empty part");
-    made = Parts();
-    made.parts[0].mutable_message()->mutable_snapshot()->set_voters(1, 1);
-    EXPECT_EQ(made.joined({0}), "snapshot with members out of order");
+TEST(SnapshotAssembler, RejectsCorruptParts) {
+    SplitSnapshot split;
+    split.parts[1].mutable_data()->at(7) = 'y';
+    EXPECT_EQ(split.joined({0, 1, 2}), "snapshot does not match its checksum");
+    split = SplitSnapshot();
+    split.parts[1].clear_data();
+    EXPECT_EQ(split.joined({0, 1}), "empty part");
+    split = SplitSnapshot();
+    split.parts[0].mutable_message()->mutable_snapshot()->set_voters(1, 1);
+    EXPECT_EQ(split.joined({0}), "snapshot with members out of order");
 }
 
 }  // namespace

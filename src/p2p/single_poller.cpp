@@ -13,13 +13,13 @@ namespace qdrantd::p2p {
 
 namespace {
 
-/// gRPC 1.51 has half as many threads for callbacks as there are processors, and never below two.
+/// gRPC 1.51 runs one callback thread per two CPUs, and at least two.
 bool grpc_has_two_threads() { return ::sysconf(_SC_NPROCESSORS_CONF) < 6; }
 
 }  // namespace
 
-/// A call on a channel without credentials fails at once, without a connection; the thread that
-/// tells so is kept.
+/// A call on a channel without credentials fails immediately, without connecting. Its callback
+/// blocks the thread that runs it.
 struct SinglePoller::Parked {
     std::shared_ptr<grpc::Channel> channel = grpc::CreateChannel("", nullptr);
     std::unique_ptr<internal::Peers::Stub> stub = internal::Peers::NewStub(channel);
@@ -37,9 +37,9 @@ SinglePoller::SinglePoller() {
     auto released = std::make_shared<std::promise<void>>();
     parked.released = released->get_future();
     auto park = [release = parked.release.get_future().share(), released = std::move(released),
-                 maker = std::this_thread::get_id()](const grpc::Status& /*failed*/) {
-        // Unless gRPC tells it from within the call, as other versions may.
-        if (std::this_thread::get_id() != maker) release.wait();
+                 creator = std::this_thread::get_id()](const grpc::Status& /*failed*/) {
+        // Other gRPC versions may run the callback inline, and then it must not block.
+        if (std::this_thread::get_id() != creator) release.wait();
         released->set_value();
     };
     parked.stub->async()->Report(&parked.context, &parked.request, &parked.response,

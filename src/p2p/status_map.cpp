@@ -12,7 +12,7 @@ namespace {
 using grpc::StatusCode;
 
 constexpr std::uint8_t kDetailsVersion = 1;
-// A header of HTTP/2 has room for little more.
+// The message travels in an HTTP/2 header, whose size is limited.
 constexpr std::size_t kMessageMax = 2048;
 
 struct Row {
@@ -44,7 +44,7 @@ constexpr Row kRows[] = {
     {ErrorCode::kTokenRejected, 20, StatusCode::PERMISSION_DENIED},
 };
 
-/// For statuses that gRPC itself or another program made.
+/// Maps statuses that come from gRPC itself or from another program.
 ErrorCode code_of(StatusCode status) {
     switch (status) {
         case StatusCode::INVALID_ARGUMENT:

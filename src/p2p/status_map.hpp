@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Errors as gRPC statuses and back. Between our own peers the code and the reason survive
-// exactly, because they travel in the status details; other programs see the usual gRPC code.
+// Converts between errors and gRPC statuses. Between peers the error code and the reason are
+// preserved exactly, because they travel in the status details. Other programs see the usual gRPC
+// code.
 #pragma once
 
 #include <grpcpp/support/status.h>
@@ -9,7 +10,7 @@
 
 namespace qdrantd::p2p {
 
-/// Numbers of error classes on the wire; 0 is none of them.
+/// Returns the wire number of an error code, which is never 0.
 std::uint8_t error_code_to_wire(ErrorCode code);
 /// kInternal for a number that this version does not know.
 ErrorCode error_code_from_wire(std::uint32_t number);

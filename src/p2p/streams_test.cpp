@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Server and Channels against each other on loopback.
+// Tests of Server and Channels over loopback.
 #include <thread>
 
 #include <qdrantd/p2p/single_poller.hpp>
@@ -24,7 +24,7 @@ void connect(Peer& a, Peer& b) {
     b.channels->set_peers({{a.id, a.uri()}, {b.id, b.uri()}});
 }
 
-TEST(Streams, KeepTheOrderOfEachSender) {
+TEST(Streams, PreserveOrderPerSender) {
     Peer a(1, large_queue());
     Peer b(2, large_queue());
     Peer c(3, large_queue());
@@ -48,7 +48,7 @@ TEST(Streams, KeepTheOrderOfEachSender) {
     c.send(kA, 77);
     ASSERT_TRUE(a.inbox.wait_messages(1));
     EXPECT_EQ(a.inbox.messages()[0].index, 77U);
-    EXPECT_TRUE(c.on_connected.wait(1));
+    EXPECT_TRUE(c.connections.wait(1));
     EXPECT_TRUE(a.channels->send_failures().empty());
 }
 
@@ -65,7 +65,7 @@ TEST(Streams, NeedOnePollingThread) {
     EXPECT_TRUE(b.inbox.wait_messages(100));
 }
 
-TEST(Streams, RefuseAnotherCluster) {
+TEST(Streams, RejectAnotherCluster) {
     Peer a(1);
     Peer b(2);
     a.channels->set_identity({kA, kCluster + 1, a.uri()});
@@ -79,7 +79,7 @@ TEST(Streams, RefuseAnotherCluster) {
     EXPECT_EQ(report.wait().error().code, ErrorCode::kPreconditionFailed);
 }
 
-TEST(Streams, RefuseWhatIsForAnotherPeer) {
+TEST(Streams, RejectMessagesForAnotherPeer) {
     Peer a(1);
     Peer b(2);
     a.channels->set_peers({{kC, b.uri()}});
@@ -88,7 +88,7 @@ TEST(Streams, RefuseWhatIsForAnotherPeer) {
     EXPECT_TRUE(b.inbox.messages().empty());
 }
 
-TEST(Streams, RefuseARemovedSenderAlsoLater) {
+TEST(Streams, RejectSenderRemovedAfterConnecting) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
@@ -103,7 +103,7 @@ TEST(Streams, RefuseARemovedSenderAlsoLater) {
     EXPECT_EQ(applied.wait().error().code, ErrorCode::kPreconditionFailed);
 }
 
-TEST(Streams, ARemovedSenderIsHeardAgainWhereItLeads) {
+TEST(Streams, AcceptRemovedSenderThatIsLeader) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
@@ -113,17 +113,17 @@ TEST(Streams, ARemovedSenderIsHeardAgainWhereItLeads) {
     EXPECT_EQ(b.inbox.met_peers().at(kA), a.uri());
 }
 
-TEST(Streams, AnUnknownSenderIsHeardAndCanBeAnswered) {
+TEST(Streams, AcceptUnknownSenderAndReachIt) {
     Peer a(1);
     Peer b(2);
     b.inbox.set_membership_status(kA, MembershipStatus::kUnknown);
     a.channels->set_peers({{kB, b.uri()}});
     a.send(kB, 1);
     ASSERT_TRUE(b.inbox.wait_messages(1));
-    const auto on_unknown_peer = b.inbox.met_peers();
-    ASSERT_TRUE(on_unknown_peer.contains(kA));
-    EXPECT_EQ(on_unknown_peer.at(kA), a.uri());
-    b.channels->introduce(kA, on_unknown_peer.at(kA));
+    const auto unknown_peers = b.inbox.met_peers();
+    ASSERT_TRUE(unknown_peers.contains(kA));
+    EXPECT_EQ(unknown_peers.at(kA), a.uri());
+    b.channels->introduce(kA, unknown_peers.at(kA));
     b.send(kA, 5);
     EXPECT_TRUE(a.inbox.wait_messages(1));
 }
@@ -134,7 +134,7 @@ TEST(Streams, AMovedMemberIsDialledAtItsNewAddress) {
     Peer gone(3);
     a.channels->set_peers({{kB, gone.uri()}});
     a.channels->redirect(kB, b.uri());
-    a.channels->redirect(kC, b.uri());  // not in the book
+    a.channels->redirect(kC, b.uri());  // not in the address book
     a.send(kB, 5);
     ASSERT_TRUE(b.inbox.wait_messages(1));
     EXPECT_EQ(b.inbox.messages()[0].index, 5U);
@@ -171,16 +171,16 @@ TEST(Streams, AFullQueueDropsAndReports) {
         if (!failures.empty()) error = failures.begin()->second.latest_error;
         return !failures.empty() && failures.begin()->second.count >= 50;
     }));
-    EXPECT_NE(error.find("wait already"), std::string::npos) << error;
+    EXPECT_NE(error.find("already queued"), std::string::npos) << error;
     EXPECT_TRUE(a.reports.wait(1));
     b.inbox.block(false);
-    // What waited when the first was dropped, and the one before.
+    // The queued messages arrive, after the one that was sent before the inbox blocked.
     ASSERT_TRUE(b.inbox.wait_messages(9));
     EXPECT_TRUE(a.wait_healthy());
     EXPECT_LT(b.inbox.messages().size(), sent);
 }
 
-TEST(Streams, FindAPeerThatCameBack) {
+TEST(Streams, ReconnectToRestartedPeer) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
@@ -195,14 +195,14 @@ TEST(Streams, FindAPeerThatCameBack) {
     }));
     EXPECT_TRUE(a.reports.wait(2));
     b.restart(port);
-    // Without anything to send.
+    // The link reconnects even though it has nothing to send.
     ASSERT_TRUE(a.wait_healthy());
     a.send(kB, 2);
     ASSERT_TRUE(b.inbox.wait_messages(2));
     EXPECT_EQ(b.inbox.messages()[1].index, 2U);
 }
 
-TEST(Streams, FindAPeerThatGaveASignOfLifeAtOnce) {
+TEST(Streams, ReconnectImmediatelyOnRequest) {
     ChannelsOptions options;
     options.backoff_min = options.backoff_max = 10 * kPatience;
     Peer a(1, options);
@@ -214,11 +214,11 @@ TEST(Streams, FindAPeerThatGaveASignOfLifeAtOnce) {
     b.server->stop();
     ASSERT_TRUE(a.wait_failures([](const auto& failures) { return !failures.empty(); }));
     b.restart(port);
-    a.channels->wake(kB);
+    a.channels->reconnect_now(kB);
     EXPECT_TRUE(a.wait_healthy());
 }
 
-TEST(Streams, GiveUpOnAnAddressThatIsSilent) {
+TEST(Streams, GiveUpOnUnresponsiveAddress) {
     ChannelsOptions options;
     options.dial.connection_timeout = std::chrono::milliseconds(50);
     Peer a(1, options);
@@ -266,7 +266,7 @@ TEST(Streams, AnOversizedMessageIsDroppedAndOthersGoOn) {
     EXPECT_TRUE(a.wait_healthy());
 }
 
-TEST(Streams, AReceiverRefusesFramesAboveItsLimit) {
+TEST(Streams, RejectFramesAboveReceiverLimit) {
     Peer a(1);
     Peer b(2);
     b.server->stop();
@@ -298,7 +298,7 @@ raft::Message snapshot_message(std::uint64_t index, std::size_t bytes) {
     return message;
 }
 
-TEST(Streams, LetMessagesPassASnapshotOnItsWay) {
+TEST(Streams, InterleaveMessagesWithSnapshotParts) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
@@ -314,7 +314,7 @@ TEST(Streams, LetMessagesPassASnapshotOnItsWay) {
     EXPECT_EQ(messages.back().snapshot->conf, snapshot.snapshot->conf);
 }
 
-TEST(Streams, KeepASnapshotForAPeerThatIsAway) {
+TEST(Streams, RetainSnapshotWhilePeerIsDown) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
@@ -328,23 +328,23 @@ TEST(Streams, KeepASnapshotForAPeerThatIsAway) {
     EXPECT_EQ(b.inbox.messages()[0].kind, raft::MessageKind::kSnapshot);
 }
 
-TEST(Calls, AreAnswered) {
+TEST(Calls, ReturnResponses) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
     ReplyWaiter<consensus::PeerReport> report;
     a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
-    const auto told = report.wait();
-    ASSERT_TRUE(told.ok()) << describe(told.error());
-    EXPECT_EQ(told->id, kB);
-    EXPECT_EQ(told->version, "1.2.3");
-    EXPECT_EQ(told->applied, 7U);
-    EXPECT_EQ(told->role, "Leader");
-    EXPECT_TRUE(told->is_voter);
-    EXPECT_EQ(told->state_hash, UINT64_MAX);
-    EXPECT_EQ(told->lane, "stopped_with_err");
-    EXPECT_EQ(told->lane_error, "the disk is full");
-    EXPECT_EQ(told->last_update_unix_ms, 12345);
+    const auto response = report.wait();
+    ASSERT_TRUE(response.ok()) << describe(response.error());
+    EXPECT_EQ(response->id, kB);
+    EXPECT_EQ(response->version, "1.2.3");
+    EXPECT_EQ(response->applied, 7U);
+    EXPECT_EQ(response->role, "Leader");
+    EXPECT_TRUE(response->is_voter);
+    EXPECT_EQ(response->state_hash, UINT64_MAX);
+    EXPECT_EQ(response->lane, "stopped_with_err");
+    EXPECT_EQ(response->lane_error, "the disk is full");
+    EXPECT_EQ(response->last_update_unix_ms, 12345);
 
     ReplyWaiter<std::uint64_t> applied;
     a.channels->wait_applied(kB, 41, Deadline::after(kPatience), applied.reply());
@@ -352,12 +352,12 @@ TEST(Calls, AreAnswered) {
     b.inbox.reply_to_waiters();
     EXPECT_EQ(*applied.wait(), 42U);
 
-    ReplyWaiter<std::uint64_t> nobody;
-    a.channels->wait_applied(kC, 1, Deadline::after(kPatience), nobody.reply());
-    EXPECT_EQ(nobody.wait().error().code, ErrorCode::kNotFound);
+    ReplyWaiter<std::uint64_t> unknown_peer;
+    a.channels->wait_applied(kC, 1, Deadline::after(kPatience), unknown_peer.reply());
+    EXPECT_EQ(unknown_peer.wait().error().code, ErrorCode::kNotFound);
 }
 
-TEST(Calls, EndAtTheirDeadlineAndWhenThePeerIsGone) {
+TEST(Calls, FailAtDeadlineAndWhenPeerIsDown) {
     Peer a(1);
     Peer b(2);
     connect(a, b);
@@ -365,7 +365,7 @@ TEST(Calls, EndAtTheirDeadlineAndWhenThePeerIsGone) {
     a.channels->wait_applied(kB, 1, Deadline::after(std::chrono::milliseconds(50)), late.reply());
     EXPECT_EQ(late.wait().error().code, ErrorCode::kTimeout);
     b.server->stop();
-    // The server is gone and so is its caller: too late an answer goes nowhere.
+    // A reply after the server has stopped is dropped.
     b.inbox.reply_to_waiters();
     ReplyWaiter<std::uint64_t> gone;
     a.channels->wait_applied(kB, 1, Deadline::after(kPatience), gone.reply());
@@ -379,20 +379,20 @@ TEST(Calls, AreBounded) {
     Peer b(2);
     connect(a, b);
     std::vector<ReplyWaiter<std::uint64_t>> waiting(3);
-    for (auto& one : waiting)
-        a.channels->wait_applied(kB, 1, Deadline::after(kPatience), one.reply());
+    for (auto& waiter : waiting)
+        a.channels->wait_applied(kB, 1, Deadline::after(kPatience), waiter.reply());
     ReplyWaiter<std::uint64_t> over;
     a.channels->wait_applied(kB, 1, Deadline::after(kPatience), over.reply());
     EXPECT_EQ(over.wait().error().code, ErrorCode::kUnavailable);
     ASSERT_TRUE(b.inbox.wait_waiters(3));
     a.channels->stop();
-    for (auto& one : waiting)
-        EXPECT_EQ(one.wait().error().code, ErrorCode::kUnavailable);
+    for (auto& waiter : waiting)
+        EXPECT_EQ(waiter.wait().error().code, ErrorCode::kUnavailable);
     b.server->stop();
     b.inbox.reply_to_waiters();
 }
 
-TEST(Shutdown, UnderLoadAnswersEveryCallOnce) {
+TEST(Shutdown, RepliesToEveryCallOnceUnderLoad) {
     for (const bool server_first : {false, true}) {
         Peer a(1);
         Peer b(2);
@@ -420,7 +420,7 @@ TEST(Shutdown, UnderLoadAnswersEveryCallOnce) {
         for (auto& report : reports) {
             EXPECT_NE(report.wait().ok() ? ErrorCode::kUnavailable : report.wait().error().code,
                       ErrorCode::kInternal);
-            EXPECT_EQ(report.answers(), 1);
+            EXPECT_EQ(report.reply_count(), 1);
         }
     }
 }

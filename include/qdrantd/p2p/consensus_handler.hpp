@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Joins the door for other peers to this peer's consensus.
-// Thread safety: as PeerHandler. Ownership: borrows both until the server that uses it has stopped.
+// Connects the peer server to this peer's consensus.
+// Thread safety: as for PeerHandler.
+// Ownership: borrows both arguments until the server that uses the handler has stopped.
 #pragma once
 
 #include <memory>
@@ -12,7 +13,7 @@
 
 namespace qdrantd::p2p {
 
-/// `version` is that of this program, told to other peers.
+/// `version` is this program's version, which is reported to other peers.
 std::unique_ptr<PeerHandler> make_consensus_handler(consensus::Consensus& consensus,
                                                     Channels& channels, std::string version);
 

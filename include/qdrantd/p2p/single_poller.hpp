@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// On small machines one thread is enough to wait for what gRPC brings. It has at least two, which
-// hand the waiting to each other with every event: a third of all switches between threads of an
-// upload to two copies (docs/decisions/0018-one-polling-thread.md). How to use: one for the
-// process, made before its connections and gone after them. Thread safety: none. Ownership: keeps
-// one of gRPC's threads from work until it goes. Errors: none; nothing is changed where there are
-// more than two threads.
+// Parks one of gRPC's two polling threads on small machines, where one is enough. Two threads hand
+// the polling back and forth on every event, which causes a third of all context switches during
+// ingest at replication factor 2 (decision 0018). It does nothing if gRPC has more than two
+// threads.
+// How to use: create one per process, before all connections, and destroy it after them.
+// Thread safety: none.
 #pragma once
 
 #include <memory>
@@ -20,7 +20,7 @@ class SinglePoller {
 
   private:
     struct Parked;
-    std::unique_ptr<Parked> parked_;  // null: nothing to do
+    std::unique_ptr<Parked> parked_;  // null if no thread is parked
 };
 
 }  // namespace qdrantd::p2p

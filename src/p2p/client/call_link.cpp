@@ -22,11 +22,11 @@ std::uint64_t milliseconds_left(Deadline deadline) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(left, 1));
 }
 
-Result<std::string> result_of(internal::CallAnswer& answer) {
-    if (answer.error() == 0) return std::move(*answer.mutable_body());
-    auto error = decode_error(error_code_from_wire(answer.error()),
-                              std::move(*answer.mutable_text()), answer.reason());
-    if (answer.retry_after() > 0) error.retry_after_sec = answer.retry_after() - 1;
+Result<std::string> result_of(internal::CallAnswer& response) {
+    if (response.error() == 0) return std::move(*response.mutable_body());
+    auto error = decode_error(error_code_from_wire(response.error()),
+                              std::move(*response.mutable_text()), response.reason());
+    if (response.retry_after() > 0) error.retry_after_sec = response.retry_after() - 1;
     return error;
 }
 
@@ -50,14 +50,15 @@ void CallLink::on_peer_heard() {
     last_heard_at_.store(SystemClock::instance().now(), std::memory_order_relaxed);
 }
 
-CallLink::MembershipStatus CallLink::membership_status() const {
+CallLink::HandshakeResult CallLink::handshake_result() const {
     const std::lock_guard lock(mutex_);
-    if (stage_ == Stage::kOpen) return MembershipStatus::kAccepted;
+    if (stage_ == Stage::kOpen) return HandshakeResult::kAccepted;
     const bool removed = failing_ && last_error_.reason == ErrorReason::kCallerRemoved;
-    return removed ? MembershipStatus::kRemoved : MembershipStatus::kUnknown;
+    return removed ? HandshakeResult::kRemoved : HandshakeResult::kUnknown;
 }
 
-/// A try that ends within a moment, and is not made all the time.
+/// Whether a call may wait for a connection attempt: the attempt must be quick, and not too
+/// frequent.
 bool CallLink::should_retry_now() const {
     if (!failing_) return true;
     return connection_refused_ &&
@@ -78,7 +79,8 @@ std::optional<Error> CallLink::call_rejection(cluster::CallKind kind,
     const bool full = waiting_.size() >= kCallsMax || call_bytes_ + body.size() > kWaitingBytesMax;
     if (full && !is_urgent(kind)) {
         return Error{ErrorCode::kUnavailable,
-                     fmt::format("{} requests wait for peer {}", waiting_.size(), peer_.value)};
+                     fmt::format("too many requests ({}) are waiting for peer {}; retry later",
+                                 waiting_.size(), peer_.value)};
     }
     return std::nullopt;
 }
@@ -86,9 +88,9 @@ std::optional<Error> CallLink::call_rejection(cluster::CallKind kind,
 void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
                     Reply<std::string> reply) {
     Lock lock(mutex_);
-    if (auto why = call_rejection(kind, body)) {
+    if (auto failure = call_rejection(kind, body)) {
         lock.unlock();
-        reply(std::move(*why));
+        reply(std::move(*failure));
         return;
     }
     const auto id = next_id_++;
@@ -110,12 +112,12 @@ void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
             });
     }
     call_bytes_ += body.size();
-    auto place = calls_.end();
+    auto position = calls_.end();
     if (is_urgent(kind)) {
-        place = std::find_if(calls_.begin(), place,
-                             [](const auto& other) { return !is_urgent(other.kind); });
+        position = std::find_if(calls_.begin(), position,
+                                [](const auto& other) { return !is_urgent(other.kind); });
     }
-    calls_.insert(place, {id, kind, std::move(body)});
+    calls_.insert(position, {id, kind, std::move(body)});
     pump(std::move(lock));
 }
 
@@ -124,9 +126,9 @@ void CallLink::send_message(std::string message) {
     if (stage_ == Stage::kClosed || (stage_ != Stage::kOpen && !should_retry_now())) return;
     if (message.size() > kRequestBytesMax || messages_.size() >= kMessagesMax ||
         message_bytes_ + message.size() > kWaitingBytesMax) {
-        static auto& dropped =
-            counter("qdrantd_p2p_messages_dropped_total",
-                    "Messages of replicas that were larger or more than a stream takes.");
+        static auto& dropped = counter(
+            "qdrantd_p2p_messages_dropped_total",
+            "Replication messages dropped for being too large or finding the send queue full.");
         dropped.add();
         return;
     }
@@ -150,7 +152,7 @@ void CallLink::expire(std::uint64_t id) {
     }
     Timer::instance().cancel(waiting.timer);
     waiting.reply(
-        Error{ErrorCode::kTimeout, fmt::format("no answer of peer {} in time", peer_.value)});
+        Error{ErrorCode::kTimeout, fmt::format("peer {} did not respond in time", peer_.value)});
 }
 
 void CallLink::dial() {
@@ -160,7 +162,7 @@ void CallLink::dial() {
     context_.loop.post([self = shared_from_this()] { self->connect(); });
 }
 
-/// On the loop.
+/// Runs on the event loop.
 void CallLink::connect() {
     Lock lock(mutex_);
     dialling_ = false;
@@ -183,17 +185,17 @@ void CallLink::connect() {
         if (!self) return;
         std::shared_ptr<CallStream> stream;
         {
-            const std::lock_guard held(self->mutex_);
+            const std::lock_guard guard(self->mutex_);
             if (self->attempt_ != attempt || self->stage_ != Stage::kConnecting) return;
             stream = self->stream_;
         }
         const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
         if (stream)
-            stream->cancel({ErrorCode::kUnavailable, fmt::format("no answer within {} ms", ms)});
+            stream->cancel({ErrorCode::kUnavailable, fmt::format("no response within {} ms", ms)});
     });
 }
 
-/// Moves what waits into the frame.
+/// Moves queued items into the frame.
 void CallLink::fill(internal::CallFrame& frame) {
     std::size_t bytes = 0;
     int items = 0;
@@ -206,10 +208,10 @@ void CallLink::fill(internal::CallFrame& frame) {
     const auto take_call = [&] {
         auto& next = calls_.front();
         const auto waiting = waiting_.find(next.id);
-        const bool wanted = waiting != waiting_.end();  // its time has not run out
+        const bool pending = waiting != waiting_.end();  // false once the call has expired
         const auto size = next.body.size();
-        if (wanted && !fits(size)) return false;
-        if (wanted) {
+        if (pending && !fits(size)) return false;
+        if (pending) {
             auto& call = *frame.add_calls();
             call.set_id(next.id);
             call.set_kind(static_cast<std::uint32_t>(next.kind));
@@ -223,7 +225,7 @@ void CallLink::fill(internal::CallFrame& frame) {
     };
     while (!calls_.empty() && is_urgent(calls_.front().kind) && take_call()) {
     }
-    // A peer of an older version answers that the kind is unsupported, and nobody waits for that.
+    // An older peer responds that the kind is unsupported. That response is ignored.
     while (!cancelled_.empty() && fits(0)) {
         auto& call = *frame.add_calls();
         call.set_id(cancelled_.front());
@@ -239,7 +241,8 @@ void CallLink::fill(internal::CallFrame& frame) {
     }
 }
 
-/// The stream is not held by a pointer that might be the last one to it (call_stream.hpp).
+/// Takes no shared_ptr to the stream, because the last reference must be released on the event
+/// loop.
 void CallLink::pump(Lock lock) {
     if (stage_ == Stage::kIdle || stage_ == Stage::kBackoff) {
         lock.unlock();
@@ -249,19 +252,19 @@ void CallLink::pump(Lock lock) {
     if (calls_.empty() && cancelled_.empty() && messages_.empty()) return;
     auto& stream = *stream_;
     writing_ = true;
-    // It stays empty where all calls have run out of time, which does no harm.
+    // The frame stays empty if all calls have expired, which is harmless.
     fill(stream.begin_write());
     lock.unlock();
     stream.write();
 }
 
 void CallLink::collect_chunks(const internal::CallFrame& frame) {
-    for (const auto& answer : frame.answers()) {
-        if (!answer.more()) continue;
+    for (const auto& response : frame.answers()) {
+        if (!response.more()) continue;
         const std::lock_guard lock(mutex_);
-        const auto found = waiting_.find(answer.id());
+        const auto found = waiting_.find(response.id());
         if (found != waiting_.end() && found->second.body.size() < kResponseBytesMax)
-            found->second.body += answer.body();
+            found->second.body += response.body();
     }
 }
 
@@ -270,9 +273,10 @@ void CallLink::on_frame(internal::CallFrame frame) {
     if (frame.has_hello()) {
         Lock lock(mutex_);
         if (stage_ != Stage::kConnecting) return;
-        // The end of the stream may have been told before its first frame: nothing is written then.
+        // The end of the stream may be reported before its first frame, and then nothing is
+        // written.
         stage_ = broken_ ? Stage::kBroken : Stage::kOpen;
-        log_debug("p2p", "calls reach peer", "peer={} uri={}", peer_.value, uri_text_);
+        log_debug("p2p", "rpc_connected", "peer={} uri={}", peer_.value, uri_text_);
         failing_ = false;
         outage_.end();
         unknown_since_.reset();
@@ -281,22 +285,22 @@ void CallLink::on_frame(internal::CallFrame frame) {
         pump(std::move(lock));
         return;
     }
-    for (auto& answer : *frame.mutable_answers()) {
-        if (answer.more()) continue;
-        Waiting waiting;
+    for (auto& response : *frame.mutable_answers()) {
+        if (response.more()) continue;
+        PendingCall waiting;
         {
             const std::lock_guard lock(mutex_);
-            const auto found = waiting_.find(answer.id());
+            const auto found = waiting_.find(response.id());
             if (found == waiting_.end()) continue;
             if (auto& body = found->second.body; !body.empty()) {
-                body += answer.body();
-                answer.set_body(std::move(body));
+                body += response.body();
+                response.set_body(std::move(body));
             }
             waiting = std::move(found->second);
             waiting_.erase(found);
         }
         if (!waiting.deadline.is_never()) Timer::instance().cancel(waiting.timer);
-        waiting.reply(result_of(answer));
+        waiting.reply(result_of(response));
     }
 }
 
@@ -313,7 +317,7 @@ void CallLink::on_broken() {
 }
 
 std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
-    std::unordered_map<std::uint64_t, Waiting> kept;
+    std::unordered_map<std::uint64_t, PendingCall> kept;
     if (keep_unsent) {
         for (const auto& call : calls_) {
             if (auto unsent = waiting_.extract(call.id)) kept.insert(std::move(unsent));
@@ -341,42 +345,42 @@ bool CallLink::is_join_race(const Error& rejection) {
     return now - *unknown_since_ < kCallerUnknownWaitMax;
 }
 
-/// On the loop.
+/// Runs on the event loop.
 void CallLink::on_ended(Error error) {
     Lock lock(mutex_);
     stream_.reset();
     if (stage_ == Stage::kClosed) return;
     const bool was_open = stage_ == Stage::kBroken;
-    const bool waits = !was_open && is_join_race(error);
+    const bool join_race = !was_open && is_join_race(error);
     stage_ = Stage::kBackoff;
     last_error_ = std::move(error);
     last_end_ = SystemClock::instance().now();
     const auto level = outage_.should_warn(last_end_) ? LogLevel::kWarn : LogLevel::kDebug;
-    log_at(level, "p2p", was_open ? "stream of calls broke" : "calls do not reach peer",
+    log_at(level, "p2p", was_open ? "rpc_connection_lost" : "rpc_connect_failed",
            "peer={} uri={} error={:?}", peer_.value, uri_text_, last_error_.message);
-    failing_ = !was_open && !waits;
+    failing_ = !was_open && !join_race;
     connection_refused_ = !was_open && last_error_.reason == ErrorReason::kConnectionRefused;
-    refused_at_ = attempt_started_at_;  // a sign of life may have come since
-    auto replies = take_replies(was_open || waits);
-    // Those that are told now were sent where the stream was open.
-    const auto why = was_open ? Error{ErrorCode::kUnavailable,
-                                      fmt::format("the connection to peer {} at {} broke: {}",
-                                                  peer_.value, uri_text_, last_error_.message)}
-                              : unreachable_error();
-    const bool on_connection_refused = connection_refused_;
+    refused_at_ = attempt_started_at_;  // the peer may have been heard from since
+    auto replies = take_replies(was_open || join_race);
+    // If the stream was open, the calls that fail now have been sent and may have been executed.
+    const auto failure = was_open ? Error{ErrorCode::kUnavailable,
+                                          fmt::format("the connection to peer {} at {} broke: {}",
+                                                      peer_.value, uri_text_, last_error_.message)}
+                                  : unreachable_error();
+    const bool was_refused = connection_refused_;
     const auto attempt = attempt_;
-    const auto pause = was_open ? Duration::zero()
-                       : waits  ? context_.options.backoff_min
-                                : context_.backoff_after(consecutive_failures_++);
+    const auto pause = was_open    ? Duration::zero()
+                       : join_race ? context_.options.backoff_min
+                                   : context_.backoff_after(consecutive_failures_++);
     lock.unlock();
-    if (on_connection_refused) context_.options.on_connection_refused(peer_);
+    if (was_refused) context_.options.on_connection_refused(peer_);
     for (auto& reply : replies)
-        reply(why);
+        reply(failure);
     context_.loop.after(pause, [weak = weak_from_this(), attempt] {
         const auto self = weak.lock();
         if (!self) return;
         {
-            const std::lock_guard held(self->mutex_);
+            const std::lock_guard guard(self->mutex_);
             if (self->attempt_ != attempt || self->dialling_) return;
         }
         self->connect();
@@ -391,7 +395,7 @@ void CallLink::close() {
     lock.unlock();
     for (auto& reply : replies) {
         reply(Error{ErrorCode::kUnavailable,
-                    fmt::format("the way to peer {} was closed", peer_.value)});
+                    fmt::format("the connection to peer {} was closed", peer_.value)});
     }
     if (stream) stream->cancel({ErrorCode::kCancelled, "the link was closed"});
 }

@@ -16,8 +16,8 @@ namespace qdrantd::p2p {
 
 namespace {
 
-/// One hold is kept until the stream breaks, and one by each write that is about to begin, so that
-/// gRPC does not end the stream under it.
+/// The reactor keeps one gRPC hold until the stream breaks. Each write takes another before it
+/// starts, so that gRPC does not finish the stream in between.
 class GrpcCallStream final
     : public CallStream,
       public grpc::ClientBidiReactor<internal::CallFrame, internal::CallFrame>,
@@ -54,8 +54,8 @@ class GrpcCallStream final
         StartWrite(&out_);
         RemoveHold();
     }
-    void cancel(Error why) override {
-        keep_reason(std::move(why));
+    void cancel(Error reason) override {
+        record_reason(std::move(reason));
         context_.TryCancel();
     }
 
@@ -71,9 +71,10 @@ class GrpcCallStream final
         const auto& from = frame.address();
         if (from.cluster() != route_.cluster_id || PeerId(from.from()) != route_.to ||
             PeerId(from.to()) != route_.from) {
-            keep_reason(
-                {ErrorCode::kUnavailable, fmt::format("peer {} of cluster {} answered in its place",
-                                                      from.from(), from.cluster())});
+            record_reason(
+                {ErrorCode::kUnavailable,
+                 fmt::format("peer {} of cluster {} responded instead of the expected peer",
+                             from.from(), from.cluster())});
             context_.TryCancel();
             StartRead(&in_);  // ends with the stream
             return;
@@ -86,11 +87,11 @@ class GrpcCallStream final
     void OnDone(const grpc::Status& status) override {
         auto error = status.ok() ? Error{ErrorCode::kUnavailable, "the peer closed the stream"}
                                  : from_grpc(status);
-        // The channel goes with the task: not on a thread of gRPC (decision 0008).
+        // The channel must not be destroyed on a gRPC thread (decision 0008), so the task does it.
         loop_.post([this, error = std::move(error)]() mutable { ended(std::move(error)); });
     }
     void ended(Error error) {
-        const auto keep = std::move(self_);
+        const auto keep_alive = std::move(self_);
         {
             const std::lock_guard lock(mutex_);
             if (reason_) error = *reason_;
@@ -105,9 +106,9 @@ class GrpcCallStream final
         out.set_from(route_.from.value);
         out.set_to(route_.to.value);
     }
-    void keep_reason(Error why) {
+    void record_reason(Error reason) {
         const std::lock_guard lock(mutex_);
-        if (!reason_) reason_ = std::move(why);
+        if (!reason_) reason_ = std::move(reason);
     }
 
     EventLoop& loop_;
@@ -119,8 +120,8 @@ class GrpcCallStream final
     internal::CallFrame in_;
     internal::CallFrame out_;
     std::mutex mutex_;
-    std::optional<Error> reason_;           // the first
-    std::shared_ptr<GrpcCallStream> self_;  // gRPC's share, until the end
+    std::optional<Error> reason_;           // the first reason wins
+    std::shared_ptr<GrpcCallStream> self_;  // keeps the stream alive for gRPC until it ends
 };
 
 }  // namespace

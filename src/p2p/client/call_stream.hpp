@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// One try to reach a peer for calls: a channel and a stream on it, until it breaks. The only place
-// of calls on the client's side that knows gRPC. How to use: open(); after the first frame of the
-// peer, begin_write() and write() in turn with on_written(). Thread safety: see each method; what
-// arrives is told on gRPC's threads. Ownership: kept alive by gRPC until on_ended(), which comes on
-// the loop. Errors: that of the status, in on_ended().
+// One connection to a peer for calls: a gRPC channel with one stream, used until it breaks. This is
+// the only part of the call client that depends on gRPC.
+// How to use: call open(). After the peer's first frame, call begin_write() and write(), and wait
+// for on_written() before the next write.
+// Thread safety: see each method. The owner's callbacks run on gRPC's threads, except on_ended(),
+// which runs on the event loop.
+// Ownership: gRPC keeps the stream alive until on_ended().
+// Errors: the final status is passed to on_ended().
 #pragma once
 
 #include <memory>
@@ -18,32 +21,34 @@ namespace qdrantd::p2p {
 class CallStreamOwner {
   public:
     virtual ~CallStreamOwner() = default;
-    /// Comes before on_frame() with the same frame, and returns before the next frame comes.
+    /// Called before on_frame() with the same frame. It returns before the next frame is read.
     virtual void collect_chunks(const internal::CallFrame& frame) = 0;
-    /// `frame` may be emptied. The next one may come before this returns.
+    /// The next frame may arrive before this returns.
     virtual void on_frame(internal::CallFrame frame) = 0;
     virtual void on_written(bool ok) = 0;
-    /// No write must begin from now on; on_ended() follows. May come before the last on_frame().
+    /// No write may start after this, and on_ended() follows. It may precede the last on_frame().
     virtual void on_broken() = 0;
     virtual void on_ended(Error error) = 0;
 };
 
 class CallStream {
   public:
-    /// The hello is being written; on_written() tells its end. Opens on a connection of its own.
+    /// Opens a dedicated connection and starts writing the hello, whose end on_written() reports.
     static std::shared_ptr<CallStream> open(const PeerUri& uri, const DialOptions& options,
                                             EventLoop& loop, const Route& route,
                                             std::shared_ptr<CallStreamOwner> owner,
                                             Gate::Pass pass);
     virtual ~CallStream() = default;
 
-    /// An addressed frame to fill. REQUIRES: no write under way, not broken, which the owner's lock
-    /// tells; the stream then waits for write().
+    /// Returns an addressed frame to fill. The stream stays alive until write() is called.
+    /// REQUIRES: the owner has checked under its lock that no write is in flight and that the
+    /// stream is not broken.
     virtual internal::CallFrame& begin_write() = 0;
-    /// From any thread, without a lock. REQUIRES: begin_write().
+    /// May be called from any thread, without a lock.
+    /// REQUIRES: begin_write() was called.
     virtual void write() = 0;
-    /// on_ended() follows, with this error. From the loop.
-    virtual void cancel(Error why) = 0;
+    /// on_ended() follows with this error. Call it on the event loop.
+    virtual void cancel(Error reason) = 0;
 };
 
 }  // namespace qdrantd::p2p

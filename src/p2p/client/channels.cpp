@@ -14,11 +14,11 @@ namespace qdrantd::p2p {
 namespace {
 
 constexpr std::size_t kGuestsMax = 64;
-/// A member that was quiet for so long is asked for a sign of life.
-constexpr Duration kPulse = std::chrono::milliseconds(500);
-/// A pulse that is later than that tells that this process itself stood still, and heard nobody.
-constexpr Duration kPulseLate = 3 * kPulse;
-constexpr unsigned kRemovedPulses = 2;
+/// A member that has been idle for this long gets a heartbeat request.
+constexpr Duration kHeartbeatInterval = std::chrono::milliseconds(500);
+/// A heartbeat tick this late means that this process was paused and could not hear any peer.
+constexpr Duration kHeartbeatLateAfter = 3 * kHeartbeatInterval;
+constexpr unsigned kRemovedHeartbeats = 2;
 
 class GrpcChannels final : public Channels, public cluster::PeerCalls {
   public:
@@ -26,7 +26,7 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
         : options_(std::move(options)),
           random_(options_.seed != 0 ? options_.seed : Random::entropy()),
           calls_(make_call_registry()) {
-        loop_.post([this] { pulse(); });
+        loop_.post([this] { heartbeat(); });
     }
     ~GrpcChannels() override { GrpcChannels::stop(); }
 
@@ -35,12 +35,13 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
     void introduce(PeerId peer, const std::string& uri) override;
     void redirect(PeerId peer, const std::string& uri) override;
     void send(raft::Message message) override;
-    void request_report(PeerId peer, Deadline deadline, Reply<consensus::PeerReport> reply) override;
+    void request_report(PeerId peer, Deadline deadline,
+                        Reply<consensus::PeerReport> reply) override;
     void wait_applied(PeerId peer, std::uint64_t index, Deadline deadline,
                       Reply<std::uint64_t> reply) override;
     [[nodiscard]] std::map<std::string, consensus::SendFailure> send_failures() const override;
     cluster::PeerCalls& peer_calls() override { return *this; }
-    void wake(PeerId peer) override;
+    void reconnect_now(PeerId peer) override;
     void stop() override;
 
     void call(PeerId to, cluster::CallKind kind, std::string body, Deadline deadline,
@@ -51,172 +52,173 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
     [[nodiscard]] bool rejected_as_removed() const override;
 
   private:
-    struct Way {
+    struct PeerLinks {
         std::shared_ptr<RaftLink> link;
         std::shared_ptr<CallLink> calls;
         bool guest = false;
     };
     struct Table {
-        std::map<PeerId, Way> ways;
-        std::map<PeerId, std::string> book;  // as of the last set_peers()
+        std::map<PeerId, PeerLinks> peers;
+        std::map<PeerId, std::string> address_book;  // as of the last set_peers()
         PeerId self;
         bool stopped = false;
     };
 
-    Way make_way(PeerId peer, const PeerUri& uri, bool guest);
-    void close_ways(std::vector<Way> ways);
-    void pulse();
-    void watch_removal();
+    PeerLinks make_links(PeerId peer, const PeerUri& uri, bool guest);
+    void close_links(std::vector<PeerLinks> peers);
+    void heartbeat();
+    void check_removal();
     [[nodiscard]] std::shared_ptr<CallLink> call_link(PeerId peer) const;
     template <typename Value, typename Start>
-    void ask(PeerId peer, Deadline deadline, Reply<Value> reply, Start start);
+    void start_unary_call(PeerId peer, Deadline deadline, Reply<Value> reply, Start start);
 
     const ChannelsOptions options_;
     Random random_;                 // on the loop
     consensus::Identity identity_;  // on the loop
     Gate gate_;                     // streams and calls
-    std::atomic<std::size_t> calls_under_way_{0};
-    std::atomic<TimePoint> pulsed_{TimePoint{}};
-    unsigned removed_pulses_ = 0;  // on the loop
+    std::atomic<std::size_t> calls_in_flight_{0};
+    std::atomic<TimePoint> last_heartbeat_at_{TimePoint{}};
+    unsigned removed_heartbeats_ = 0;  // on the loop
     const std::shared_ptr<CallRegistry> calls_;
     Guarded<Table> table_;
     std::mutex stopping_;
-    EventLoop loop_;  // last: its tasks use the others
+    EventLoop loop_;  // declared last, because its tasks use the other members
 };
 
-GrpcChannels::Way GrpcChannels::make_way(PeerId peer, const PeerUri& uri, bool guest) {
+GrpcChannels::PeerLinks GrpcChannels::make_links(PeerId peer, const PeerUri& uri, bool guest) {
     const LinkContext context{options_, loop_, gate_, calls_, random_, identity_};
-    // Whom consensus reaches takes calls, too: no pause after a failure is waited for.
-    const auto on_connected = [this, peer] { wake(peer); };
-    Way way{std::make_shared<RaftLink>(context, peer, uri, on_connected),
-            std::make_shared<CallLink>(context, peer, uri), guest};
-    // Members are reached before there is something to ask them.
-    if (!guest) way.calls->dial();
-    return way;
+    // Once the Raft stream connects, the peer accepts calls too, so the call link skips its
+    // backoff.
+    const auto on_connected = [this, peer] { reconnect_now(peer); };
+    PeerLinks links{std::make_shared<RaftLink>(context, peer, uri, on_connected),
+                    std::make_shared<CallLink>(context, peer, uri), guest};
+    // Connect to members eagerly, before the first call.
+    if (!guest) links.calls->dial();
+    return links;
 }
 
-void GrpcChannels::close_ways(std::vector<Way> ways) {
-    if (ways.empty()) return;
-    loop_.post([ways = std::move(ways)] {
-        for (const auto& way : ways) {
-            way.link->close();
-            way.calls->close();
+void GrpcChannels::close_links(std::vector<PeerLinks> peers) {
+    if (peers.empty()) return;
+    loop_.post([peers = std::move(peers)] {
+        for (const auto& links : peers) {
+            links.link->close();
+            links.calls->close();
         }
     });
 }
 
 void GrpcChannels::set_identity(const consensus::Identity& self) {
-    std::vector<Way> obsolete;
+    std::vector<PeerLinks> obsolete;
     {
         auto table = table_.lock();
         table->self = self.peer;
-        if (const auto own = table->ways.find(self.peer); own != table->ways.end()) {
+        if (const auto own = table->peers.find(self.peer); own != table->peers.end()) {
             obsolete.push_back(std::move(own->second));
-            table->ways.erase(own);
+            table->peers.erase(own);
         }
     }
     loop_.post([this, self] {
         identity_ = self;
-        // Only from here on: a dial that came before ended for want of an identity.
+        // Dial again, because any earlier attempt was abandoned for lack of an identity.
         const auto table = table_.read();
-        for (const auto& [peer, way] : table->ways) {
-            if (way.guest) continue;
-            way.calls->dial();
-            // A follower has nothing to send until it misses its leader, which does not find it
-            // where its address changed unnoticed.
-            if (options_.dial.uri_is_inferred) way.link->dial();
+        for (const auto& [peer, links] : table->peers) {
+            if (links.guest) continue;
+            links.calls->dial();
+            // A follower sends nothing until its election timeout, and the leader cannot reach it
+            // if its inferred address has changed. The hello of a new stream reveals the address.
+            if (options_.dial.uri_is_inferred) links.link->dial();
         }
     });
-    close_ways(std::move(obsolete));
+    close_links(std::move(obsolete));
 }
 
 void GrpcChannels::set_peers(const std::map<PeerId, std::string>& uris) {
-    std::vector<Way> obsolete;
+    std::vector<PeerLinks> obsolete;
     {
         auto table = table_.lock();
         if (table->stopped) return;
-        auto& ways = table->ways;
-        for (auto way = ways.begin(); way != ways.end();) {
-            const bool on_connection_refused = !way->second.guest && !uris.contains(way->first);
-            if (on_connection_refused) obsolete.push_back(std::move(way->second));
-            way = on_connection_refused ? ways.erase(way) : std::next(way);
+        auto& peers = table->peers;
+        for (auto links = peers.begin(); links != peers.end();) {
+            const bool removed = !links->second.guest && !uris.contains(links->first);
+            if (removed) obsolete.push_back(std::move(links->second));
+            links = removed ? peers.erase(links) : std::next(links);
         }
         for (const auto& [peer, text] : uris) {
             if (peer == table->self) continue;
             const auto uri = PeerUri::parse(text);
             if (!uri.ok()) {
-                log_warn("p2p", "peer without a usable address", "peer={} error={}", peer.value,
+                log_warn("p2p", "peer_address_invalid", "peer={} error={}", peer.value,
                          uri.error().message);
                 continue;
             }
-            auto& way = ways[peer];
+            auto& links = peers[peer];
             // A redirect holds until the peer's own entry changes.
-            const auto before = table->book.find(peer);
-            const bool unchanged = before != table->book.end() && before->second == text;
-            if (way.link && (unchanged || way.link->uri_text() == uri->text())) {
-                if (std::exchange(way.guest, false)) way.calls->dial();
+            const auto before = table->address_book.find(peer);
+            const bool unchanged = before != table->address_book.end() && before->second == text;
+            if (links.link && (unchanged || links.link->uri_text() == uri->text())) {
+                if (std::exchange(links.guest, false)) links.calls->dial();
                 continue;
             }
-            if (way.link) obsolete.push_back(std::move(way));
-            way = make_way(peer, *uri, false);
+            if (links.link) obsolete.push_back(std::move(links));
+            links = make_links(peer, *uri, false);
         }
-        table->book = uris;
+        table->address_book = uris;
     }
-    close_ways(std::move(obsolete));
+    close_links(std::move(obsolete));
 }
 
 void GrpcChannels::introduce(PeerId peer, const std::string& text) {
     const auto uri = PeerUri::parse(text);
     if (!uri.ok()) return;
-    std::vector<Way> obsolete;
+    std::vector<PeerLinks> obsolete;
     {
         auto table = table_.lock();
         if (table->stopped || peer == table->self) return;
-        auto& ways = table->ways;
-        const auto known = ways.find(peer);
-        if (known != ways.end()) {
+        auto& peers = table->peers;
+        const auto known = peers.find(peer);
+        if (known != peers.end()) {
             if (!known->second.guest || known->second.link->uri_text() == uri->text()) return;
-            obsolete.push_back(std::exchange(known->second, make_way(peer, *uri, true)));
+            obsolete.push_back(std::exchange(known->second, make_links(peer, *uri, true)));
         } else {
-            const auto guests = std::count_if(ways.begin(), ways.end(),
-                                              [](const auto& way) { return way.second.guest; });
+            const auto guests = std::count_if(peers.begin(), peers.end(),
+                                              [](const auto& links) { return links.second.guest; });
             if (static_cast<std::size_t>(guests) >= kGuestsMax) return;
-            ways[peer] = make_way(peer, *uri, true);
+            peers[peer] = make_links(peer, *uri, true);
         }
     }
-    close_ways(std::move(obsolete));
+    close_links(std::move(obsolete));
 }
 
 void GrpcChannels::redirect(PeerId peer, const std::string& text) {
     const auto uri = PeerUri::parse(text);
     if (!uri.ok()) return;
-    std::vector<Way> obsolete;
+    std::vector<PeerLinks> obsolete;
     {
         auto table = table_.lock();
-        const auto known = table->ways.find(peer);
-        if (table->stopped || known == table->ways.end()) return;
-        auto& way = known->second;
-        if (way.link->uri_text() == uri->text()) return;
-        obsolete.push_back(std::exchange(way, make_way(peer, *uri, way.guest)));
+        const auto known = table->peers.find(peer);
+        if (table->stopped || known == table->peers.end()) return;
+        auto& links = known->second;
+        if (links.link->uri_text() == uri->text()) return;
+        obsolete.push_back(std::exchange(links, make_links(peer, *uri, links.guest)));
     }
-    close_ways(std::move(obsolete));
+    close_links(std::move(obsolete));
 }
 
 void GrpcChannels::send(raft::Message message) {
     std::shared_ptr<RaftLink> link;
     {
         const auto table = table_.read();
-        const auto way = table->ways.find(message.to);
-        if (way == table->ways.end()) return;
-        link = way->second.link;
+        const auto links = table->peers.find(message.to);
+        if (links == table->peers.end()) return;
+        link = links->second.link;
     }
     link->push(std::move(message));
 }
 
 std::shared_ptr<CallLink> GrpcChannels::call_link(PeerId peer) const {
     const auto table = table_.read();
-    const auto way = table->ways.find(peer);
-    return way == table->ways.end() ? nullptr : way->second.calls;
+    const auto links = table->peers.find(peer);
+    return links == table->peers.end() ? nullptr : links->second.calls;
 }
 
 void GrpcChannels::call(PeerId to, cluster::CallKind kind, std::string body, Deadline deadline,
@@ -236,42 +238,46 @@ bool GrpcChannels::connection_refused(PeerId peer) const {
     return link && link->connection_refused();
 }
 
-/// On the loop. Asked beside the stream of calls, where a large answer may be on its way.
-void GrpcChannels::pulse() {
+/// Runs on the event loop. Heartbeats bypass the call stream, where a large response could delay
+/// them.
+void GrpcChannels::heartbeat() {
     const auto now = SystemClock::instance().now();
-    const bool stood_still = now - pulsed_.exchange(now) >= kPulseLate;
+    const bool was_paused = now - last_heartbeat_at_.exchange(now) >= kHeartbeatLateAfter;
     std::vector<std::pair<PeerId, std::shared_ptr<CallLink>>> quiet;
     if (identity_.cluster_id != 0) {
         const auto table = table_.read();
-        for (const auto& [peer, way] : table->ways) {
-            if (way.guest) continue;
-            if (stood_still) way.calls->on_peer_heard();
-            if (now - way.calls->last_heard_at() >= kPulse) quiet.emplace_back(peer, way.calls);
+        for (const auto& [peer, links] : table->peers) {
+            if (links.guest) continue;
+            if (was_paused) links.calls->on_peer_heard();
+            if (now - links.calls->last_heard_at() >= kHeartbeatInterval)
+                quiet.emplace_back(peer, links.calls);
         }
     }
     for (const auto& [peer, link] : quiet) {
         wait_applied(peer, 0, Deadline::after(options_.dial.connection_timeout),
-                     [link = link](const Result<std::uint64_t>& answer) {
-                         // A refusal is a sign of life, too.
-                         const bool came =
-                             answer.ok() || answer.error().code == ErrorCode::kPreconditionFailed;
-                         if (came) link->on_peer_heard();
+                     [link = link](const Result<std::uint64_t>& response) {
+                         // A rejection also proves that the peer is alive.
+                         const bool responded = response.ok() || response.error().code ==
+                                                                     ErrorCode::kPreconditionFailed;
+                         if (responded) link->on_peer_heard();
                      });
     }
-    watch_removal();
-    loop_.after(kPulse, [this] { pulse(); });
+    check_removal();
+    loop_.after(kHeartbeatInterval, [this] { heartbeat(); });
 }
 
-/// On the loop. Told once, and not for the moment in which one member has yet to learn that this
-/// peer was taken in again.
-void GrpcChannels::watch_removal() {
+/// Runs on the event loop. Logs the removal once, and only if it persists, because a member may
+/// briefly not know that this peer has been readmitted.
+void GrpcChannels::check_removal() {
     if (!rejected_as_removed()) {
-        removed_pulses_ = 0;
-    } else if (++removed_pulses_ == kRemovedPulses) {
-        log_error("p2p", "this peer was removed from the cluster while it was away",
-                  "peer={} remedy=\"start it with --reinit and --bootstrap URI_OF_A_MEMBER to join "
-                  "again, or with an empty storage folder\"",
-                  identity_.peer.value);
+        removed_heartbeats_ = 0;
+    } else if (++removed_heartbeats_ == kRemovedHeartbeats) {
+        log_error(
+            "p2p", "peer_removed",
+            "peer={} remedy=\"this peer was removed from the cluster while it was away; start "
+            "it with --reinit and --bootstrap URI_OF_A_MEMBER to join again, or with an empty "
+            "storage directory\"",
+            identity_.peer.value);
     }
 }
 
@@ -279,41 +285,42 @@ bool GrpcChannels::unresponsive(PeerId peer) const {
     const auto link = call_link(peer);
     const auto now = SystemClock::instance().now();
     return link && now - link->last_heard_at() >= options_.dial.connection_timeout &&
-           now - pulsed_.load() < kPulseLate;
+           now - last_heartbeat_at_.load() < kHeartbeatLateAfter;
 }
 
 bool GrpcChannels::rejected_as_removed() const {
-    using MembershipStatus = CallLink::MembershipStatus;
+    using HandshakeResult = CallLink::HandshakeResult;
     bool removed = false;
     const auto table = table_.read();
-    for (const auto& [peer, way] : table->ways) {
-        const auto membership_status = way.calls->membership_status();
-        if (membership_status == MembershipStatus::kAccepted) return false;
-        removed = removed || membership_status == MembershipStatus::kRemoved;
+    for (const auto& [peer, links] : table->peers) {
+        const auto handshake_result = links.calls->handshake_result();
+        if (handshake_result == HandshakeResult::kAccepted) return false;
+        removed = removed || handshake_result == HandshakeResult::kRemoved;
     }
     return removed;
 }
 
-void GrpcChannels::wake(PeerId peer) {
-    Way way;
+void GrpcChannels::reconnect_now(PeerId peer) {
+    PeerLinks links;
     {
         const auto table = table_.read();
-        const auto known = table->ways.find(peer);
-        if (known == table->ways.end() || known->second.guest) return;
-        way = known->second;
+        const auto known = table->peers.find(peer);
+        if (known == table->peers.end() || known->second.guest) return;
+        links = known->second;
     }
-    way.calls->on_peer_heard();
-    way.calls->dial();
-    loop_.post([link = std::move(way.link)] { link->wake(); });
+    links.calls->on_peer_heard();
+    links.calls->dial();
+    loop_.post([link = std::move(links.link)] { link->reconnect_now(); });
 }
 
 template <typename Value, typename Start>
-void GrpcChannels::ask(PeerId peer, Deadline deadline, Reply<Value> reply, Start start) {
+void GrpcChannels::start_unary_call(PeerId peer, Deadline deadline, Reply<Value> reply,
+                                    Start start) {
     std::shared_ptr<RaftLink> link;
     {
         const auto table = table_.read();
-        if (const auto way = table->ways.find(peer); way != table->ways.end()) {
-            link = way->second.link;
+        if (const auto links = table->peers.find(peer); links != table->peers.end()) {
+            link = links->second.link;
         }
     }
     auto pass = std::make_shared<Gate::Pass>(gate_.enter());
@@ -322,15 +329,16 @@ void GrpcChannels::ask(PeerId peer, Deadline deadline, Reply<Value> reply, Start
                    : Error{ErrorCode::kNotFound, fmt::format("no peer {}", peer.value)});
         return;
     }
-    if (calls_under_way_.fetch_add(1) >= options_.calls_max) {
-        calls_under_way_.fetch_sub(1);
-        reply(Error{ErrorCode::kUnavailable,
-                    fmt::format("{} calls to other peers are under way", options_.calls_max)});
+    if (calls_in_flight_.fetch_add(1) >= options_.calls_max) {
+        calls_in_flight_.fetch_sub(1);
+        reply(Error{
+            ErrorCode::kUnavailable,
+            fmt::format("too many calls to other peers are in flight ({})", options_.calls_max)});
         return;
     }
     const auto limit = std::min(deadline.left(), options_.call_timeout);
     Reply<Value> done = [this, pass, reply = std::move(reply)](Result<Value> result) mutable {
-        calls_under_way_.fetch_sub(1);
+        calls_in_flight_.fetch_sub(1);
         reply(std::move(result));
         reply = {};
         *pass = Gate::Pass();
@@ -340,41 +348,45 @@ void GrpcChannels::ask(PeerId peer, Deadline deadline, Reply<Value> reply, Start
                 start]() mutable { start(link->client(), link->route(), until, std::move(done)); });
 }
 
-void GrpcChannels::request_report(PeerId peer, Deadline deadline, Reply<consensus::PeerReport> reply) {
-    ask<consensus::PeerReport>(peer, deadline, std::move(reply),
-                               [](PeerClient& client, const Route& route, Deadline until,
-                                  auto done) { client.report(route, until, std::move(done)); });
+void GrpcChannels::request_report(PeerId peer, Deadline deadline,
+                                  Reply<consensus::PeerReport> reply) {
+    start_unary_call<consensus::PeerReport>(
+        peer, deadline, std::move(reply),
+        [](PeerClient& client, const Route& route, Deadline until, auto done) {
+            client.report(route, until, std::move(done));
+        });
 }
 
 void GrpcChannels::wait_applied(PeerId peer, std::uint64_t index, Deadline deadline,
                                 Reply<std::uint64_t> reply) {
-    ask<std::uint64_t>(peer, deadline, std::move(reply),
-                       [index](PeerClient& client, const Route& route, Deadline until, auto done) {
-                           client.wait_applied(route, index, until, std::move(done));
-                       });
+    start_unary_call<std::uint64_t>(
+        peer, deadline, std::move(reply),
+        [index](PeerClient& client, const Route& route, Deadline until, auto done) {
+            client.wait_applied(route, index, until, std::move(done));
+        });
 }
 
 std::map<std::string, consensus::SendFailure> GrpcChannels::send_failures() const {
     std::map<std::string, consensus::SendFailure> failures;
     const auto table = table_.read();
-    for (const auto& [peer, way] : table->ways) {
-        if (auto failure = way.link->failure())
-            failures[way.link->uri_text()] = std::move(*failure);
+    for (const auto& [peer, links] : table->peers) {
+        if (auto failure = links.link->failure())
+            failures[links.link->uri_text()] = std::move(*failure);
     }
     return failures;
 }
 
 void GrpcChannels::stop() {
     const std::lock_guard once(stopping_);
-    std::vector<Way> ways;
+    std::vector<PeerLinks> peers;
     {
         auto table = table_.lock();
         table->stopped = true;
-        for (auto& [peer, way] : table->ways)
-            ways.push_back(std::move(way));
-        table->ways.clear();
+        for (auto& [peer, links] : table->peers)
+            peers.push_back(std::move(links));
+        table->peers.clear();
     }
-    close_ways(std::move(ways));
+    close_links(std::move(peers));
     cancel_all(*calls_);
     gate_.close();
     loop_.stop();

@@ -7,8 +7,7 @@
 namespace qdrantd::p2p {
 
 EventLoop::EventLoop() : thread_([this] { run(); }) {
-    // Distributions build that library with its search for deadlocks, which makes each lock that
-    // gRPC takes three times as dear.
+    // Distributions build Abseil with deadlock detection, which triples the cost of gRPC's locks.
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
     pthread_setname_np(thread_.native_handle(), "p2p");
 }
@@ -16,7 +15,8 @@ EventLoop::EventLoop() : thread_([this] { run(); }) {
 EventLoop::~EventLoop() { stop(); }
 
 bool EventLoop::post(Task task) {
-    // Told under the lock: once it is free, the task may have run and ended the loop.
+    // Notify under the lock: once it is released, the task may run and cause the loop's
+    // destruction.
     const std::lock_guard lock(mutex_);
     if (stopped_) return false;
     tasks_.push_back(std::move(task));

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One thread on which connections to peers keep their state: tasks in order, and tasks at a time.
-// What gRPC's own threads learn is posted here, so that no other locks are needed.
-// Thread safety: all methods. Ownership: owns its thread.
-// Bounds: every poster limits what it has under way; the loop itself refuses nothing until stopped.
+// The thread that owns the state of peer connections. It runs posted tasks in order, and timers.
+// gRPC's threads post their events here, so that this state needs no other locks.
+// Thread safety: all methods.
+// Ownership: owns its thread.
+// Bounds: the queue has no limit of its own; each poster limits its work in flight.
 #pragma once
 
 #include <condition_variable>
@@ -23,11 +24,11 @@ class EventLoop {
     EventLoop& operator=(const EventLoop&) = delete;
     ~EventLoop();
 
-    /// False after stop(): the task was destroyed unrun.
+    /// After stop(), destroys the task without running it and returns false.
     bool post(Task task);
-    /// Runs once the time has passed; destroyed unrun when the loop stops before.
+    /// Runs the task after `time`. If the loop stops first, the task is destroyed without running.
     bool after(Duration time, Task task);
-    /// Runs what was posted, joins the thread. May be called more than once; not from a task.
+    /// Runs the posted tasks and joins the thread. Idempotent. It must not be called from a task.
     void stop();
 
   private:

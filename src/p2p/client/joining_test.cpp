@@ -26,23 +26,23 @@ std::uint16_t free_port() {
 
 TEST(Join, ComposesTheAddressFromTheCaller) {
     Peer member(1);
-    const auto answer = join({member.uri()}, {kNew, "", 7000}, quick());
-    ASSERT_TRUE(answer.ok()) << describe(answer.error());
-    EXPECT_EQ(answer->cluster_id, kCluster);
-    EXPECT_EQ(answer->founder, PeerId(1));
-    EXPECT_EQ(answer->uris.at(PeerId(1)), "http://founder:1/");
-    EXPECT_EQ(answer->uris.at(kNew), "http://127.0.0.1:7000/");
+    const auto result = join({member.uri()}, {kNew, "", 7000}, quick());
+    ASSERT_TRUE(result.ok()) << describe(result.error());
+    EXPECT_EQ(result->cluster_id, kCluster);
+    EXPECT_EQ(result->founder, PeerId(1));
+    EXPECT_EQ(result->uris.at(PeerId(1)), "http://founder:1/");
+    EXPECT_EQ(result->uris.at(kNew), "http://127.0.0.1:7000/");
     EXPECT_EQ(member.inbox.joiners(), std::vector<std::string>{"http://127.0.0.1:7000/"});
 }
 
-TEST(Join, TakesTheAddressThatIsGiven) {
+TEST(Join, UsesTheGivenUri) {
     Peer member(1);
-    const auto answer = join({member.uri()}, {kNew, "https://Me.example:1", 7000}, quick());
-    ASSERT_TRUE(answer.ok()) << describe(answer.error());
-    EXPECT_EQ(answer->uris.at(kNew), "https://Me.example:1/");
+    const auto result = join({member.uri()}, {kNew, "https://Me.example:1", 7000}, quick());
+    ASSERT_TRUE(result.ok()) << describe(result.error());
+    EXPECT_EQ(result->uris.at(kNew), "https://Me.example:1/");
 }
 
-TEST(Join, RefusesAtOnceWhatWouldNotHelpToRepeat) {
+TEST(Join, FailsImmediatelyOnPermanentErrors) {
     Peer member(1);
     EXPECT_EQ(join({member.uri()}, {kNew, "", 0}, quick()).error(),
               (Error{ErrorCode::kBadInput, "URI or port should be supplied"}));
@@ -54,7 +54,7 @@ TEST(Join, RefusesAtOnceWhatWouldNotHelpToRepeat) {
     EXPECT_EQ(member.inbox.joiners().size(), 1U);
 }
 
-TEST(Join, TriesEveryAddressUntilOneTakesIt) {
+TEST(Join, TriesEveryAddressUntilAdmitted) {
     Peer member(1);
     const auto dead = uri_of(free_port());
     member.inbox.reject_joiners(Error{ErrorCode::kTimeout, "no leader"});
@@ -64,9 +64,9 @@ TEST(Join, TriesEveryAddressUntilOneTakesIt) {
             std::this_thread::yield();
         member.inbox.reject_joiners(std::nullopt);
     });
-    const auto answer = join({dead, member.uri()}, {kNew, "", 7000}, quick());
+    const auto result = join({dead, member.uri()}, {kNew, "", 7000}, quick());
     later.join();
-    ASSERT_TRUE(answer.ok()) << describe(answer.error());
+    ASSERT_TRUE(result.ok()) << describe(result.error());
     EXPECT_GT(member.inbox.joiners().size(), 3U);
 }
 
@@ -74,41 +74,41 @@ TEST(Join, EndsAtItsTimeoutWithTheLastReason) {
     auto options = quick();
     options.timeout = std::chrono::milliseconds(200);
     const auto dead = uri_of(free_port());
-    const auto answer = join({dead}, {kNew, "", 7000}, options);
-    ASSERT_FALSE(answer.ok());
-    EXPECT_NE(answer.error().message.find(dead), std::string::npos);
+    const auto result = join({dead}, {kNew, "", 7000}, options);
+    ASSERT_FALSE(result.ok());
+    EXPECT_NE(result.error().message.find(dead), std::string::npos);
 }
 
-TEST(Join, IsNotHeldUpByAnAddressThatIsSilent) {
+TEST(Join, IsNotBlockedByUnresponsiveAddress) {
     Peer member(1);
     const SilentPort silent;
     auto options = quick();
     options.dial.connection_timeout = std::chrono::milliseconds(100);
-    const auto answer = join({uri_of(silent.port()), member.uri()}, {kNew, "", 7000}, options);
-    EXPECT_TRUE(answer.ok()) << describe(answer.error());
+    const auto result = join({uri_of(silent.port()), member.uri()}, {kNew, "", 7000}, options);
+    EXPECT_TRUE(result.ok()) << describe(result.error());
 }
 
-TEST(Join, EndsAtOnceWhenToldToStop) {
+TEST(Join, EndsImmediatelyOnStopRequest) {
     const SilentPort silent;
     const auto dead = uri_of(free_port());
-    for (const auto& uri : {uri_of(silent.port()), dead}) {  // in a call; in a pause
+    for (const auto& uri : {uri_of(silent.port()), dead}) {  // during a call, and during a pause
         std::stop_source source;
         auto options = quick();
         options.timeout = options.pause = std::chrono::hours(1);
         options.timeout *= 2;
         options.dial.connection_timeout = std::chrono::hours(1);
         options.stop = source.get_token();
-        auto answer = std::async(std::launch::async, [&] {
+        auto result = std::async(std::launch::async, [&] {
             return join({uri}, {kNew, "", 7000}, options);
         });
-        EXPECT_EQ(answer.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
+        EXPECT_EQ(result.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
         source.request_stop();
-        EXPECT_EQ(answer.wait_for(kPatience), std::future_status::ready);
-        EXPECT_EQ(answer.get().error().code, ErrorCode::kCancelled);
+        EXPECT_EQ(result.wait_for(kPatience), std::future_status::ready);
+        EXPECT_EQ(result.get().error().code, ErrorCode::kCancelled);
     }
 }
 
-TEST(RunsElsewhere, IsKnownByWhoHasTheSameId) {
+TEST(DuplicateDetection, FindsProcessWithTheSameId) {
     Peer member(1);
     const auto runs = [](PeerId peer, const std::string& uri) {
         return is_duplicate_running({peer, kCluster, uri}, {}, std::chrono::seconds(2), {});
@@ -135,7 +135,7 @@ TEST(Locate, FindsMembersAtCandidateAddressesAndAtEachOthers) {
     EXPECT_TRUE(locate(known, {}, {kNew, kCluster + 1, "http://new:1"}, {}, kPatience, {}).empty());
 }
 
-TEST(Announce, EndsAtOnceWhenToldToStop) {
+TEST(Announce, EndsImmediatelyOnStopRequest) {
     const SilentPort silent;
     std::stop_source source;
     AnnounceOptions options;
@@ -143,16 +143,16 @@ TEST(Announce, EndsAtOnceWhenToldToStop) {
     options.dial.connection_timeout = std::chrono::hours(1);
     options.stop = source.get_token();
     const consensus::Identity self{kNew, kCluster, "http://new:7000"};
-    auto told = std::async(std::launch::async, [&] {
+    auto announced = std::async(std::launch::async, [&] {
         return announce({{PeerId(1), uri_of(silent.port())}}, self, options);
     });
-    EXPECT_EQ(told.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
+    EXPECT_EQ(announced.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
     source.request_stop();
-    EXPECT_EQ(told.wait_for(kPatience), std::future_status::ready);
-    EXPECT_EQ(told.get().error().code, ErrorCode::kCancelled);
+    EXPECT_EQ(announced.wait_for(kPatience), std::future_status::ready);
+    EXPECT_EQ(announced.get().error().code, ErrorCode::kCancelled);
 }
 
-TEST(Announce, ReachesTheFirstPeerThatLives) {
+TEST(Announce, ReachesTheFirstLivePeer) {
     Peer member(1);
     AnnounceOptions options;
     options.pauses.assign(3, std::chrono::milliseconds(1));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// When the log says that a peer is out of reach. Peers are restarted and join without anybody's
-// doing wrong, so what ends soon is no warning. Thread safety: none.
+// Decides when an unreachable peer deserves a warning in the log. Short outages are normal while
+// peers restart or join.
+// Thread safety: none.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,7 @@ class OutageTracker {
     /// Longer than a restart takes.
     static constexpr Duration kWarnAfter = std::chrono::seconds(30);
 
-    /// After each try that failed. True once: it has become long.
+    /// Call it after each failed attempt. Returns true once per outage, after kWarnAfter.
     bool should_warn(TimePoint now) {
         if (!since_) since_ = now;
         if (warned_ || now - *since_ < kWarnAfter) return false;

@@ -6,7 +6,7 @@
 namespace qdrantd::p2p {
 namespace {
 
-TEST(OutageTracker, OnlyALongOneIsToldAndOnce) {
+TEST(OutageTracker, WarnsOnceAndOnlyAboutLongOutages) {
     const TimePoint start{std::chrono::hours(1)};
     OutageTracker outage;
     EXPECT_FALSE(outage.should_warn(start));

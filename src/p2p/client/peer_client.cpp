@@ -18,7 +18,8 @@
 
 namespace qdrantd::p2p {
 
-/// Contexts of calls under way. A context is cancelled only while it is listed, hence alive.
+/// The contexts of calls in flight. A context is cancelled only while it is registered, and so
+/// alive.
 class CallRegistry {
   public:
     bool add(grpc::ClientContext* context) {
@@ -57,8 +58,8 @@ void fill(const Route& route, internal::Address& out) {
     out.set_to(route.to.value);
 }
 
-/// gRPC calls the On… methods on its threads; all else happens on the loop, in the order posted.
-/// A hold, given back at the end, lets the loop start operations whenever it likes.
+/// gRPC calls the On... methods on its own threads. Everything else runs on the event loop, in
+/// posting order. A gRPC hold, released at the end, lets the loop start operations at any time.
 class GrpcStream final : public RaftMessageStream,
                          public grpc::ClientBidiReactor<internal::Frame, internal::FrameAnswer>,
                          public std::enable_shared_from_this<GrpcStream> {
@@ -69,16 +70,16 @@ class GrpcStream final : public RaftMessageStream,
         add_api_key(api_key, context_);
     }
 
-    void start(internal::Peers::Stub& stub, const std::string& own_uri, bool composed) {
+    void start(internal::Peers::Stub& stub, const std::string& own_uri, bool uri_is_inferred) {
         self_ = shared_from_this();
         stub.async()->Messages(&context_, this);
         AddHold();
         fill(route_, *frame_.mutable_address());
         frame_.mutable_hello()->set_protocol(kProtocolVersion);
         frame_.mutable_hello()->set_uri(own_uri);
-        frame_.mutable_hello()->set_composed(composed);
+        frame_.mutable_hello()->set_composed(uri_is_inferred);
         StartWrite(&frame_);
-        StartRead(&answer_);
+        StartRead(&hello_response_);
         StartCall();
     }
 
@@ -98,8 +99,8 @@ class GrpcStream final : public RaftMessageStream,
         if (snapshot_->done()) snapshot_.reset();
         begin_write();
     }
-    void cancel(Error why) override {
-        if (!reason_) reason_ = std::move(why);
+    void cancel(Error reason) override {
+        if (!reason_) reason_ = std::move(reason);
         context_.TryCancel();
     }
 
@@ -135,21 +136,21 @@ class GrpcStream final : public RaftMessageStream,
             accepted_ = true;
             if (!writing_) owner_->on_accepted();
         }
-        StartRead(&answer_);
+        StartRead(&hello_response_);
     }
     void write_done(bool ok) {
         writing_ = false;
         // A failed write is followed by the failed read, which ends the stream.
         if (!ok || broken_) return;
-        if (!greeted_) {
-            greeted_ = true;
+        if (!hello_written_) {
+            hello_written_ = true;
             if (accepted_) owner_->on_accepted();
             return;
         }
         owner_->on_written();
     }
     void ended(Error error) {
-        const auto keep = std::move(self_);
+        const auto keep_alive = std::move(self_);
         owner_->on_ended(reason_ ? std::move(*reason_) : std::move(error));
         owner_.reset();
     }
@@ -160,14 +161,14 @@ class GrpcStream final : public RaftMessageStream,
     const Gate::Pass pass_;
     grpc::ClientContext context_;
     internal::Frame frame_;
-    internal::FrameAnswer answer_;
+    internal::FrameAnswer hello_response_;
     std::optional<SnapshotSplitter> snapshot_;
     std::optional<Error> reason_;
     bool writing_ = true;  // the hello
-    bool greeted_ = false;
+    bool hello_written_ = false;
     bool accepted_ = false;
     bool broken_ = false;
-    std::shared_ptr<GrpcStream> self_;  // gRPC's share, until the end
+    std::shared_ptr<GrpcStream> self_;  // keeps the stream alive for gRPC until it ends
 };
 
 template <typename Request, typename Response, typename Value>
@@ -184,16 +185,16 @@ class GrpcClient final : public PeerClient {
                std::shared_ptr<CallRegistry> registry)
         : loop_(loop),
           registry_(std::move(registry)),
-          composed_uri_(options.uri_is_inferred),
+          uri_is_inferred_(options.uri_is_inferred),
           api_key_(options.api_key),
           stub_(internal::Peers::NewStub(make_channel(uri, options))) {}
 
     std::shared_ptr<RaftMessageStream> open_stream(const Route& route, const std::string& own_uri,
-                                               std::shared_ptr<RaftStreamOwner> owner,
-                                               Gate::Pass pass) override {
+                                                   std::shared_ptr<RaftStreamOwner> owner,
+                                                   Gate::Pass pass) override {
         auto stream =
             std::make_shared<GrpcStream>(loop_, api_key_, route, std::move(owner), std::move(pass));
-        stream->start(*stub_, own_uri, composed_uri_);
+        stream->start(*stub_, own_uri, uri_is_inferred_);
         return stream;
     }
 
@@ -210,12 +211,12 @@ class GrpcClient final : public PeerClient {
             std::move(request), deadline, std::move(reply),
             [](auto* async, auto&&... rest) { async->Join(rest...); },
             [](internal::JoinResponse& response) {
-                consensus::JoinResult answer;
-                answer.cluster_id = response.cluster();
-                answer.founder = PeerId(response.founder());
+                consensus::JoinResult joined;
+                joined.cluster_id = response.cluster();
+                joined.founder = PeerId(response.founder());
                 for (auto& entry : *response.mutable_peers())
-                    answer.uris[PeerId(entry.peer())] = std::move(*entry.mutable_uri());
-                return answer;
+                    joined.uris[PeerId(entry.peer())] = std::move(*entry.mutable_uri());
+                return joined;
             });
     }
 
@@ -284,20 +285,20 @@ class GrpcClient final : public PeerClient {
                 registry->remove(&call->context);
                 Result<Value> result = status.ok() ? Result<Value>(read(call->response))
                                                    : Result<Value>(from_grpc(status));
-                // The context goes with the task, and with it perhaps the last use of the
-                // channel: gRPC 1.51 waits for its own threads when the last channel goes, so
-                // that must not be on one of them.
+                // The context may hold the last reference to the channel, so the task destroys it.
+                // gRPC 1.51 joins its threads when the last channel is destroyed, which must
+                // therefore not happen on one of them.
                 loop.post([call = std::move(call), result = std::move(result)]() mutable {
-                    auto answer = std::move(call->reply);
+                    auto callback = std::move(call->reply);
                     call.reset();
-                    answer(std::move(result));
+                    callback(std::move(result));
                 });
             });
     }
 
     EventLoop& loop_;
     const std::shared_ptr<CallRegistry> registry_;
-    const bool composed_uri_;
+    const bool uri_is_inferred_;
     const std::string api_key_;
     const std::unique_ptr<internal::Peers::Stub> stub_;
 };

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// One connection to one address of a peer: a stream of Raft messages, and calls. The only place of
-// the client side that knows gRPC; what it learns is posted to the loop.
-// How to use: make(), then from any thread; a stream's methods from the loop only.
-// Ownership: streams and calls keep alive what they need; the loop must outlive them, which the
-// passes tell. Errors: of calls kTimeout, kUnavailable, and what the peer answered.
+// One connection to a peer, which carries a stream of Raft messages and unary calls. This is the
+// only part of the consensus client that depends on gRPC. It posts all events to the event loop.
+// Thread safety: a client may be used from any thread, and a stream only on the event loop.
+// Ownership: streams and calls keep alive what they need. The loop must outlive them, which their
+// gate passes ensure.
+// Errors: calls fail with kTimeout, kUnavailable or the peer's error.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/consensus/consensus.hpp>
 #include <qdrantd/p2p/channels.hpp>
 #include <qdrantd/p2p/joining.hpp>
@@ -24,7 +25,7 @@
 
 namespace qdrantd::p2p {
 
-/// Of the conversation between peers; a peer with another one is refused.
+/// The version of the peer protocol. A peer with another version is rejected.
 inline constexpr std::uint32_t kProtocolVersion = 2;
 
 struct Route {
@@ -32,36 +33,36 @@ struct Route {
     PeerId from, to;
 };
 
-/// Told on the loop.
+/// The callbacks run on the event loop.
 class RaftStreamOwner {
   public:
     virtual ~RaftStreamOwner() = default;
-    /// The peer took the stream; the first write may come.
+    /// The peer has accepted the stream, and the first write may start.
     virtual void on_accepted() = 0;
-    /// The last write is on its way; the next may come.
+    /// The previous write has completed, and the next one may start.
     virtual void on_written() = 0;
-    /// The stream is gone; the last call. Of several reasons the first.
+    /// The stream has ended; no other callback follows. `error` is the first cause.
     virtual void on_ended(Error error) = 0;
 };
 
 class RaftMessageStream {
   public:
     virtual ~RaftMessageStream() = default;
-    /// REQUIRES: accepted, no write under way, not empty.
+    /// REQUIRES: the stream is accepted, no write is in flight, and `messages` is not empty.
     virtual void write(std::vector<raft::Message> messages) = 0;
-    /// Queues a snapshot in place of the one that is under way.
+    /// Queues a snapshot, replacing any that is being sent.
     virtual void start_snapshot(raft::Message message) = 0;
     [[nodiscard]] virtual bool has_snapshot() const = 0;
-    /// REQUIRES: accepted, no write under way, has_snapshot().
+    /// REQUIRES: the stream is accepted, no write is in flight, and has_snapshot().
     virtual void write_snapshot_part() = 0;
     /// on_ended() follows with this error.
-    virtual void cancel(Error why) = 0;
+    virtual void cancel(Error reason) = 0;
 };
 
-/// The calls under way of all clients that share it.
+/// The calls in flight of all clients that share the registry.
 class CallRegistry;
 std::shared_ptr<CallRegistry> make_call_registry();
-/// Calls made later are refused with kUnavailable.
+/// Later calls fail with kUnavailable.
 void cancel_all(CallRegistry& registry);
 
 class PeerClient {
@@ -71,11 +72,11 @@ class PeerClient {
                                             std::shared_ptr<CallRegistry> registry);
     virtual ~PeerClient() = default;
 
-    /// The stream lives until on_ended() was called; the pass is returned then.
+    /// The stream lives until on_ended() has been called, and then releases the pass.
     virtual std::shared_ptr<RaftMessageStream> open_stream(const Route& route,
-                                                       const std::string& own_uri,
-                                                       std::shared_ptr<RaftStreamOwner> owner,
-                                                       Gate::Pass pass) = 0;
+                                                           const std::string& own_uri,
+                                                           std::shared_ptr<RaftStreamOwner> owner,
+                                                           Gate::Pass pass) = 0;
 
     virtual void join(const JoiningPeer& joiner, bool tls, Deadline deadline,
                       Reply<consensus::JoinResult> reply) = 0;

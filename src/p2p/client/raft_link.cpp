@@ -22,14 +22,17 @@ std::size_t weight(const raft::Message& message) {
 
 }  // namespace
 
-RaftLink::RaftLink(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> on_connected)
+RaftLink::RaftLink(LinkContext context, PeerId peer, PeerUri uri,
+                   std::function<void()> on_connected)
     : context_(std::move(context)),
       peer_(peer),
       uri_(std::move(uri)),
       uri_text_(uri_.text()),
-      reached_(std::move(on_connected)) {}
+      on_connected_(std::move(on_connected)) {}
 
-Route RaftLink::route() const { return {context_.identity.cluster_id, context_.identity.peer, peer_}; }
+Route RaftLink::route() const {
+    return {context_.identity.cluster_id, context_.identity.peer, peer_};
+}
 
 PeerClient& RaftLink::client() {
     // A gRPC channel reconnects by itself, with the credentials that it was created with. Streams
@@ -44,7 +47,7 @@ PeerClient& RaftLink::client() {
 }
 
 std::string RaftLink::drop_reason(const Shared& shared, const raft::Message& message,
-                              std::size_t bytes) const {
+                                  std::size_t bytes) const {
     const auto& options = context_.options;
     if (message.snapshot) {
         const auto size = message.snapshot->data.size();
@@ -58,7 +61,7 @@ std::string RaftLink::drop_reason(const Shared& shared, const raft::Message& mes
     }
     if (shared.waiting.size() >= options.queue_messages ||
         shared.waiting_bytes + bytes > options.queue_bytes) {
-        return fmt::format("{} messages of {} bytes wait already", shared.waiting.size(),
+        return fmt::format("{} messages of {} bytes are already queued", shared.waiting.size(),
                            shared.waiting_bytes);
     }
     return {};
@@ -78,15 +81,16 @@ void RaftLink::push(raft::Message message) {
     {
         const std::lock_guard lock(mutex_);
         if (shared_.closed) return;
-        if (auto why = drop_reason(shared_, message, bytes); !why.empty()) {
-            count_failure(shared_, 1, std::move(why));
+        if (auto reason = drop_reason(shared_, message, bytes); !reason.empty()) {
+            count_failure(shared_, 1, std::move(reason));
             report = !std::exchange(shared_.full_reported, true);
         } else if (message.snapshot) {
-            // Kept even while the peer is away: nobody sends it again for a long time.
+            // Retained even while the peer is down, because Raft will not resend it for a long
+            // time.
             shared_.new_snapshot = std::move(message);
             post = !std::exchange(shared_.pump_posted, true);
         } else if (shared_.rejecting) {
-            // The pause began with a report and ends with an attempt.
+            // The loss was already reported when the backoff began.
             if (shared_.failure) ++shared_.failure->count;
         } else {
             shared_.waiting_bytes += bytes;
@@ -146,7 +150,7 @@ void RaftLink::pump() {
     take_new_snapshot();
     if (stage_ == Stage::kIdle) connect();
     if (stage_ != Stage::kOpen || writing_) return;
-    // Messages and parts take turns, so that neither waits for the other's end.
+    // Messages and snapshot parts alternate, so that neither starves the other.
     const bool part = stream_->has_snapshot() && snapshot_part_next_;
     snapshot_part_next_ = !snapshot_part_next_;
     if (!part) {
@@ -171,7 +175,7 @@ void RaftLink::connect() {
     if (!pass) return;
     stage_ = Stage::kConnecting;
     ++attempt_;
-    // A new connection, that owes nothing to the pauses and names of the one before.
+    // A new channel does not inherit the backoff or the resolved addresses of the old one.
     if (consecutive_failures_ > 0) client_.reset();
     stream_ =
         client().open_stream(route(), context_.identity.uri, shared_from_this(), std::move(pass));
@@ -180,7 +184,8 @@ void RaftLink::connect() {
         const auto self = weak.lock();
         if (!self || self->attempt_ != attempt || self->stage_ != Stage::kConnecting) return;
         const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
-        self->stream_->cancel({ErrorCode::kUnavailable, fmt::format("no answer within {} ms", ms)});
+        self->stream_->cancel(
+            {ErrorCode::kUnavailable, fmt::format("no response within {} ms", ms)});
     });
 }
 
@@ -191,8 +196,8 @@ void RaftLink::on_accepted() {
         shared_.failure.reset();
     }
     outage_.end();
-    log_info("p2p", "peer reached", "peer={} uri={}", peer_.value, uri_text_);
-    reached_();
+    log_info("p2p", "peer_connected", "peer={} uri={}", peer_.value, uri_text_);
+    on_connected_();
     stage_ = Stage::kOpen;
     consecutive_failures_ = 0;
     writing_ = false;
@@ -231,19 +236,19 @@ void RaftLink::on_ended(Error error) {
         shared_.rejecting = true;
     }
     const auto level = outage_.should_warn(SystemClock::instance().now()) ? LogLevel::kWarn
-                       : was_open                                   ? LogLevel::kInfo
-                                                                    : LogLevel::kDebug;
-    log_at(level, "p2p", was_open ? "peer lost" : "peer out of reach", "peer={} uri={} error={:?}",
-           peer_.value, uri_text_, describe(error));
+                       : was_open                                         ? LogLevel::kInfo
+                                                                          : LogLevel::kDebug;
+    log_at(level, "p2p", was_open ? "peer_disconnected" : "peer_unreachable",
+           "peer={} uri={} error={:?}", peer_.value, uri_text_, describe(error));
     context_.options.unreachable(peer_);
     context_.loop.after(context_.backoff_after(consecutive_failures_++),
                         [weak = weak_from_this(), attempt = attempt_] {
                             const auto self = weak.lock();
-                            if (self && self->attempt_ == attempt) self->wake();
+                            if (self && self->attempt_ == attempt) self->reconnect_now();
                         });
 }
 
-void RaftLink::wake() {
+void RaftLink::reconnect_now() {
     if (stage_ != Stage::kBackoff) return;
     {
         const std::lock_guard lock(mutex_);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The way to one peer at one address: a bounded queue, the stream that drains it, and the pauses
-// between attempts to open one. A link that has failed tries again by itself, so that the failure
-// is forgotten soon after the peer is back; one that never had anything to send stays closed,
-// unless it was told to dial.
+// Sends Raft messages to one peer at one address: a bounded queue, the stream that drains it, and
+// the backoff between connection attempts. A failed link reconnects by itself, so that its failure
+// clears soon after the peer is back. A link that has never had a message stays idle until dial().
 //
 //   idle --message--> connecting --accepted--> open
-//     connecting, open --stream ended--> pausing --time--> connecting
+//     connecting, open --stream ended--> backoff --timer--> connecting
 //
-// Thread safety: push() and failure() from any thread, the rest on the loop.
-// Ownership: kept alive by its owner, its stream and its timers. Errors: counted in failure().
+// Thread safety: call push() and failure() from any thread, and the rest on the event loop.
+// Ownership: kept alive by its owner, its stream and its timers.
+// Errors: counted in failure().
 #pragma once
 
 #include <deque>
@@ -27,7 +27,7 @@
 
 namespace qdrantd::p2p {
 
-/// What all links share.
+/// The state that all links share.
 struct LinkContext {
     const ChannelsOptions& options;
     EventLoop& loop;
@@ -36,17 +36,17 @@ struct LinkContext {
     Random& random;                 // on the loop
     consensus::Identity& identity;  // on the loop
 
-    /// Before the next dial after `failures` in a row: doubled up to a bound, with jitter. On the
-    /// loop.
+    /// The delay after `failures` consecutive failures: capped exponential backoff with jitter.
+    /// Call it on the event loop.
     [[nodiscard]] Duration backoff_after(unsigned failures) const;
 };
 
 class RaftLink final : public RaftStreamOwner, public std::enable_shared_from_this<RaftLink> {
   public:
-    /// `on_connected` is told each time the peer takes a stream, on the loop.
+    /// `on_connected` runs on the event loop each time the peer accepts a stream.
     RaftLink(LinkContext context, PeerId peer, PeerUri uri, std::function<void()> on_connected);
 
-    /// Takes or drops; never blocks.
+    /// Queues or drops the message. Never blocks.
     void push(raft::Message message);
     [[nodiscard]] std::optional<consensus::SendFailure> failure() const;
     [[nodiscard]] const std::string& uri_text() const { return uri_text_; }
@@ -54,10 +54,10 @@ class RaftLink final : public RaftStreamOwner, public std::enable_shared_from_th
     /// For calls. Created at the first use, and again after a certificate renewal.
     PeerClient& client();
     [[nodiscard]] Route route() const;
-    /// Opens the stream before there is something to send: its hello tells where this peer is.
+    /// Opens the stream before there is a message, so that its hello reveals this peer's address.
     void dial();
-    /// The peer gave a sign of life: a pause after a failure ends.
-    void wake();
+    /// Ends the backoff after a failure and connects immediately.
+    void reconnect_now();
     /// Ends the stream; nothing is sent or reported any more.
     void close();
 
@@ -71,14 +71,14 @@ class RaftLink final : public RaftStreamOwner, public std::enable_shared_from_th
         std::deque<raft::Message> waiting;
         std::size_t waiting_bytes = 0;
         std::optional<raft::Message> new_snapshot;
-        bool rejecting = false;  // pausing: nothing waits
+        bool rejecting = false;  // messages are dropped during the backoff
         bool closed = false;
         bool pump_posted = false;
         bool full_reported = false;
         std::optional<consensus::SendFailure> failure;
     };
 
-    /// Why `message` cannot wait; empty when it can.
+    /// Returns why `message` cannot be queued, or an empty string if it can.
     [[nodiscard]] std::string drop_reason(const Shared& shared, const raft::Message& message,
                                           std::size_t bytes) const;
     static void count_failure(Shared& shared, std::uint64_t lost, std::string error);
@@ -91,7 +91,7 @@ class RaftLink final : public RaftStreamOwner, public std::enable_shared_from_th
     const PeerId peer_;
     const PeerUri uri_;
     const std::string uri_text_;
-    const std::function<void()> reached_;
+    const std::function<void()> on_connected_;
 
     mutable std::mutex mutex_;
     Shared shared_;
@@ -100,8 +100,8 @@ class RaftLink final : public RaftStreamOwner, public std::enable_shared_from_th
     std::shared_ptr<PeerClient> client_;
     std::shared_ptr<const net::PemBundle> client_certificates_;  // null without TLS
     std::shared_ptr<RaftMessageStream> stream_;
-    std::optional<raft::Message>
-        snapshot_;  // until it is sent whole, over as many streams as needed
+    /// Retained across reconnects until it has been sent completely.
+    std::optional<raft::Message> snapshot_;
     bool writing_ = false;
     bool snapshot_part_next_ = false;
     std::uint64_t attempt_ = 0;

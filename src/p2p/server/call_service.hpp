@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The door's side of calls between peers: reads them off each sender's stream, hands them to the
-// handler, and writes the answers as they come, several in one frame. How to use: register the
-// service with the server. Thread safety: gRPC's threads and those that answer. Ownership: borrows
-// `incoming`; streams live until gRPC is done with them, answers that come later are dropped.
-// Bounds: while too many calls of a stream are under way, or too many bytes of answers wait for it,
-// nothing more is read from it.
+// The server side of calls between peers. It reads calls from each sender's stream, passes them to
+// the handler, and writes the responses as they complete, several per frame.
+// How to use: register the service with the gRPC server.
+// Thread safety: runs on gRPC's threads and on the threads that reply.
+// Ownership: borrows `incoming`. Streams live until gRPC is done with them; later responses are
+// dropped.
+// Bounds: while a stream has too many calls in flight or too many bytes of responses queued, its
+// new calls are rejected unless they are urgent.
 #pragma once
 
 #include <memory>

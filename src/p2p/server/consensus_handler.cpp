@@ -12,10 +12,10 @@ namespace qdrantd::p2p {
 
 namespace {
 
-/// For a member whose place another process wants.
-constexpr auto kLook = std::chrono::seconds(2);
-/// For the cluster to take note of an address; it may have to elect a leader first.
-constexpr auto kMove = std::chrono::seconds(60);
+/// How long a member has to respond before another process may claim its id or change its address.
+constexpr auto kLivenessProbeTimeout = std::chrono::seconds(2);
+/// Long enough for the cluster to elect a leader before it commits the new address.
+constexpr auto kAddressUpdateTimeout = std::chrono::seconds(60);
 
 class ConsensusHandler final : public PeerHandler {
   public:
@@ -23,19 +23,20 @@ class ConsensusHandler final : public PeerHandler {
         : consensus_(consensus), channels_(channels), version_(std::move(version)) {}
 
     [[nodiscard]] MembershipStatus membership_status(PeerId peer) const override {
-        const auto now = consensus_.published();
-        if (now->state.removed_peers().contains(peer)) return MembershipStatus::kRemoved;
-        return now->state.peers().contains(peer) ? MembershipStatus::kMember : MembershipStatus::kUnknown;
+        const auto metadata = consensus_.published();
+        if (metadata->state.removed_peers().contains(peer)) return MembershipStatus::kRemoved;
+        return metadata->state.peers().contains(peer) ? MembershipStatus::kMember
+                                                      : MembershipStatus::kUnknown;
     }
     void on_unknown_peer(PeerId peer, std::string uri) override { channels_.introduce(peer, uri); }
-    void on_peer_heard(PeerId peer) override { channels_.wake(peer); }
+    void on_peer_heard(PeerId peer) override { channels_.reconnect_now(peer); }
     bool receive(raft::Message message) override { return consensus_.receive(std::move(message)); }
     void admit(consensus::JoinRequest request, Deadline deadline,
                Reply<consensus::JoinResult> reply) override {
         const auto peer = request.peer;
         const auto in_use = [peer] {
             return Error{ErrorCode::kPreconditionFailed,
-                         fmt::format("peer {} is there and answers: two peers cannot have one id; "
+                         fmt::format("peer {} is already running: two peers cannot have one id; "
                                      "was its storage copied?",
                                      peer.value)};
         };
@@ -47,8 +48,9 @@ class ConsensusHandler final : public PeerHandler {
         }
         if (membership_status(peer) != MembershipStatus::kMember)
             return consensus_.admit(std::move(request), deadline, std::move(reply));
-        // One that lost its disk has no open door yet.
-        const auto until = Deadline::at(std::min(deadline.when(), Deadline::after(kLook).when()));
+        // A member that lost its disk and is rejoining has no server running yet.
+        const auto until =
+            Deadline::at(std::min(deadline.when(), Deadline::after(kLivenessProbeTimeout).when()));
         channels_.request_report(
             peer, until,
             [this, in_use, request = std::move(request), deadline,
@@ -58,8 +60,8 @@ class ConsensusHandler final : public PeerHandler {
             });
     }
     void announce(PeerId peer, std::string uri, Deadline deadline, Reply<bool> reply) override {
-        // A member that comes again under a new address. It may be needed for the majority that
-        // takes note of it.
+        // Dial the new address right away, because the member may be needed for the quorum that
+        // commits the change.
         channels_.redirect(peer, uri);
         consensus_.admit({peer, std::move(uri), true}, deadline,
                          [reply = std::move(reply)](Result<consensus::JoinResult> result) mutable {
@@ -70,21 +72,23 @@ class ConsensusHandler final : public PeerHandler {
                              }
                          });
     }
-    /// From another network interface it may call, too, so it only moves from where it is silent.
+    /// A peer with several network interfaces may call from any of them, so its address is updated
+    /// only if the old one is unresponsive.
     void on_inferred_uri_changed(PeerId peer, std::string uri) override {
-        const auto now = consensus_.published();
-        const auto known = now->state.peers().find(peer);
-        if (known == now->state.peers().end() || known->second == uri) return;
+        const auto metadata = consensus_.published();
+        const auto known = metadata->state.peers().find(peer);
+        if (known == metadata->state.peers().end() || known->second == uri) return;
         channels_.request_report(
-            peer, Deadline::after(kLook),
+            peer, Deadline::after(kLivenessProbeTimeout),
             [this, peer, uri = std::move(uri)](const Result<consensus::PeerReport>& report) {
                 if (report.ok()) return;
                 log_info("p2p", "peer_moved", "peer={} uri={}", peer.value, uri);
-                announce(peer, uri, Deadline::after(kMove), [peer](const Result<bool>& noted) {
-                    if (noted.ok()) return;
-                    log_warn("p2p", "peer_moved", "peer={} error={:?}", peer.value,
-                             describe(noted.error()));
-                });
+                announce(peer, uri, Deadline::after(kAddressUpdateTimeout),
+                         [peer](const Result<bool>& updated) {
+                             if (updated.ok()) return;
+                             log_warn("p2p", "peer_address_not_updated", "peer={} error={:?}",
+                                      peer.value, describe(updated.error()));
+                         });
             });
     }
     void report(Deadline /*deadline*/, Reply<consensus::PeerReport> reply) override {

@@ -7,9 +7,9 @@ namespace qdrantd::p2p {
 
 Status check_protocol(std::uint32_t protocol) {
     if (protocol == kProtocolVersion) return {};
-    return Error{
-        ErrorCode::kUnsupported,
-        fmt::format("this peer speaks protocol {} between peers, not {}", kProtocolVersion, protocol)};
+    return Error{ErrorCode::kUnsupported,
+                 fmt::format("this peer speaks protocol {} between peers, not {}", kProtocolVersion,
+                             protocol)};
 }
 
 Status check_key(const InboundContext& incoming, const grpc::ServerContextBase& context) {
@@ -21,9 +21,9 @@ Status check_key(const InboundContext& incoming, const grpc::ServerContextBase& 
                          ? std::string_view()
                          : std::string_view(found->second.data(), found->second.size());
     const auto caller = authenticator->admit({key, {}});
-    const bool may = caller.ok() && (*caller)->auth_method == access::AuthMethod::kApiKey &&
-                     (*caller)->global_access == access::GlobalAccess::kManage;
-    if (may) return {};
+    const bool authorized = caller.ok() && (*caller)->auth_method == access::AuthMethod::kApiKey &&
+                            (*caller)->global_access == access::GlobalAccess::kManage;
+    if (authorized) return {};
     return Error{ErrorCode::kUnauthenticated,
                  "peers of this cluster need its `service.api_key` or `service.alt_api_key`"};
 }
@@ -32,11 +32,12 @@ Status check_recipient(const InboundContext& incoming, const internal::Address& 
     const auto& self = incoming.options;
     if (address.from() == 0) return bad_input_error("the sender names no peer id");
     if (address.cluster() != self.cluster_id) {
-        return refused(
+        return precondition_failed_error(
             fmt::format("this peer belongs to another cluster than peer {}", address.from()));
     }
     if (PeerId(address.to()) != self.self) {
-        return refused(fmt::format("this is peer {}, not peer {}", self.self.value, address.to()));
+        return precondition_failed_error(
+            fmt::format("this is peer {}, not peer {}", self.self.value, address.to()));
     }
     if (address.from() == address.to()) return bad_input_error("a peer does not call itself");
     return {};
@@ -45,7 +46,8 @@ Status check_recipient(const InboundContext& incoming, const internal::Address& 
 Status check_address(const InboundContext& incoming, const internal::Address& address) {
     QD_TRY(check_recipient(incoming, address));
     const PeerId sender(address.from());
-    if (incoming.handler.membership_status(sender) == MembershipStatus::kRemoved) return caller_removed_error(sender);
+    if (incoming.handler.membership_status(sender) == MembershipStatus::kRemoved)
+        return caller_removed_error(sender);
     return {};
 }
 

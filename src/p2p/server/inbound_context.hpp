@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What all services of the door for other peers share: who it is, whom it hears, and which stream
-// of a sender is the newest. Thread safety: all functions and methods. Ownership: borrows the
-// handlers; streams are borrowed while they are listed.
+// The state that the services of the peer server share: this peer's identity, the handlers, and the
+// newest stream of each sender.
+// Thread safety: all functions and methods.
+// Ownership: borrows the handlers, and each stream while it is registered.
 #pragma once
 
 #include <map>
@@ -18,15 +19,15 @@
 
 namespace qdrantd::p2p {
 
-/// The stream of each sender. A newer one takes the place of the one before, which may hang on a
-/// connection that nobody has found dead yet.
+/// The current stream of each sender. A new stream cancels the previous one, which may be stuck on
+/// a dead connection that has not been detected yet.
 class StreamTable {
   public:
     void add(PeerId sender, grpc::CallbackServerContext* context) {
         auto streams = streams_.lock();
-        auto& place = (*streams)[sender];
-        if (place != nullptr) place->TryCancel();
-        place = context;
+        auto& current = (*streams)[sender];
+        if (current != nullptr) current->TryCancel();
+        current = context;
     }
     void remove(PeerId sender, grpc::CallbackServerContext* context) {
         auto streams = streams_.lock();
@@ -41,24 +42,28 @@ class StreamTable {
 struct InboundContext {
     const ServerOptions options;
     PeerHandler& handler;
-    cluster::PeerCallHandler* calls = nullptr;  // null: calls are refused
+    cluster::PeerCallHandler* calls = nullptr;  // if null, calls are rejected
     StreamTable streams;
     StreamTable call_streams;
 };
 
-inline Error bad_input_error(std::string why) { return {ErrorCode::kBadInput, std::move(why)}; }
-inline Error refused(std::string why) { return {ErrorCode::kPreconditionFailed, std::move(why)}; }
+inline Error bad_input_error(std::string message) {
+    return {ErrorCode::kBadInput, std::move(message)};
+}
+inline Error precondition_failed_error(std::string message) {
+    return {ErrorCode::kPreconditionFailed, std::move(message)};
+}
 
 Status check_protocol(std::uint32_t protocol);
-/// Whether the caller has a key that peers have. Tokens and keys for reading are none.
+/// Checks that the caller has a full-access API key. Tokens and read-only keys are not accepted.
 Status check_key(const InboundContext& incoming, const grpc::ServerContextBase& context);
-/// Whether this peer is meant, by one of its cluster.
+/// Checks that the message is addressed to this peer and comes from the same cluster.
 Status check_recipient(const InboundContext& incoming, const internal::Address& address);
 inline Error caller_removed_error(PeerId peer) {
     return make_error(ErrorCode::kPreconditionFailed, ErrorReason::kCallerRemoved,
                       fmt::format("peer {} was removed from the cluster", peer.value));
 }
-/// The same, and by one that was not removed.
+/// Like check_recipient(), but also rejects a sender that was removed from the cluster.
 Status check_address(const InboundContext& incoming, const internal::Address& address);
 
 }  // namespace qdrantd::p2p

@@ -13,27 +13,28 @@
 #include <qdrantd/net/grpc/port.hpp>
 
 #include "internal/peers.grpc.pb.h"
-#include "p2p/server/call_service.hpp"
-#include "p2p/credentials.hpp"
-#include "p2p/server/inbound_context.hpp"
 #include "p2p/client/peer_client.hpp"
+#include "p2p/credentials.hpp"
 #include "p2p/raft_codec.hpp"
-#include "p2p/status_map.hpp"
+#include "p2p/server/call_service.hpp"
+#include "p2p/server/inbound_context.hpp"
 #include "p2p/server/unary_call.hpp"
+#include "p2p/status_map.hpp"
 
 namespace qdrantd::p2p {
 
 namespace {
 
-/// Messages of one sender. gRPC may read and write at the same time, so what both touch is guarded.
+/// The Raft messages of one sender. gRPC may read and write concurrently, so shared state is
+/// locked.
 class IncomingStream final
     : public grpc::ServerBidiReactor<internal::Frame, internal::FrameAnswer> {
   public:
     IncomingStream(InboundContext& incoming, grpc::CallbackServerContext* context)
         : incoming_(incoming), context_(context), snapshots_(incoming.options.snapshot_bytes) {
-        // Before a stranger may send what takes memory.
-        if (auto known = check_key(incoming_, *context_); !known.ok()) {
-            finish(std::move(known));
+        // Authenticate before reading, so that an unknown client cannot make us allocate memory.
+        if (auto authenticated = check_key(incoming_, *context_); !authenticated.ok()) {
+            finish(std::move(authenticated));
             return;
         }
         StartRead(&frame_);
@@ -44,8 +45,8 @@ class IncomingStream final
             finish({});
             return;
         }
-        if (auto status = take(); !status.ok()) {
-            log_warn("p2p", "stream refused", "caller={} error={}", context_->peer(),
+        if (auto status = on_frame(); !status.ok()) {
+            log_warn("p2p", "raft_stream_rejected", "caller={} error={}", context_->peer(),
                      describe(status.error()));
             finish(std::move(status));
             return;
@@ -68,35 +69,36 @@ class IncomingStream final
     }
 
   private:
-    Status take() {
+    Status on_frame() {
         QD_TRY(check_recipient(incoming_, frame_.address()));
         const PeerId sender(frame_.address().from());
         if (sender_ == PeerId()) return greet(sender);
-        if (sender != sender_) return bad_input_error("another sender on the same stream");
-        if (frame_.has_hello()) return bad_input_error("a second hello");
+        if (sender != sender_) return bad_input_error("the sender changed within a stream");
+        if (frame_.has_hello())
+            return bad_input_error("received a second hello on the same stream");
         for (auto& message : *frame_.mutable_messages()) {
             QD_ASSIGN(auto decoded, decode(std::move(message), sender_, incoming_.options.self));
-            QD_TRY(check_standing(decoded));
-            hand_over(std::move(decoded));
+            QD_TRY(check_membership(decoded));
+            deliver(std::move(decoded));
         }
         if (frame_.has_part()) {
-            QD_ASSIGN(auto whole, snapshots_.add(std::move(*frame_.mutable_part()), sender_,
-                                                 incoming_.options.self));
-            if (whole) QD_TRY(check_standing(*whole));
-            if (whole) hand_over(std::move(*whole));
+            QD_ASSIGN(auto assembled, snapshots_.add(std::move(*frame_.mutable_part()), sender_,
+                                                     incoming_.options.self));
+            if (assembled) QD_TRY(check_membership(*assembled));
+            if (assembled) deliver(std::move(*assembled));
         }
         return {};
     }
 
-    /// Of a peer that was removed, only a leader is heard: it may have been taken in again since,
-    /// and nobody else could tell so. Terms keep out who led before.
-    Status check_standing(const raft::Message& message) {
+    /// From a removed peer, only leader messages are accepted: it may have been readmitted since,
+    /// and only the leader can tell us so. Raft's terms exclude a former leader.
+    Status check_membership(const raft::Message& message) {
         if (incoming_.handler.membership_status(sender_) != MembershipStatus::kRemoved) return {};
         using raft::MessageKind;
-        const bool leads = message.kind == MessageKind::kAppend ||
-                           message.kind == MessageKind::kHeartbeat ||
-                           (message.kind == MessageKind::kSnapshot && message.snapshot);
-        if (!leads) return caller_removed_error(sender_);
+        const bool from_leader = message.kind == MessageKind::kAppend ||
+                                 message.kind == MessageKind::kHeartbeat ||
+                                 (message.kind == MessageKind::kSnapshot && message.snapshot);
+        if (!from_leader) return caller_removed_error(sender_);
         if (!uri_.empty()) incoming_.handler.on_unknown_peer(sender_, std::exchange(uri_, {}));
         return {};
     }
@@ -104,13 +106,14 @@ class IncomingStream final
     Status greet(PeerId sender) {
         if (!frame_.has_hello()) return bad_input_error("the first frame carries no hello");
         QD_TRY(check_protocol(frame_.hello().protocol()));
-        const auto membership_status = incoming_.handler.membership_status(sender);
-        if (membership_status != MembershipStatus::kMember) {
+        const auto membership = incoming_.handler.membership_status(sender);
+        if (membership != MembershipStatus::kMember) {
             QD_ASSIGN(const auto uri, PeerUri::parse(frame_.hello().uri()));
             uri_ = uri.text();
         }
-        if (membership_status == MembershipStatus::kUnknown) incoming_.handler.on_unknown_peer(sender, std::exchange(uri_, {}));
-        if (membership_status == MembershipStatus::kMember && frame_.hello().composed()) {
+        if (membership == MembershipStatus::kUnknown)
+            incoming_.handler.on_unknown_peer(sender, std::exchange(uri_, {}));
+        if (membership == MembershipStatus::kMember && frame_.hello().composed()) {
             auto uri = PeerUri::parse(frame_.hello().uri());
             auto host = caller_host(context_->peer());
             if (uri.ok() && host.ok()) {
@@ -120,22 +123,23 @@ class IncomingStream final
         }
         sender_ = sender;
         incoming_.streams.add(sender, context_);
-        answer_.set_protocol(kProtocolVersion);
+        hello_response_.set_protocol(kProtocolVersion);
         {
             const std::lock_guard lock(mutex_);
             writing_ = true;
         }
-        StartWrite(&answer_);
+        StartWrite(&hello_response_);
         return {};
     }
 
-    void hand_over(raft::Message message) {
-        static auto& lost = counter("qdrantd_p2p_messages_lost_total",
-                                    "Messages of other peers that found the inbox full.");
+    void deliver(raft::Message message) {
+        static auto& lost =
+            counter("qdrantd_p2p_messages_lost_total",
+                    "Raft messages from other peers dropped because the inbox was full.");
         if (!incoming_.handler.receive(std::move(message))) lost.add();
     }
 
-    /// The status follows the answer that is being written.
+    /// If a write is in flight, the status is sent after it.
     void finish(Status status) {
         auto end = status.ok() ? grpc::Status::OK : to_grpc(status.error());
         {
@@ -151,10 +155,10 @@ class IncomingStream final
     InboundContext& incoming_;
     grpc::CallbackServerContext* const context_;
     internal::Frame frame_;
-    internal::FrameAnswer answer_;
+    internal::FrameAnswer hello_response_;
     SnapshotAssembler snapshots_;
     PeerId sender_;
-    std::string uri_;  // of a removed sender, until it shows that it leads
+    std::string uri_;  // the URI of a removed sender, held until it acts as the leader
     std::mutex mutex_;
     bool writing_ = false;
     std::optional<grpc::Status> end_;
@@ -163,7 +167,7 @@ class IncomingStream final
 class PeersService final : public internal::Peers::CallbackService {
   public:
     explicit PeersService(InboundContext& incoming) : incoming_(incoming) {
-        // By their places in peers.proto.
+        // The numbers are the positions of the methods in peers.proto.
         serve(1, &PeersService::join);
         serve(2, &PeersService::announce);
         serve(3, &PeersService::report);
@@ -178,11 +182,12 @@ class PeersService final : public internal::Peers::CallbackService {
   private:
     template <typename Request, typename Response>
     void serve(int index,
-               void (PeersService::*take)(UnaryCall<Request, Response>&, const Request&)) {
-        const auto begin = [this, take](grpc::CallbackServerContext* context) {
+               void (PeersService::*method)(UnaryCall<Request, Response>&, const Request&)) {
+        const auto begin = [this, method](grpc::CallbackServerContext* context) {
             return new UnaryCall<Request, Response>(
-                incoming_, *context,
-                [this, take](auto& call, const Request& request) { (this->*take)(call, request); });
+                incoming_, *context, [this, method](auto& call, const Request& request) {
+                    (this->*method)(call, request);
+                });
         };
         MarkMethodStreamed(index,
                            new grpc::internal::CallbackBidiHandler<Request, Response>(begin));
@@ -193,11 +198,11 @@ class PeersService final : public internal::Peers::CallbackService {
         auto joiner = joiner_of(call.context(), request);
         if (!joiner.ok()) return call.reject(joiner.error());
         auto reply = call.reply<consensus::JoinResult>(
-            [joiner = *joiner](internal::JoinResponse& response, consensus::JoinResult& answer) {
-                answer.uris.try_emplace(joiner.peer, joiner.uri);
-                response.set_cluster(answer.cluster_id);
-                response.set_founder(answer.founder.value);
-                for (auto& [peer, uri] : answer.uris) {
+            [joiner = *joiner](internal::JoinResponse& response, consensus::JoinResult& result) {
+                result.uris.try_emplace(joiner.peer, joiner.uri);
+                response.set_cluster(result.cluster_id);
+                response.set_founder(result.founder.value);
+                for (auto& [peer, uri] : result.uris) {
                     auto& entry = *response.add_peers();
                     entry.set_peer(peer.value);
                     entry.set_uri(uri);
@@ -212,8 +217,8 @@ class PeersService final : public internal::Peers::CallbackService {
             return call.reject(status.error());
         const PeerId sender(request.address().from());
         if (incoming_.handler.membership_status(sender) != MembershipStatus::kMember) {
-            return call.reject(
-                refused(fmt::format("peer {} is not in the address book", sender.value)));
+            return call.reject(precondition_failed_error(
+                fmt::format("peer {} is not in the address book", sender.value)));
         }
         const auto uri = PeerUri::parse(request.uri());
         if (!uri.ok()) return call.reject(uri.error());
@@ -259,13 +264,13 @@ class PeersService final : public internal::Peers::CallbackService {
     Deadline deadline_of(const grpc::CallbackServerContext& context) const {
         const auto raw = context.raw_deadline();
         const auto left = gpr_time_sub(raw, gpr_now(raw.clock_type));
-        // Without a deadline it is more than a number of nanoseconds can be.
+        // Without a deadline, the remaining time would overflow a count of nanoseconds.
         if (left.tv_sec > std::chrono::seconds(std::chrono::hours(24)).count()) {
             return Deadline::after(incoming_.options.call_timeout);
         }
-        const auto given = std::chrono::seconds(std::max<std::int64_t>(left.tv_sec, 0)) +
-                           std::chrono::nanoseconds(left.tv_nsec);
-        return Deadline::after(std::min<Duration>(given, incoming_.options.call_timeout));
+        const auto remaining = std::chrono::seconds(std::max<std::int64_t>(left.tv_sec, 0)) +
+                               std::chrono::nanoseconds(left.tv_nsec);
+        return Deadline::after(std::min<Duration>(remaining, incoming_.options.call_timeout));
     }
 
     static Result<consensus::JoinRequest> joiner_of(const grpc::CallbackServerContext& context,
@@ -310,7 +315,8 @@ class GrpcServer final : public Server {
         builder.RegisterService(&service_);
         builder.RegisterService(calls_.get());
         server_ = builder.BuildAndStart();
-        if (!server_) return Error{ErrorCode::kInternal, "gRPC cannot make a server for peers"};
+        if (!server_)
+            return Error{ErrorCode::kInternal, "failed to create the gRPC server for peers"};
         return port_.start();
     }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// One call of another peer: a message, and an answer that comes later, or never. On the wire it is
-// an ordinary unary call. gRPC would read the message of such a one, up to the largest that peers
-// send, before anybody is asked who calls; here the key is checked first. Thread safety: all
-// methods. Ownership: owns itself until gRPC is done with it; replies may outlive it.
+// The server side of one unary call from another peer. It is implemented as a stream, because
+// gRPC's unary handlers read the whole request before the caller can be authenticated. On the wire
+// it is an ordinary unary call.
+// Thread safety: all methods.
+// Ownership: owns itself until gRPC is done with it; replies may outlive it.
 #pragma once
 
 #include <functional>
@@ -21,16 +22,17 @@ namespace qdrantd::p2p {
 template <typename Request, typename Response>
 class UnaryCall final : public grpc::ServerBidiReactor<Request, Response> {
   public:
-    /// Called once with the message, unless the caller is refused before.
+    /// Called once with the request, unless the caller fails authentication.
     using RequestCallback = std::function<void(UnaryCall&, const Request&)>;
 
-    UnaryCall(const InboundContext& incoming, const grpc::CallbackServerContext& context, RequestCallback take)
-        : context_(context), on_request_(std::move(take)), open_(std::make_shared<Open>()) {
+    UnaryCall(const InboundContext& incoming, const grpc::CallbackServerContext& context,
+              RequestCallback on_request)
+        : context_(context), on_request_(std::move(on_request)), open_(std::make_shared<Open>()) {
         open_->call = this;
-        if (auto known = check_key(incoming, context); known.ok()) {
+        if (auto authenticated = check_key(incoming, context); authenticated.ok()) {
             this->StartRead(&request_);
         } else {
-            reject(known.error());
+            reject(authenticated.error());
         }
     }
 
@@ -57,7 +59,7 @@ class UnaryCall final : public grpc::ServerBidiReactor<Request, Response> {
     }
 
   private:
-    /// The first of the answer and the caller's end wins; the loser finds nothing to do.
+    /// Either the reply or the cancellation finishes the call, whichever comes first.
     struct Open {
         std::mutex mutex;
         UnaryCall* call = nullptr;

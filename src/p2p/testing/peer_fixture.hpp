@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// For tests: a handler that remembers what it was told, and peers with real sockets on loopback.
+// Test fixtures: a handler that records its calls, and peers with real sockets on loopback.
 // Thread safety: all methods of Inbox.
 #pragma once
 
@@ -30,28 +30,28 @@ class ReplyWaiter {
     Reply<T> reply() {
         return [state = state_](Result<T> result) {
             const std::lock_guard lock(state->mutex);
-            ++state->answers;
+            ++state->reply_count;
             state->result = std::move(result);
-            state->come.notify_all();
+            state->arrived.notify_all();
         };
     }
     Result<T> wait() {
         std::unique_lock lock(state_->mutex);
-        if (!state_->come.wait_for(lock, kPatience, [&] { return state_->answers > 0; })) {
+        if (!state_->arrived.wait_for(lock, kPatience, [&] { return state_->reply_count > 0; })) {
             return Error{ErrorCode::kInternal, "no reply"};
         }
         return *state_->result;
     }
-    int answers() const {
+    int reply_count() const {
         const std::lock_guard lock(state_->mutex);
-        return state_->answers;
+        return state_->reply_count;
     }
 
   private:
     struct State {
         std::mutex mutex;
-        std::condition_variable come;
-        int answers = 0;
+        std::condition_variable arrived;
+        int reply_count = 0;
         std::optional<Result<T>> result;
     };
     std::shared_ptr<State> state_ = std::make_shared<State>();
@@ -86,11 +86,11 @@ class Inbox final : public PeerHandler {
             reply(*error);
             return;
         }
-        consensus::JoinResult answer;
-        answer.cluster_id = kCluster;
-        answer.founder = PeerId(1);
-        answer.uris = {{PeerId(1), "http://founder:1/"}};
-        reply(std::move(answer));
+        consensus::JoinResult result;
+        result.cluster_id = kCluster;
+        result.founder = PeerId(1);
+        result.uris = {{PeerId(1), "http://founder:1/"}};
+        reply(std::move(result));
     }
     void announce(PeerId peer, std::string uri, Deadline, Reply<bool> reply) override {
         change([&] { met_[peer] = std::move(uri); });
@@ -112,7 +112,7 @@ class Inbox final : public PeerHandler {
         report.state_hash = UINT64_MAX;
         reply(std::move(report));
     }
-    /// Answered by the test: by nobody unless it calls reply_to_waiters().
+    /// The reply is held until the test calls reply_to_waiters().
     void wait_applied(std::uint64_t index, Deadline deadline, Reply<std::uint64_t> reply) override {
         change([&] { waiters_.push_back({index, deadline, std::move(reply)}); });
     }
@@ -215,7 +215,7 @@ inline std::unique_ptr<Server> start_server(Inbox& inbox, PeerId self, std::uint
 
 inline std::string uri_of(std::uint16_t port) { return fmt::format("http://127.0.0.1:{}/", port); }
 
-/// A port that takes connections and never says a word.
+/// A port that accepts connections but never responds.
 class SilentPort {
   public:
     SilentPort() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -239,11 +239,11 @@ class SilentPort {
     std::uint16_t port_ = 0;
 };
 
-/// One peer: what it hears, its door, its ways to others.
+/// A peer with its inbox, its server and its channels.
 struct Peer {
     PeerId id;
-    Reports reports;  // of lost messages
-    Reports on_connected;
+    Reports reports;  // reports of lost messages
+    Reports connections;
     Inbox inbox;
     std::unique_ptr<Server> server;
     std::unique_ptr<Channels> channels;
@@ -251,7 +251,7 @@ struct Peer {
     explicit Peer(std::uint64_t number, ChannelsOptions options = {}) : id(number) {
         server = start_server(inbox, id);
         options.unreachable = [this](PeerId) { reports.add(); };
-        options.on_connected = [this](PeerId) { on_connected.add(); };
+        options.on_connected = [this](PeerId) { connections.add(); };
         channels = Channels::make(std::move(options));
         channels->set_identity({id, kCluster, uri()});
     }
@@ -282,7 +282,7 @@ struct Peer {
         }
         channels->send(std::move(message));
     }
-    /// Waits, by asking again and again, until the failures look as wanted.
+    /// Polls until the send failures satisfy `wanted`.
     template <typename F>
     bool wait_failures(F wanted) const {
         const auto end = Deadline::after(kPatience);
