@@ -23,28 +23,29 @@ constexpr const char* kConfigFile = "config.json";
 constexpr const char* kSchemaFile = "payload_index.json";
 constexpr const char* kKeysFile = "shard_key_mapping.json";
 constexpr const char* kShardsFile = "shards.json";
-/// Of the head's files, which are read whole.
-constexpr std::uintmax_t kHeadBytesMax = 64U << 20;
-/// Later keys go on behind the highest.
+/// Header files are read into memory in full.
+constexpr std::uintmax_t kHeaderFileBytesMax = 64U << 20;
+/// Leaves room for later shard keys, whose shard ids continue after the highest one.
 constexpr std::uint32_t kShardIdMax = 1U << 30;
-/// As many as a collection may be created with.
+/// The most shards that a collection can be created with.
 constexpr std::uint32_t kShardsMax = 1024;
 
-Error no_snapshot(std::string_view what) {
-    return {ErrorCode::kBadInput, fmt::format("the archive is no snapshot of this kind: {}", what)};
+Error invalid_archive(std::string_view problem) {
+    return {ErrorCode::kBadInput,
+            fmt::format("the archive is not a valid snapshot of this kind: {}", problem)};
 }
 
-/// Discarded where the text does not read.
+/// Returns a discarded value if the text is malformed.
 nlohmann::json parse_stored(std::string_view text) {
     if (!model::is_depth_within(text)) return nlohmann::json::value_t::discarded;
     return nlohmann::json::parse(text, nullptr, false);
 }
 
-Result<std::string> read_head_file(const std::string& path, const char* name) {
+Result<std::string> read_header_file(const std::string& path, const char* name) {
     std::error_code error;
     const auto size = std::filesystem::file_size(path, error);
-    if (error) return no_snapshot(fmt::format("{} is missing", name));
-    if (size > kHeadBytesMax) return no_snapshot(fmt::format("{} is too large", name));
+    if (error) return invalid_archive(fmt::format("{} is missing", name));
+    if (size > kHeaderFileBytesMax) return invalid_archive(fmt::format("{} is too large", name));
     return storage::read_file(path);
 }
 
@@ -59,27 +60,28 @@ Result<std::map<model::JsonPath, model::FieldSchema>> decode_schema(const std::s
     const auto json = parse_stored(text);
     const auto fields = json.is_object() ? json.find("indexed_schema") : json.end();
     if (!json.is_object() || fields == json.end() || !fields->is_object())
-        return no_snapshot(fmt::format("{} does not read", kSchemaFile));
+        return invalid_archive(fmt::format("{} is malformed", kSchemaFile));
     std::map<model::JsonPath, model::FieldSchema> schema;
     for (const auto& [name, field] : fields->items()) {
         auto path = model::JsonPath::parse(name);
-        if (!path.ok()) return no_snapshot(path.error().message);
+        if (!path.ok()) return invalid_archive(path.error().message);
         auto decoded = model::decode_field_schema(field.dump());
-        if (!decoded.ok()) return no_snapshot(decoded.error().message);
+        if (!decoded.ok()) return invalid_archive(decoded.error().message);
         schema.emplace(*std::move(path), *std::move(decoded));
     }
     return schema;
 }
 
-Result<std::set<ShardId>> decode_shards(const std::string& text, const char* which = "shards") {
+Result<std::set<ShardId>> decode_shards(const std::string& text,
+                                        const char* field_name = "shards") {
     const auto json = parse_stored(text);
-    const auto list = json.is_object() ? json.find(which) : json.end();
+    const auto list = json.is_object() ? json.find(field_name) : json.end();
     if (!json.is_object() || list == json.end() || !list->is_array())
-        return no_snapshot(fmt::format("{} does not read", kShardsFile));
+        return invalid_archive(fmt::format("{} is malformed", kShardsFile));
     std::set<ShardId> ids;
     for (const auto& id : *list) {
         if (!id.is_number_unsigned() || id.get<std::uint64_t>() > UINT32_MAX)
-            return no_snapshot(fmt::format("{} does not read", kShardsFile));
+            return invalid_archive(fmt::format("{} is malformed", kShardsFile));
         ids.insert(ShardId(id.get<std::uint32_t>()));
     }
     return ids;
@@ -95,32 +97,32 @@ std::optional<ShardId> shard_of_name(const std::string& name) {
 std::string encode_keys(const model::ShardKeys& keys) {
     auto by_shard = nlohmann::json::object();
     for (const auto& [shard, key] : keys) {
-        auto& place = by_shard[std::to_string(shard.value)];
-        std::visit([&place](const auto& name) { place = name; }, key);
+        auto& entry = by_shard[std::to_string(shard.value)];
+        std::visit([&entry](const auto& name) { entry = name; }, key);
     }
     return by_shard.dump();
 }
 
 Result<model::ShardKeys> decode_keys(const std::string& text) {
     const auto json = parse_stored(text);
-    if (!json.is_object()) return no_snapshot(fmt::format("{} does not read", kKeysFile));
+    if (!json.is_object()) return invalid_archive(fmt::format("{} is malformed", kKeysFile));
     model::ShardKeys keys;
     for (const auto& [name, key] : json.items()) {
         const auto shard = shard_of_name(name);
         if (!shard || shard->value > kShardIdMax)
-            return no_snapshot(fmt::format("{} does not read", kKeysFile));
+            return invalid_archive(fmt::format("{} is malformed", kKeysFile));
         if (key.is_string()) {
             keys.emplace(*shard, key.get<std::string>());
         } else if (key.is_number_unsigned()) {
             keys.emplace(*shard, key.get<std::uint64_t>());
         } else {
-            return no_snapshot(fmt::format("{} does not read", kKeysFile));
+            return invalid_archive(fmt::format("{} is malformed", kKeysFile));
         }
     }
     return keys;
 }
 
-/// They share a ring.
+/// The shards of one key share a hash ring.
 std::set<ShardId> shards_of(const model::ShardKeys& keys, const model::ShardKey& key) {
     std::set<ShardId> shards;
     for (const auto& [shard, name] : keys) {
@@ -129,9 +131,9 @@ std::set<ShardId> shards_of(const model::ShardKeys& keys, const model::ShardKey&
     return shards;
 }
 
-Error not_compatible(const std::string& why) {
+Error not_compatible(const std::string& problem) {
     return {ErrorCode::kBadInput,
-            fmt::format("Snapshot is not compatible with existing collection: {}", why)};
+            fmt::format("Snapshot is not compatible with existing collection: {}", problem)};
 }
 
 }  // namespace
@@ -167,7 +169,7 @@ Result<ArchiveHeader> decode_archive_header(const std::string& json) {
     };
     ArchiveHeader head;
     auto config = model::decode_collection_config(part("config"));
-    if (!config.ok()) return no_snapshot(config.error().message);
+    if (!config.ok()) return invalid_archive(config.error().message);
     head.config = *std::move(config);
     QD_ASSIGN(head.schema, decode_schema(part("payload_index")));
     QD_ASSIGN(head.keys, decode_keys(part("shard_keys")));
@@ -177,7 +179,7 @@ Result<ArchiveHeader> decode_archive_header(const std::string& json) {
 }
 
 Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& head,
-                const std::set<ShardId>& shards) {
+                          const std::set<ShardId>& shards) {
     auto ids = nlohmann::json::array();
     for (const auto id : shards)
         ids.push_back(id.value);
@@ -202,30 +204,31 @@ Status add_shard(storage::ArchiveWriter& archive, const std::string& prefix,
     return {};
 }
 
-Result<UnpackedArchive> read_unpacked_archive(const std::string& directory, std::optional<ShardId> shard) {
+Result<UnpackedArchive> read_unpacked_archive(const std::string& directory,
+                                              std::optional<ShardId> shard) {
     const auto in = [&](const char* name) { return directory + "/" + name; };
-    QD_ASSIGN(const auto version, read_head_file(in(kVersionFile), kVersionFile));
+    QD_ASSIGN(const auto version, read_header_file(in(kVersionFile), kVersionFile));
     if (version != kVersion) {
-        return no_snapshot(
+        return invalid_archive(
             "it was made by another program or version; only snapshots of qdrantd "
             "can be restored");
     }
-    UnpackedArchive found;
-    QD_ASSIGN(const auto config, read_head_file(in(kConfigFile), kConfigFile));
+    UnpackedArchive unpacked;
+    QD_ASSIGN(const auto config, read_header_file(in(kConfigFile), kConfigFile));
     auto decoded = model::decode_collection_config(config);
-    if (!decoded.ok()) return no_snapshot(decoded.error().message);
-    found.head.config = *std::move(decoded);
-    if (found.head.config.params.shard_number > kShardsMax)
-        return no_snapshot(fmt::format("it has more than {} shards", kShardsMax));
-    QD_ASSIGN(const auto schema, read_head_file(in(kSchemaFile), kSchemaFile));
-    QD_ASSIGN(found.head.schema, decode_schema(schema));
-    QD_ASSIGN(const auto keys, read_head_file(in(kKeysFile), kKeysFile));
-    QD_ASSIGN(found.head.keys, decode_keys(keys));
-    QD_ASSIGN(const auto listed, read_head_file(in(kShardsFile), kShardsFile));
+    if (!decoded.ok()) return invalid_archive(decoded.error().message);
+    unpacked.head.config = *std::move(decoded);
+    if (unpacked.head.config.params.shard_number > kShardsMax)
+        return invalid_archive(fmt::format("it has more than {} shards", kShardsMax));
+    QD_ASSIGN(const auto schema, read_header_file(in(kSchemaFile), kSchemaFile));
+    QD_ASSIGN(unpacked.head.schema, decode_schema(schema));
+    QD_ASSIGN(const auto keys, read_header_file(in(kKeysFile), kKeysFile));
+    QD_ASSIGN(unpacked.head.keys, decode_keys(keys));
+    QD_ASSIGN(const auto listed, read_header_file(in(kShardsFile), kShardsFile));
     QD_ASSIGN(const auto wanted, decode_shards(listed));
     if (listed.find(R"("all")") != std::string::npos) {
         QD_ASSIGN(const auto all, decode_shards(listed, "all"));
-        found.head.numbers.assign(all.begin(), all.end());
+        unpacked.head.numbers.assign(all.begin(), all.end());
     }
     if (shard && wanted != std::set<ShardId>{*shard}) {
         std::string names;
@@ -236,31 +239,32 @@ Result<UnpackedArchive> read_unpacked_archive(const std::string& directory, std:
             fmt::format("the archive is of shard {}, not of shard {}", names, shard->value)};
     }
     for (const auto id : wanted) {
-        if (found.head.config.params.custom_sharding != found.head.keys.contains(id))
-            return no_snapshot(fmt::format("the key of shard {} is not clear", id.value));
+        if (unpacked.head.config.params.custom_sharding != unpacked.head.keys.contains(id))
+            return invalid_archive(fmt::format(
+                "the shard key of shard {} does not match the sharding method", id.value));
     }
     for (const auto* name : {kVersionFile, kConfigFile, kSchemaFile, kKeysFile, kShardsFile})
         QD_TRY(storage::remove_file(in(name)));
     if (shard) {
-        found.shards.emplace(*shard, directory);
-        return found;
+        unpacked.shards.emplace(*shard, directory);
+        return unpacked;
     }
     std::error_code error;
     std::filesystem::directory_iterator entries(directory, error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto id = shard_of_name(entries->path().filename().string());
-        if (!id) return no_snapshot("it holds something that is no shard");
-        found.shards.emplace(*id, entries->path().string());
+        if (!id) return invalid_archive("it holds an entry that is not a shard");
+        unpacked.shards.emplace(*id, entries->path().string());
     }
     if (error)
         return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
     for (const auto id : wanted) {
-        if (!found.shards.contains(id))
-            return no_snapshot(fmt::format("it ends before shard {}", id.value));
+        if (!unpacked.shards.contains(id))
+            return invalid_archive(fmt::format("it ends before shard {}", id.value));
     }
-    if (found.shards.size() != wanted.size())
-        return no_snapshot("it holds more shards than it lists");
-    return found;
+    if (unpacked.shards.size() != wanted.size())
+        return invalid_archive("it holds more shards than it lists");
+    return unpacked;
 }
 
 std::string encode_storage_contents(const StorageSnapshotContents& contents) {
@@ -283,7 +287,7 @@ Result<StorageSnapshotContents> decode_storage_contents(const std::string& json)
     };
     if (!parsed.is_object() || !take("collections_mapping", contents.collections) ||
         !take("collections_aliases", contents.aliases)) {
-        return no_snapshot("its config.json does not read");
+        return invalid_archive("its config.json is malformed");
     }
     return contents;
 }
@@ -336,8 +340,8 @@ Status check_compatible(const model::CollectionConfig& snapshot,
     const auto& theirs = snapshot.params;
     const auto& ours = existing.params;
     if (theirs.custom_sharding != ours.custom_sharding)
-        return not_compatible("one has custom sharding, the other has not");
-    // Keys tell for themselves how many shards they have.
+        return not_compatible("one has custom sharding, the other does not");
+    // With custom sharding, each shard key has its own number of shards.
     if (theirs.shard_number != ours.shard_number && !ours.custom_sharding) {
         return not_compatible(fmt::format("Collection shard number: {} Snapshot shard number: {}",
                                           ours.shard_number, theirs.shard_number));
@@ -357,7 +361,8 @@ Status check_compatible(const model::CollectionConfig& snapshot,
         };
         if (found->second.multivector != vector.multivector ||
             datatype(found->second) != datatype(vector)) {
-            return not_compatible(fmt::format("vector `{}` is kept in another form", name));
+            return not_compatible(fmt::format(
+                "vector `{}` has a different datatype or multivector configuration", name));
         }
     }
     const bool same_sparse =
@@ -374,8 +379,9 @@ Status check_keys(const UnpackedArchive& archive, const model::ShardKeys& existi
         const auto key = archive.head.keys.find(shard);
         if (key == archive.head.keys.end()) continue;  // no custom sharding
         if (shards_of(existing, key->second) != shards_of(archive.head.keys, key->second)) {
-            return not_compatible(fmt::format("the shards of key {} have other numbers there",
-                                              model::to_string(key->second)));
+            return not_compatible(
+                fmt::format("the shards of key {} have different ids in the collection",
+                            model::to_string(key->second)));
         }
     }
     return {};

@@ -87,9 +87,11 @@ Status remove_finished_records(consensus::MetaLog& log) {
 
 Status begin_partial_restore(consensus::MetaLog& log, PeerId self,
                              const meta::CollectionRecord& collection) {
-    // Peers below this level would list the key among those of users.
+    // Peers below this feature version would list the key among the users' keys.
     const auto now = log.published();
-    if (now->state.peers().size() > 1 && now->state.feature_version() < meta::kFeatureVersionDegradedWrites) return {};
+    if (now->state.peers().size() > 1 &&
+        now->state.feature_version() < meta::kFeatureVersionDegradedWrites)
+        return {};
     return store_unrestored(log, self, collection, shard_ids(collection));
 }
 

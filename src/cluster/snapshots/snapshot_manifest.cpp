@@ -10,7 +10,7 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Beside the folders, which are called `store` and `segments/<number>`.
+/// A pseudo-directory beside the real ones, which are `store` and `segments/<number>`.
 constexpr const char* kPoints = "points";
 constexpr const char* kSum = "sum";
 constexpr const char* kOrigin = "origin";
@@ -34,7 +34,8 @@ SnapshotManifest::SnapshotManifest(const shard::SnapshotFileList& list,
         const auto end = file.name.rfind('/');
         auto content = content_key_of(file);
         contents_.insert(content);
-        directories_[file.name.substr(0, end)].emplace(file.name.substr(end + 1), std::move(content));
+        directories_[file.name.substr(0, end)].emplace(file.name.substr(end + 1),
+                                                       std::move(content));
     }
     if (!state_.empty()) directories_[kPoints].emplace(kSum, state_);
     directories_[kPoints].emplace(kOrigin, origin_);
@@ -50,19 +51,19 @@ std::string SnapshotManifest::encode() const {
 }
 
 Result<SnapshotManifest> SnapshotManifest::decode(std::string_view text) {
-    const auto refuse = [](std::string_view why) {
-        return Error{ErrorCode::kFormat, fmt::format("Json deserialize error: {}", why)};
+    const auto malformed = [](std::string_view problem) {
+        return Error{ErrorCode::kFormat, fmt::format("Json deserialize error: {}", problem)};
     };
-    if (!model::is_depth_within(text)) return refuse("recursion limit exceeded");
+    if (!model::is_depth_within(text)) return malformed("recursion limit exceeded");
     const auto json = nlohmann::json::parse(text, nullptr, false);
-    if (!json.is_object()) return refuse("expected a map of segments");
+    if (!json.is_object()) return malformed("expected a map of segments");
     SnapshotManifest manifest;
     for (const auto& [name, segment] : json.items()) {
         const auto files = segment.is_object() ? segment.find("file_versions") : segment.end();
         if (!segment.is_object() || files == segment.end() || !files->is_object())
-            return refuse(fmt::format("segment `{}` has no `file_versions`", name));
+            return malformed(fmt::format("segment `{}` has no `file_versions`", name));
         for (const auto& [file, version] : files->items()) {
-            // Of another program: a number, which is no content that is known here.
+            // Other programs send version numbers, which identify no content here.
             if (!version.is_string()) continue;
             if (name == kPoints && file == kSum) manifest.state_ = version.get<std::string>();
             if (name == kPoints && file == kOrigin) manifest.origin_ = version.get<std::string>();

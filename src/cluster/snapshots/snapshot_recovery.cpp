@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of LocalSnapshots that brings snapshots back.
+// The part of LocalSnapshots that recovers snapshots.
 #include <algorithm>
 #include <cctype>
 
+#include <qdrantd/base/random.hpp>
+#include <qdrantd/base/url_scheme.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/calls/timed_reply.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
-#include <qdrantd/base/random.hpp>
-#include <qdrantd/base/url_scheme.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-std::string lower(std::string_view text) {
+std::string normalize_checksum(std::string_view text) {
     std::string out;
     for (const char c : text) {
         if (std::isspace(static_cast<unsigned char>(c)) == 0)
@@ -23,9 +23,9 @@ std::string lower(std::string_view text) {
     return out;
 }
 
-/// Epochs that may pass while a snapshot is made ready, which begins in the last of them.
+/// The number of epochs that may pass while a snapshot is prepared. It starts in the last of them.
 constexpr std::uint64_t kEpochsAhead = 8;
-constexpr int kReignTries = 5;
+constexpr int kPromotionAttempts = 5;
 
 std::set<ShardId> absent_shards(const UnpackedArchive& archive) {
     auto absent = archive.head.all_shards();
@@ -41,67 +41,71 @@ bool is_remote(const std::string& text) {
 
 }  // namespace
 
-void LocalSnapshots::recover(SnapshotScope subject, std::string location, SnapshotRecoveryOptions how,
-                             Reply<bool> reply) {
-    const auto answer = std::make_shared<Reply<bool>>(std::move(reply));
-    const auto finish = [this, subject, how, answer](const std::string& path) -> Status {
-        QD_TRY(recover_path(subject, path, how));
-        (*answer)(true);
+void LocalSnapshots::recover(SnapshotScope scope, std::string location,
+                             SnapshotRecoveryOptions options, Reply<bool> reply) {
+    const auto shared_reply = std::make_shared<Reply<bool>>(std::move(reply));
+    const auto finish = [this, scope, options, shared_reply](const std::string& path) -> Status {
+        QD_TRY(recover_path(scope, path, options));
+        (*shared_reply)(true);
         return {};
     };
     if (!is_remote(location)) {
-        post_or_reply_error(work_, answer, [this, subject, location, finish]() -> Status {
-            QD_ASSIGN(const auto path, file_of(subject, location));
+        post_or_reply_error(work_, shared_reply, [this, scope, location, finish]() -> Status {
+            QD_ASSIGN(const auto path, file_of(scope, location));
             return finish(path);
         });
         return;
     }
     if (!deps_.options.url_recovery || !deps_.options.fetch) {
-        return (*answer)(
+        return (*shared_reply)(
             Error{ErrorCode::kForbidden,
                   "Snapshot recovery from remote URLs is disabled in the configuration"});
     }
-    // In a lane of its own: the other server may have to make it first, and may be this one.
-    post_or_reply_error(remote_pool_, answer, [this, subject, location, how, answer, finish]() -> Status {
-        if (subject.shard) QD_TRY(resolve(subject));
-        const auto until = Deadline::after(deps_.options.time_max);
-        QD_ASSIGN(const auto path, new_temp_path(download_temp_dir()));
-        const auto downloaded = std::make_shared<const TempPathGuard>(path);
-        {
-            const ActivityGuard running(*this, subject, &SnapshotCounts::recovering);
-            QD_TRY(deps_.options.fetch(location, how.api_key, path,
-                                        [&] { return check_cancelled(until); }));
-        }
-        post_or_reply_error(work_, answer, [path, downloaded, finish] { return finish(path); });
-        return {};
-    });
+    // Download on a separate pool: the source may have to create the snapshot first, and may be
+    // this very server.
+    post_or_reply_error(
+        remote_pool_, shared_reply,
+        [this, scope, location, options, shared_reply, finish]() -> Status {
+            if (scope.shard) QD_TRY(resolve(scope));
+            const auto until = Deadline::after(deps_.options.time_max);
+            QD_ASSIGN(const auto path, new_temp_path(download_temp_dir()));
+            const auto downloaded = std::make_shared<const TempPathGuard>(path);
+            {
+                const ActivityGuard running(*this, scope, &SnapshotCounts::recovering);
+                QD_TRY(deps_.options.fetch(location, options.api_key, path,
+                                           [&] { return check_cancelled(until); }));
+            }
+            post_or_reply_error(work_, shared_reply,
+                                [path, downloaded, finish] { return finish(path); });
+            return {};
+        });
 }
 
 void LocalSnapshots::recover_shard(std::string collection, ShardId shard, std::string directory,
                                    Reply<bool> reply) {
-    const auto answer = std::make_shared<Reply<bool>>(std::move(reply));
-    post_or_reply_error(work_, answer,
-            [this, name = std::move(collection), shard, directory = std::move(directory),
-             answer]() -> Status {
-                QD_TRY(begin_work());
-                QD_ASSIGN(const auto found, deps_.registry->find(name));
-                UnpackedArchive archive;
-                QD_ASSIGN(archive.head, archive_header_of(name, *found));
-                archive.shards.emplace(shard, directory);
-                QD_TRY(recover_into(name, archive, SnapshotPriority::kSnapshot));
-                (*answer)(true);
-                return {};
-            });
+    const auto shared_reply = std::make_shared<Reply<bool>>(std::move(reply));
+    post_or_reply_error(work_, shared_reply,
+                        [this, name = std::move(collection), shard,
+                         directory = std::move(directory), shared_reply]() -> Status {
+                            QD_TRY(begin_work());
+                            QD_ASSIGN(const auto target, deps_.registry->find(name));
+                            UnpackedArchive archive;
+                            QD_ASSIGN(archive.head, archive_header_of(name, *target));
+                            archive.shards.emplace(shard, directory);
+                            QD_TRY(recover_into(name, archive, SnapshotPriority::kSnapshot));
+                            (*shared_reply)(true);
+                            return {};
+                        });
 }
 
-Result<std::string> LocalSnapshots::file_of(const SnapshotScope& subject,
+Result<std::string> LocalSnapshots::file_of(const SnapshotScope& scope,
                                             const std::string& location) const {
-    if (subject.shard && !is_url(location)) {
-        QD_ASSIGN(const auto real, resolve(subject));
-        QD_ASSIGN(const auto stored, files_.find(real, location));
+    if (scope.shard && !is_url(location)) {
+        QD_ASSIGN(const auto resolved, resolve(scope));
+        QD_ASSIGN(const auto stored, files_.find(resolved, location));
         return stored.path;
     }
-    if (url_scheme(location) == "file" && !subject.shard) return files_.path_of_file_url(location);
+    if (url_scheme(location) == "file" && !scope.shard) return files_.path_of_file_url(location);
     if (is_url(location)) {
         return Error{ErrorCode::kBadInput, fmt::format("URL {} with scheme {} is not supported",
                                                        location, url_scheme(location))};
@@ -109,61 +113,64 @@ Result<std::string> LocalSnapshots::file_of(const SnapshotScope& subject,
     return Error{ErrorCode::kFormat, "relative URL without a base"};
 }
 
-Status LocalSnapshots::recover_path(const SnapshotScope& subject, const std::string& path,
-                                    const SnapshotRecoveryOptions& how) {
+Status LocalSnapshots::recover_path(const SnapshotScope& scope, const std::string& path,
+                                    const SnapshotRecoveryOptions& options) {
     QD_TRY(begin_work());
-    const ActivityGuard running(*this, subject, &SnapshotCounts::recovering);
-    auto real = subject;
-    if (subject.shard) {
-        QD_ASSIGN(real, resolve(subject));
+    const ActivityGuard running(*this, scope, &SnapshotCounts::recovering);
+    auto resolved = scope;
+    if (scope.shard) {
+        QD_ASSIGN(resolved, resolve(scope));
     }
-    if (how.checksum) {
+    if (options.checksum) {
         QD_ASSIGN(const auto computed,
                   storage::sha256_of_file(path, [this] { return check_cancelled(); }));
-        if (computed != lower(*how.checksum)) {
+        if (computed != normalize_checksum(*options.checksum)) {
             return Error{ErrorCode::kBadInput,
                          fmt::format("Snapshot checksum mismatch: expected {}, got {}",
-                                     *how.checksum, computed)};
+                                     *options.checksum, computed)};
         }
     }
-    return recover_file(real, path, how);
+    return recover_file(resolved, path, options);
 }
 
-void LocalSnapshots::recover_upload(SnapshotScope subject, UploadedSnapshot file,
-                                    SnapshotRecoveryOptions how, Reply<bool> reply) {
-    auto answer = std::make_shared<Reply<bool>>(std::move(reply));
+void LocalSnapshots::recover_upload(SnapshotScope scope, UploadedSnapshot file,
+                                    SnapshotRecoveryOptions options, Reply<bool> reply) {
+    auto shared_reply = std::make_shared<Reply<bool>>(std::move(reply));
     auto uploaded = std::make_shared<TempPathGuard>(file.path);
     const auto posted =
-        work_.post([this, subject = std::move(subject), file, how, answer, uploaded] {
-            (*answer)([&]() -> Result<bool> {
+        work_.post([this, scope = std::move(scope), file, options, shared_reply, uploaded] {
+            (*shared_reply)([&]() -> Result<bool> {
                 QD_TRY(begin_work());
-                const ActivityGuard running(*this, subject, &SnapshotCounts::recovering);
-                auto real = subject;
-                if (subject.shard) {
-                    QD_ASSIGN(real, resolve(subject));
+                const ActivityGuard running(*this, scope, &SnapshotCounts::recovering);
+                auto resolved = scope;
+                if (scope.shard) {
+                    QD_ASSIGN(resolved, resolve(scope));
                 }
-                QD_TRY(check_upload(file.path, how));
-                QD_TRY(recover_file(real, file.path, how));
-                if (!subject.shard) store_upload(subject, file);
+                QD_TRY(check_upload(file.path, options));
+                QD_TRY(recover_file(resolved, file.path, options));
+                if (!scope.shard) store_upload(scope, file);
                 return true;
             }());
         });
-    if (!posted.ok()) (*answer)(posted.error());
+    if (!posted.ok()) (*shared_reply)(posted.error());
 }
 
-Status LocalSnapshots::check_upload(const std::string& path, const SnapshotRecoveryOptions& how) const {
-    if (!how.checksum) return {};
-    QD_ASSIGN(const auto computed, storage::sha256_of_file(path, [this] { return check_cancelled(); }));
-    if (computed == lower(*how.checksum)) return {};
+Status LocalSnapshots::check_upload(const std::string& path,
+                                    const SnapshotRecoveryOptions& options) const {
+    if (!options.checksum) return {};
+    QD_ASSIGN(const auto computed,
+              storage::sha256_of_file(path, [this] { return check_cancelled(); }));
+    if (computed == normalize_checksum(*options.checksum)) return {};
     return Error{ErrorCode::kFormat,
                  fmt::format("Format error: Checksum mismatch: expected {}, actual {}", computed,
-                             *how.checksum)};
+                             *options.checksum)};
 }
 
-/// As the spec wants it, unless the name is taken. The recovery has succeeded whatever comes.
-void LocalSnapshots::store_upload(const SnapshotScope& subject, const UploadedSnapshot& file) {
-    const auto kept = [&]() -> Status {
-        QD_ASSIGN(const auto resolved, resolve(subject));
+/// Keeps the uploaded file as a stored snapshot, as Qdrant does, unless its name is taken. The
+/// recovery has already succeeded, so a failure is only logged.
+void LocalSnapshots::store_upload(const SnapshotScope& scope, const UploadedSnapshot& file) {
+    const auto stored = [&]() -> Status {
+        QD_ASSIGN(const auto resolved, resolve(scope));
         const auto name = snapshot_file_name(file.name);
         QD_ASSIGN(const auto directory, files_.directory_of(resolved));
         const auto target = fmt::format(
@@ -171,13 +178,16 @@ void LocalSnapshots::store_upload(const SnapshotScope& subject, const UploadedSn
         if (storage::file_exists(target)) return {};
         QD_TRY(storage::create_directories_durably(directory));
         if (storage::rename_durably(file.path, target).ok()) return {};
-        // The folder of uploads may be on another disk.
-        QD_ASSIGN(const auto copy, new_temp_path(snapshots_temp_dir()));
-        const TempPathGuard left(copy);
-        QD_TRY(storage::copy_file_durably(file.path, copy, [this] { return check_cancelled(); }));
-        return storage::rename_durably(copy, target);
+        // The upload directory may be on another file system.
+        QD_ASSIGN(const auto temporary, new_temp_path(snapshots_temp_dir()));
+        const TempPathGuard temporary_guard(temporary);
+        QD_TRY(
+            storage::copy_file_durably(file.path, temporary, [this] { return check_cancelled(); }));
+        return storage::rename_durably(temporary, target);
     }();
-    if (!kept.ok()) log_warn("cluster", "upload_not_kept", "error={:?}", describe(kept.error()));
+    if (!stored.ok())
+        log_warn("cluster", "snapshot_upload_not_saved", "collection={:?} error={:?}",
+                 scope.collection, describe(stored.error()));
 }
 
 Result<LocalSnapshots::Unpacked> LocalSnapshots::unpack(const std::string& path,
@@ -190,44 +200,45 @@ Result<LocalSnapshots::Unpacked> LocalSnapshots::unpack(const std::string& path,
     return unpacked;
 }
 
-Status LocalSnapshots::recover_file(const SnapshotScope& subject, const std::string& path,
-                                    const SnapshotRecoveryOptions& how) {
-    QD_ASSIGN(const auto unpacked, unpack(path, subject.shard));
+Status LocalSnapshots::recover_file(const SnapshotScope& scope, const std::string& path,
+                                    const SnapshotRecoveryOptions& options) {
+    QD_ASSIGN(const auto unpacked, unpack(path, scope.shard));
     if (unpacked.archive.shards.empty() && !unpacked.archive.head.config.params.custom_sharding) {
         return Error{ErrorCode::kInternal,
                      "No shard found: the snapshot was made on a peer without shards of the "
                      "collection"};
     }
-    QD_TRY(recover_unpacked(subject, unpacked, how.priority));
+    QD_TRY(recover_unpacked(scope, unpacked, options.priority));
     const auto absent = absent_shards(unpacked.archive);
-    if (how.warnings && !subject.shard && !absent.empty()) {
-        how.warnings->push_back(fmt::format(
+    if (options.warnings && !scope.shard && !absent.empty()) {
+        options.warnings->push_back(fmt::format(
             "the snapshot holds only {} of the {} shards of collection `{}`, and lacks {}. "
             "Restore the snapshots of the other peers too",
             unpacked.archive.shards.size(), unpacked.archive.shards.size() + absent.size(),
-            subject.collection, describe_shards(absent)));
+            scope.collection, describe_shards(absent)));
     }
     return {};
 }
 
-Status LocalSnapshots::recover_unpacked(const SnapshotScope& subject, const Unpacked& unpacked,
+Status LocalSnapshots::recover_unpacked(const SnapshotScope& scope, const Unpacked& unpacked,
                                         SnapshotPriority priority) {
     const auto& archive = unpacked.archive;
-    auto name = deps_.registry->resolve(subject.collection);
-    meta::CollectionPtr made;
+    auto name = deps_.registry->resolve(scope.collection);
+    meta::CollectionPtr created;
     if (name.empty()) {
-        if (subject.shard) return collection_not_found(subject.collection);
-        // Nothing is made for what cannot be restored.
+        if (scope.shard) return collection_not_found(scope.collection);
+        // Verify first, so that no collection is created for a snapshot that cannot be restored.
         for (const auto& [id, directory] : archive.shards)
             QD_TRY(verify(directory));
-        name = subject.collection;
-        QD_ASSIGN(made, make_collection(name, archive.head));
+        name = scope.collection;
+        QD_ASSIGN(created, make_collection(name, archive.head));
     }
-    const auto absent = subject.shard ? std::set<ShardId>() : absent_shards(archive);
-    auto status =
-        made && !absent.empty() ? begin_partial_restore(*deps_.log, deps_.self, *made) : Status();
+    const auto absent = scope.shard ? std::set<ShardId>() : absent_shards(archive);
+    auto status = created && !absent.empty()
+                      ? begin_partial_restore(*deps_.log, deps_.self, *created)
+                      : Status();
     if (status.ok()) status = recover_into(name, archive, priority);
-    if (!status.ok() && made) undo_creation(name, *made);
+    if (!status.ok() && created) undo_creation(name, *created);
     QD_TRY(status);
     log_info("cluster", "snapshot_recovered", "collection={:?} shards={}", name,
              archive.shards.size());
@@ -252,7 +263,7 @@ Status LocalSnapshots::verify(const std::string& directory) const {
     return shard::verify_snapshot(directory, list, [this] { return check_cancelled(); });
 }
 
-/// A peer without a copy of such a shard gets one first, and keeps it only with the snapshot.
+/// If this peer has no replica of a shard, it gets one first, and loses it again if recovery fails.
 Status LocalSnapshots::recover_into(const std::string& name, const UnpackedArchive& archive,
                                     SnapshotPriority priority) {
     QD_ASSIGN(const auto collection, deps_.registry->find(name));
@@ -260,53 +271,52 @@ Status LocalSnapshots::recover_into(const std::string& name, const UnpackedArchi
     const auto record = deps_.log->published()->state.collection(name);
     if (!record) return collection_not_found(name);
     QD_TRY(check_keys(archive, record->keys()));
-    AddedReplicas joined;
-    auto status = add_local_replicas(name, archive, priority, joined);
+    AddedReplicas added;
+    auto status = add_local_replicas(name, archive, priority, added);
     if (status.ok()) status = replace(name, archive.shards, priority, *collection);
     if (!status.ok()) {
-        remove_added_replicas(name, joined);
+        remove_added_replicas(name, added);
     } else if (priority == SnapshotPriority::kSnapshot) {
-        remove_surplus_replicas(name, joined);
+        remove_surplus_replicas(name, added);
     }
     return status;
 }
 
-/// Everything is ready beside what serves before anything changes. Lost shards come first: what
-/// they need of the other peers may be refused, and then those here are still the old ones.
+/// Everything is prepared beside the live shards before anything changes. Lost shards are installed
+/// first: their metadata change may be rejected, and then the local shards are still untouched.
 Status LocalSnapshots::replace(const std::string& name, const ShardDirectories& shards,
                                SnapshotPriority priority, collection::Collection& collection) {
-    QD_ASSIGN(const auto wanted, plan_recovery(name, shards, priority));
-    const auto going = [this] { return check_cancelled(); };
-    for (const auto& [id, directory] : wanted.prefer_replicas)
+    QD_ASSIGN(const auto plan, plan_recovery(name, shards, priority));
+    const auto cancellation_check = [this] { return check_cancelled(); };
+    for (const auto& [id, directory] : plan.prefer_replicas)
         QD_TRY(verify(directory));
-    for (const auto* ready : {&wanted.here, &wanted.lost})
-        QD_TRY(collection.prepare(*ready, wanted.epochs, going));
+    for (const auto* ready : {&plan.local, &plan.lost})
+        QD_TRY(collection.prepare(*ready, plan.epochs, cancellation_check));
     QD_TRY(check_cancelled());
-    // That took its time; where the copies are now is what counts.
+    // Preparing takes time, so check that the placement has not changed.
     QD_ASSIGN(auto now, plan_recovery(name, shards, priority));
     for (auto& [id, epoch] : now.epochs) {
-        const auto ready = wanted.epochs.find(id);
-        const bool free = wanted.here.contains(id) && ready != wanted.epochs.end() &&
-                          epoch.value < ready->second.value + kEpochsAhead;
-        if (free) epoch = ready->second;
+        const auto ready = plan.epochs.find(id);
+        const bool still_unused = plan.local.contains(id) && ready != plan.epochs.end() &&
+                                  epoch.value < ready->second.value + kEpochsAhead;
+        if (still_unused) epoch = ready->second;
     }
-    if (now != wanted) {
+    if (now != plan) {
         return Error{ErrorCode::kUnavailable,
-                     "copies of the shards changed while the snapshot was verified; try again"};
+                     "replicas of the shards changed while the snapshot was verified; try again"};
     }
-    if (!wanted.lost.empty()) QD_TRY(adopt(name, wanted.lost, collection));
-    if (wanted.here.empty()) return {};
-    return collection.restore(wanted.here, [&] { return promote_restored_shards(name, wanted); });
+    if (!plan.lost.empty()) QD_TRY(adopt(name, plan.lost, collection));
+    if (plan.local.empty()) return {};
+    return collection.restore(plan.local, [&] { return promote_restored_shards(name, plan); });
 }
 
-/// What is to become of each shard of an archive; an error where one cannot be restored.
-Result<LocalSnapshots::RecoveryPlan> LocalSnapshots::plan_recovery(const std::string& name,
-                                                      const ShardDirectories& shards,
-                                                      SnapshotPriority priority) const {
+/// Decides how each shard of an archive is restored. Fails if one of them cannot be restored.
+Result<LocalSnapshots::RecoveryPlan> LocalSnapshots::plan_recovery(
+    const std::string& name, const ShardDirectories& shards, SnapshotPriority priority) const {
     const auto record = deps_.log->published()->state.collection(name);
     if (!record) return collection_not_found(name);
-    RecoveryPlan wanted;
-    wanted.incarnation = record->incarnation;
+    RecoveryPlan plan;
+    plan.incarnation = record->incarnation;
     for (const auto& [id, directory] : shards) {
         const auto placed =
             std::find_if(record->shards.begin(), record->shards.end(),
@@ -316,12 +326,13 @@ Result<LocalSnapshots::RecoveryPlan> LocalSnapshots::plan_recovery(const std::st
                          fmt::format("No shard found: the collection has no shard {}", id.value)};
         }
         if (placed->is_only_on(deps_.self) && !placed->is_lost()) {
-            wanted.here.emplace(id, directory);
+            plan.local.emplace(id, directory);
         } else if (placed->is_lost() && !placed->has(deps_.self)) {
-            wanted.lost.emplace(id, directory);
-            wanted.epochs.emplace(id, Epoch(placed->set.epoch.value + 1));
+            plan.lost.emplace(id, directory);
+            plan.epochs.emplace(id, Epoch(placed->set.epoch.value + 1));
         } else if (!placed->has(deps_.self) && deps_.replicas_resync) {
-            // add_local_replicas() gave this peer a replica, so the autopilot or an operator has moved it since.
+            // add_local_replicas() gave this peer a replica, so the autopilot or an operator has
+            // moved it since.
             return Error{
                 ErrorCode::kUnavailable,
                 fmt::format("the replica of shard {} of `{}` was moved off this peer during the "
@@ -333,64 +344,67 @@ Result<LocalSnapshots::RecoveryPlan> LocalSnapshots::plan_recovery(const std::st
                                      "there, or remove that peer if it is lost",
                                      id.value)};
         } else {
-            QD_TRY(plan_replicated_shard(id, directory, placed->set, priority, wanted));
+            QD_TRY(plan_replicated_shard(id, directory, placed->set, priority, plan));
         }
     }
-    return wanted;
+    return plan;
 }
 
-/// One that has copies elsewhere, too.
+/// Plans a shard that also has replicas on other peers.
 Status LocalSnapshots::plan_replicated_shard(ShardId id, const std::string& directory,
-                                     const replication::ReplicaSet& set, SnapshotPriority priority,
-                                     RecoveryPlan& wanted) const {
+                                             const replication::ReplicaSet& set,
+                                             SnapshotPriority priority, RecoveryPlan& plan) const {
     const auto in_sync = set.in_sync_count();
     const bool self_in_sync = set.in_sync(deps_.self);
     if (priority == SnapshotPriority::kReplica && in_sync > (self_in_sync ? 1 : 0)) {
-        // The data of the others counts, and the copy here has it or is getting it.
-        wanted.prefer_replicas.emplace(id, directory);
+        // The other replicas take priority, and the local replica has their data or is getting it.
+        plan.prefer_replicas.emplace(id, directory);
         return {};
     }
     if (!deps_.replicas_resync) {
-        return Error{ErrorCode::kUnsupported,
-                     fmt::format("restoring shard {}, which has copies on other peers; drop those "
-                                 "first",
-                                 id.value)};
+        return Error{
+            ErrorCode::kUnsupported,
+            fmt::format("restoring shard {}, which has replicas on other peers; drop those "
+                        "first",
+                        id.value)};
     }
     if (!self_in_sync && in_sync > 0) {
-        // Should it come to reign without the snapshot, acknowledged writes would be lost.
+        // If this replica became primary without the snapshot, acknowledged writes would be lost.
         return Error{ErrorCode::kUnavailable,
-                     fmt::format("the copy of shard {} on this peer is not in sync; recover the "
-                                 "snapshot on a peer whose copy is, or later",
+                     fmt::format("the replica of shard {} on this peer is not in sync; recover the "
+                                 "snapshot on a peer whose replica is, or retry later",
                                  id.value)};
     }
-    wanted.here.emplace(id, directory);
-    wanted.epochs.emplace(id, Epoch(set.epoch.value + kEpochsAhead));
+    plan.local.emplace(id, directory);
+    plan.epochs.emplace(id, Epoch(set.epoch.value + kEpochsAhead));
     return {};
 }
 
-/// Makes this peer's copies the only ones in sync, so that the others follow what is here now.
-/// Other copies may come into the sets meanwhile, which makes the change void; then it is looked at
-/// again.
-Status LocalSnapshots::promote_restored_shards(const std::string& name, const RecoveryPlan& wanted) {
-    for (int tries = 0; tries < kReignTries; ++tries) {
-        QD_ASSIGN(const bool reigns, try_promote_restored_shards(name, wanted, tries > 0));
-        if (reigns) return {};
+/// Makes this peer's replicas the only in-sync ones, so that the others resync from them. A
+/// concurrent change of a replica set makes the promotion a no-op, so it is retried.
+Status LocalSnapshots::promote_restored_shards(const std::string& name, const RecoveryPlan& plan) {
+    for (int tries = 0; tries < kPromotionAttempts; ++tries) {
+        QD_ASSIGN(const bool is_promoted, try_promote_restored_shards(name, plan, tries > 0));
+        if (is_promoted) return {};
     }
-    return Error{ErrorCode::kUnavailable, "the copies of the shards changed meanwhile"};
+    return Error{
+        ErrorCode::kUnavailable,
+        fmt::format("the replicas of collection `{}` kept changing during the recovery; try again",
+                    name)};
 }
 
-/// False where the change was void for a shard. `again`: it may have been done for others.
-Result<bool> LocalSnapshots::try_promote_restored_shards(const std::string& name, const RecoveryPlan& wanted,
-                                          bool again) {
+/// Returns false if some shard was not promoted. On a retry, other shards may already be promoted.
+Result<bool> LocalSnapshots::try_promote_restored_shards(const std::string& name,
+                                                         const RecoveryPlan& plan, bool is_retry) {
     std::map<ShardId, Epoch> epochs;
-    for (const auto& [shard, epoch] : wanted.epochs) {
-        if (wanted.here.contains(shard)) epochs.emplace(shard, epoch);
+    for (const auto& [shard, epoch] : plan.epochs) {
+        if (plan.local.contains(shard)) epochs.emplace(shard, epoch);
     }
     if (epochs.empty()) return true;
     const auto before = deps_.log->published();
     const auto record = before->state.collection(name);
     if (!record) return collection_not_found(name);
-    const auto reigns = [&](const meta::ShardPlacement& placement) {
+    const auto is_promoted = [&](const meta::ShardPlacement& placement) {
         const auto epoch = epochs.find(placement.shard);
         return epoch == epochs.end() ||
                (placement.set.epoch > epoch->second && placement.set.primary == deps_.self);
@@ -398,17 +412,18 @@ Result<bool> LocalSnapshots::try_promote_restored_shards(const std::string& name
     meta::ChangeReplicas change;
     for (const auto& placement : record->shards) {
         const auto epoch = epochs.find(placement.shard);
-        if (epoch == epochs.end() || (again && reigns(placement))) continue;
-        // Whoever acknowledges without this copy takes it out of the set first, which makes the
-        // change void: what was here, and may have to come back, is never old.
+        if (epoch == epochs.end() || (is_retry && is_promoted(placement))) continue;
+        // A primary that acknowledges writes without this replica first removes it from the in-sync
+        // set, which makes this change a no-op. The old local data, which a rollback restores, is
+        // thus never stale.
         if (!placement.set.in_sync(deps_.self) && !placement.is_lost()) {
             return Error{ErrorCode::kUnavailable,
-                         fmt::format("the copy of shard {} here is not in sync any more",
+                         fmt::format("the replica of shard {} on this peer is no longer in sync",
                                      placement.shard.value)};
         }
         if (placement.set.epoch >= epoch->second) {
             return Error{ErrorCode::kUnavailable,
-                         fmt::format("the reign over shard {} changed too often; try again",
+                         fmt::format("the primary of shard {} changed too often; try again",
                                      placement.shard.value)};
         }
         replication::SetChange promoted;
@@ -428,28 +443,31 @@ Result<bool> LocalSnapshots::try_promote_restored_shards(const std::string& name
     }));
     const auto now = deps_.log->published()->state.collection(name);
     if (!now || now->incarnation != record->incarnation) return collection_not_found(name);
-    if (!std::all_of(now->shards.begin(), now->shards.end(), reigns)) return false;
-    log_warn("cluster", "snapshot_is_primary", "collection={:?} shards={}", name, epochs.size());
+    if (!std::all_of(now->shards.begin(), now->shards.end(), is_promoted)) return false;
+    log_warn("cluster", "snapshot_replica_promoted", "collection={:?} shards={}", name,
+             epochs.size());
     return true;
 }
 
 Status LocalSnapshots::adopt(const std::string& name, const ShardDirectories& shards,
                              collection::Collection& collection) {
-    const auto settle = [this](std::uint64_t uid, std::uint64_t index, Reply<bool> reply) {
+    const auto await_reconciled = [this](std::uint64_t uid, std::uint64_t index,
+                                         Reply<bool> reply) {
         const auto deadline = Deadline::after(kMetadataChangeTimeout);
-        const Error late{ErrorCode::kTimeout, "the shards did not open in time"};
+        const Error timeout_error{ErrorCode::kTimeout, "the shards did not open in time"};
         deps_.when_reconciled(uid, index, deadline,
-                            TimedReply<bool>::make(std::move(reply), deadline, late));
+                              TimedReply<bool>::make(std::move(reply), deadline, timeout_error));
     };
     const auto before = deps_.log->published();
     const auto record = before->state.collection(name);
     if (!record) return collection_not_found(name);
-    // From here on the lane knows that the shards are lost, and keeps what there is of them.
+    // After this, the reconciler knows that the shards are lost and leaves their directories alone.
     ignore_result(await_reply<bool>([&](Reply<bool> reply) {
-                      settle(record->uid, before->index, std::move(reply));
+                      await_reconciled(record->uid, before->index, std::move(reply));
                   }),
                   "whether other shards opened does not matter to these");
-    // In place before the metadata says so: what opens them then finds them there.
+    // Install the files before the metadata lists the replicas, so that opening them finds the
+    // data.
     QD_TRY(collection.add_restored_shards(shards));
     meta::ChangeReplicas change;
     for (const auto& placement : record->shards) {
@@ -479,29 +497,32 @@ Status LocalSnapshots::adopt(const std::string& name, const ShardDirectories& sh
     for (const auto& placement : now->shards) {
         if (!shards.contains(placement.shard)) continue;
         if (placement.set.primary != deps_.self || placement.set.in_sync_count() != 1) {
-            return Error{ErrorCode::kUnavailable, fmt::format("the copies of shard {} changed "
-                                                              "meanwhile",
-                                                              placement.shard.value)};
+            return Error{
+                ErrorCode::kUnavailable,
+                fmt::format("the replicas of shard {} changed during the recovery; try again",
+                            placement.shard.value)};
         }
-        log_warn("cluster", "shard_adopted", "collection={:?} shard={}", name,
+        log_warn("cluster", "lost_shard_restored", "collection={:?} shard={}", name,
                  placement.shard.value);
     }
     QD_TRY(await_reply<bool>(
-        [&](Reply<bool> reply) { settle(record->uid, after->index, std::move(reply)); }));
+        [&](Reply<bool> reply) { await_reconciled(record->uid, after->index, std::move(reply)); }));
     for (const auto& [id, directory] : shards)
         QD_TRY(check_adopted(id, collection));
     return {};
 }
 
-/// A collection of before the start may be settled and not opened yet: this opens the shard.
+/// A collection that existed before startup may be reconciled but not open yet. This opens the
+/// shard.
 Status LocalSnapshots::check_adopted(ShardId shard, collection::Collection& collection) {
-    const auto here = collection.here(shard);
-    if (!here) {
-        return Error{ErrorCode::kUnavailable,
-                     fmt::format("shard {} was taken from here again", shard.value)};
+    const auto replica = collection.here(shard);
+    if (!replica) {
+        return Error{
+            ErrorCode::kUnavailable,
+            fmt::format("shard {} was moved off this peer during the recovery", shard.value)};
     }
     QD_ASSIGN(const auto info, await_reply<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
-                  here->info({}, std::move(reply));
+                  replica->info({}, std::move(reply));
               }));
     if (!info.failure.empty()) return Error{ErrorCode::kInternal, info.failure};
     return {};
@@ -513,19 +534,20 @@ Result<meta::CollectionPtr> LocalSnapshots::make_collection(const std::string& n
     QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
         deps_.collections->create(name, create_request_of(head), deadline, std::move(reply));
     }));
-    auto made = deps_.log->published()->state.collection(name);
-    if (!made) return collection_not_found(name);
+    auto created = deps_.log->published()->state.collection(name);
+    if (!created) return collection_not_found(name);
     for (const auto& [path, schema] : head.schema) {
-        const auto ask = [&, path = path, schema = schema](Reply<model::UpdateResult> reply) {
+        const auto create_index = [&, path = path,
+                                   schema = schema](Reply<model::UpdateResult> reply) {
             deps_.collections->create_field_index(name, path, schema, false, deadline,
-                                                   std::move(reply));
+                                                  std::move(reply));
         };
-        const auto indexed = await_reply<model::UpdateResult>(ask);
+        const auto indexed = await_reply<model::UpdateResult>(create_index);
         if (indexed.ok()) continue;
-        undo_creation(name, *made);
+        undo_creation(name, *created);
         return indexed.error();
     }
-    return made;
+    return created;
 }
 
 /// Another peer may have restored its own snapshot into it, or a client written to it.
@@ -541,19 +563,20 @@ bool LocalSnapshots::may_hold_points(const std::string& name) const {
     return !count.ok() || *count > 0;
 }
 
-/// Of what was made here, and of nothing that has its name by now.
-void LocalSnapshots::undo_creation(const std::string& name, const meta::CollectionRecord& made) {
+/// Removes only the incarnation that this recovery created, not a later collection of the same
+/// name.
+void LocalSnapshots::undo_creation(const std::string& name, const meta::CollectionRecord& created) {
     if (may_hold_points(name)) {
-        log_warn("cluster", "recovery_not_undone", "collection={:?} error=\"it may hold points\"",
-                 name);
+        log_warn("cluster", "snapshot_rollback_failed",
+                 "collection={:?} error=\"it may hold points\"", name);
         return;
     }
     const auto undone = await_reply<bool>([&](Reply<bool> reply) {
-        deps_.log->propose(meta::RemoveCollection{name, made.incarnation},
-                            Deadline::after(kMetadataChangeTimeout), std::move(reply));
+        deps_.log->propose(meta::RemoveCollection{name, created.incarnation},
+                           Deadline::after(kMetadataChangeTimeout), std::move(reply));
     });
     if (undone.ok()) return;
-    log_warn("cluster", "recovery_not_undone", "collection={:?} error={:?}", name,
+    log_warn("cluster", "snapshot_rollback_failed", "collection={:?} error={:?}", name,
              describe(undone.error()));
 }
 

@@ -20,12 +20,12 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kChecksumExtension = ".checksum";
-/// Of a checksum's file while it is written.
-constexpr std::string_view kLongestEnd = ".checksum.new";
+/// The suffix of a checksum file while it is being written.
+constexpr std::string_view kLongestSuffix = ".checksum.new";
 constexpr std::size_t kFileNameMax = 255;
-/// A larger file beside a snapshot is no checksum.
+/// A larger file cannot be a checksum.
 constexpr std::uintmax_t kChecksumBytesMax = 256;
-constexpr int kNameTries = 3600;
+constexpr int kNameAttempts = 3600;
 
 std::string formatted(std::int64_t seconds, const char* format) {
     const auto time = static_cast<std::time_t>(seconds);
@@ -51,11 +51,11 @@ std::string shortened_name(std::string_view name) {
     return fmt::format("{}-{:016x}", kept, checksum64(name));
 }
 
-Error no_snapshot(const std::string& name) {
+Error snapshot_not_found(const std::string& name) {
     return {ErrorCode::kNotFound, fmt::format("Snapshot {} not found", name)};
 }
 
-/// Hex digits written by us; nothing where there is no such file.
+/// Returns the stored SHA-256 of a snapshot, or nothing if its file is missing or malformed.
 std::optional<std::string> checksum_beside(const std::string& path) {
     std::error_code error;
     const auto size = fs::file_size(path + kChecksumExtension, error);
@@ -99,7 +99,7 @@ std::optional<std::string> snapshot_file_name(const std::string& name) {
         return static_cast<unsigned char>(c) < 0x20 || c == 0x7F || c == '"';
     });
     if (!readable || last.starts_with('.') || !last.ends_with(SnapshotStore::kExtension) ||
-        last.size() + kLongestEnd.size() > kFileNameMax) {
+        last.size() + kLongestSuffix.size() > kFileNameMax) {
         return std::nullopt;
     }
     return last;
@@ -107,104 +107,106 @@ std::optional<std::string> snapshot_file_name(const std::string& name) {
 
 bool is_file_name(const std::string& name) { return is_plain_name(name); }
 
-std::string format_utc_time(std::int64_t seconds) { return formatted(seconds, "%Y-%m-%dT%H:%M:%S"); }
+std::string format_utc_time(std::int64_t seconds) {
+    return formatted(seconds, "%Y-%m-%dT%H:%M:%S");
+}
 
-Result<std::string> SnapshotStore::directory_of(const SnapshotScope& subject) const {
-    if (subject.collection.empty()) return root_;
-    if (!is_plain_name(subject.collection)) {
+Result<std::string> SnapshotStore::directory_of(const SnapshotScope& scope) const {
+    if (scope.collection.empty()) return root_;
+    if (!is_plain_name(scope.collection)) {
         return Error{
             ErrorCode::kBadInput,
-            fmt::format("a collection called `{}` cannot have snapshots", subject.collection)};
+            fmt::format("a collection called `{}` cannot have snapshots", scope.collection)};
     }
     // No collection name contains a colon, so the shortened name is not that of another collection.
-    const auto& name = subject.collection;
+    const auto& name = scope.collection;
     auto directory =
         root_ + "/" + (name.size() <= kFileNameMax ? name : "long:" + shortened_name(name));
-    if (subject.shard) directory += fmt::format("/shards/{}", subject.shard->value);
+    if (scope.shard) directory += fmt::format("/shards/{}", scope.shard->value);
     return directory;
 }
 
-Result<std::string> SnapshotStore::new_name(const SnapshotScope& subject, PeerId self,
+Result<std::string> SnapshotStore::new_name(const SnapshotScope& scope, PeerId self,
                                             std::int64_t now_sec) const {
-    QD_ASSIGN(const auto directory, directory_of(subject));
-    std::string stem = subject.collection.empty() ? "full" : subject.collection;
-    // Lists leave out hidden files.
+    QD_ASSIGN(const auto directory, directory_of(scope));
+    std::string stem = scope.collection.empty() ? "full" : scope.collection;
+    // Listings omit hidden files.
     if (stem.starts_with('.')) stem = "_" + shortened_name(stem);
-    const auto scope = subject.shard                ? fmt::format("shard-{}", subject.shard->value)
-                       : subject.collection.empty() ? std::string("snapshot")
-                                                    : std::to_string(self.value);
-    for (int i = 0; i < kNameTries; ++i) {
+    const auto infix = scope.shard                ? fmt::format("shard-{}", scope.shard->value)
+                       : scope.collection.empty() ? std::string("snapshot")
+                                                  : std::to_string(self.value);
+    for (int i = 0; i < kNameAttempts; ++i) {
         const auto suffix =
-            fmt::format("-{}-{}{}", scope, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
-        const bool fits = stem.size() + suffix.size() + kLongestEnd.size() <= kFileNameMax;
+            fmt::format("-{}-{}{}", infix, formatted(now_sec + i, "%Y-%m-%d-%H-%M-%S"), kExtension);
+        const bool fits = stem.size() + suffix.size() + kLongestSuffix.size() <= kFileNameMax;
         auto name = (fits ? stem : shortened_name(stem)) + suffix;
         if (!storage::file_exists(fmt::format("{}/{}", directory, name))) return name;
     }
     return Error{ErrorCode::kUnavailable, "too many snapshots were made in the last hour"};
 }
 
-Result<std::vector<SnapshotDescription>> SnapshotStore::list(const SnapshotScope& subject) const {
-    QD_ASSIGN(const auto directory, directory_of(subject));
-    std::vector<SnapshotDescription> found;
+Result<std::vector<SnapshotDescription>> SnapshotStore::list(const SnapshotScope& scope) const {
+    QD_ASSIGN(const auto directory, directory_of(scope));
+    std::vector<SnapshotDescription> snapshots;
     std::error_code error;
     fs::directory_iterator entries(directory, error);
     for (; !error && entries != fs::directory_iterator(); entries.increment(error)) {
         const auto name = entries->path().filename().string();
         if (!name.ends_with(kExtension) || name.starts_with('.')) continue;
-        const auto one = find(subject, name);
-        if (!one.ok()) continue;  // just removed, or no file
-        found.push_back(
-            {name, format_utc_time(one->modified_sec), one->size, checksum_beside(one->path)});
+        const auto snapshot = find(scope, name);
+        if (!snapshot.ok()) continue;  // just removed, or not a regular file
+        snapshots.push_back({name, format_utc_time(snapshot->modified_sec), snapshot->size,
+                             checksum_beside(snapshot->path)});
     }
     if (error && error != std::errc::no_such_file_or_directory)
         return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
-    std::sort(found.begin(), found.end(),
+    std::sort(snapshots.begin(), snapshots.end(),
               [](const auto& a, const auto& b) { return a.name < b.name; });
-    return found;
+    return snapshots;
 }
 
-Result<StoredSnapshot> SnapshotStore::find(const SnapshotScope& subject,
+Result<StoredSnapshot> SnapshotStore::find(const SnapshotScope& scope,
                                            const std::string& name) const {
-    if (!is_plain_name(name) || name.ends_with(kChecksumExtension)) return no_snapshot(name);
-    QD_ASSIGN(const auto directory, directory_of(subject));
+    if (!is_plain_name(name) || name.ends_with(kChecksumExtension)) return snapshot_not_found(name);
+    QD_ASSIGN(const auto directory, directory_of(scope));
     std::error_code error;
     const auto path = fs::canonical(directory + "/" + name, error);
-    if (error) return no_snapshot(name);
-    // A link that leads out of the folder is nobody's snapshot.
+    if (error) return snapshot_not_found(name);
+    // Do not follow a symbolic link out of the snapshot directory.
     const auto root = fs::canonical(root_, error);
     const auto inside = error ? fs::path("..") : path.lexically_relative(root);
-    if (inside.empty() || *inside.begin() == "..") return no_snapshot(name);
-    struct stat found {};
-    if (::stat(path.c_str(), &found) != 0 || !S_ISREG(found.st_mode)) return no_snapshot(name);
+    if (inside.empty() || *inside.begin() == "..") return snapshot_not_found(name);
+    struct stat file_stat {};
+    if (::stat(path.c_str(), &file_stat) != 0 || !S_ISREG(file_stat.st_mode))
+        return snapshot_not_found(name);
     StoredSnapshot snapshot;
     snapshot.path = path.string();
     snapshot.name = name;
-    snapshot.size = static_cast<std::uint64_t>(found.st_size);
-    snapshot.modified_sec = found.st_mtim.tv_sec;
-    snapshot.tag = fmt::format("{:x}-{:x}-{:x}-{:x}", found.st_ino, found.st_size,
-                               found.st_mtim.tv_sec, found.st_mtim.tv_nsec);
+    snapshot.size = static_cast<std::uint64_t>(file_stat.st_size);
+    snapshot.modified_sec = file_stat.st_mtim.tv_sec;
+    snapshot.tag = fmt::format("{:x}-{:x}-{:x}-{:x}", file_stat.st_ino, file_stat.st_size,
+                               file_stat.st_mtim.tv_sec, file_stat.st_mtim.tv_nsec);
     return snapshot;
 }
 
-Status SnapshotStore::remove(const SnapshotScope& subject, const std::string& name) const {
-    QD_ASSIGN(const auto directory, directory_of(subject));
-    QD_TRY(find(subject, name));
+Status SnapshotStore::remove(const SnapshotScope& scope, const std::string& name) const {
+    QD_ASSIGN(const auto directory, directory_of(scope));
+    QD_TRY(find(scope, name));
     const auto path = directory + "/" + name;
     QD_TRY(storage::remove_file(path));
     QD_TRY(storage::remove_file(path + kChecksumExtension));
     return storage::sync_directory(directory);
 }
 
-Result<SnapshotDescription> SnapshotStore::add(const SnapshotScope& subject,
-                                               const std::string& name,
+Result<SnapshotDescription> SnapshotStore::add(const SnapshotScope& scope, const std::string& name,
                                                const std::string& temporary,
                                                const storage::ArchiveSummary& summary) const {
-    QD_ASSIGN(const auto directory, directory_of(subject));
+    QD_ASSIGN(const auto directory, directory_of(scope));
     const auto path = directory + "/" + name;
     if (!summary.sha256.empty())
         QD_TRY(storage::write_file_durably(path + kChecksumExtension, summary.sha256));
     QD_TRY(storage::rename_durably(temporary, path));
-    QD_ASSIGN(const auto stored, find(subject, name));
+    QD_ASSIGN(const auto stored, find(scope, name));
     SnapshotDescription description{name, format_utc_time(stored.modified_sec), stored.size, {}};
     if (!summary.sha256.empty()) description.checksum = summary.sha256;
     return description;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of LocalSnapshots that restores before the server takes requests.
+// The part of LocalSnapshots that restores snapshots at startup, before the server accepts
+// requests.
 #include <set>
 
 #include <qdrantd/cluster/calls/blocking_work.hpp>
@@ -7,38 +8,38 @@
 
 namespace qdrantd::cluster {
 
-// Nothing is removed before all that takes its place was unpacked and verified.
+// Nothing is removed until all replacements have been unpacked and verified.
 
-Status LocalSnapshots::restore_at_startup(const StartupSnapshots& wanted) {
-    // A peer that has just joined knows nothing of the collections that are there.
+Status LocalSnapshots::restore_at_startup(const StartupSnapshots& snapshots) {
+    // A peer that has just joined does not know the existing collections yet.
     QD_TRY(await_reply<std::uint64_t>(
         [&](Reply<std::uint64_t> reply) {
             deps_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
         },
         [this] { return check_cancelled(); }));
-    if (!wanted.storage.empty()) return restore_storage(wanted.storage, wanted.force);
-    std::vector<PendingRestore> all;
+    if (!snapshots.storage.empty()) return restore_storage(snapshots.storage, snapshots.force);
+    std::vector<PendingRestore> restores;
     std::set<std::string> names;
-    for (const auto& one : wanted.collections) {
-        if (!storage::file_exists(one.path)) {
+    for (const auto& restore : snapshots.collections) {
+        if (!storage::file_exists(restore.path)) {
             return Error{ErrorCode::kBadInput,
-                         fmt::format("Snapshot file \"{}\" does not exist", one.path)};
+                         fmt::format("Snapshot file \"{}\" does not exist", restore.path)};
         }
-        const bool twice = !names.insert(one.collection).second;
-        QD_TRY(check_name(one.collection, twice, wanted.force));
+        const bool duplicate = !names.insert(restore.collection).second;
+        QD_TRY(check_name(restore.collection, duplicate, snapshots.force));
     }
     names.clear();
-    for (const auto& one : wanted.collections) {
-        const bool twice = !names.insert(one.collection).second;
-        QD_ASSIGN(auto ready, prepare_restore(one.path, one.collection, twice));
-        all.push_back(std::move(ready));
+    for (const auto& restore : snapshots.collections) {
+        const bool duplicate = !names.insert(restore.collection).second;
+        QD_ASSIGN(auto ready, prepare_restore(restore.path, restore.collection, duplicate));
+        restores.push_back(std::move(ready));
     }
-    for (const auto& one : all)
-        QD_TRY(restore_one(one, wanted.force));
+    for (const auto& restore : restores)
+        QD_TRY(restore_one(restore, snapshots.force));
     return {};
 }
 
-Status LocalSnapshots::check_name(const std::string& collection, bool twice, bool force) const {
+Status LocalSnapshots::check_name(const std::string& collection, bool duplicate, bool force) const {
     const auto now = deps_.log->published();
     const auto alias = now->state.aliases().find(collection);
     if (alias != now->state.aliases().end()) {
@@ -47,15 +48,14 @@ Status LocalSnapshots::check_name(const std::string& collection, bool twice, boo
                                  "the name of a collection",
                                  collection, alias->second)};
     }
-    if (force || (!twice && !now->state.collection(collection))) return {};
+    if (force || (!duplicate && !now->state.collection(collection))) return {};
     return Error{ErrorCode::kAlreadyExists,
                  fmt::format("Collection {} already exists. Use --force-snapshot to overwrite it.",
                              collection)};
 }
 
-Result<LocalSnapshots::PendingRestore> LocalSnapshots::prepare_restore(const std::string& path,
-                                                             const std::string& collection,
-                                                             bool twice) {
+Result<LocalSnapshots::PendingRestore> LocalSnapshots::prepare_restore(
+    const std::string& path, const std::string& collection, bool duplicate) {
     log_info("cluster", "snapshot_restoring", "path={:?} collection={:?}", path, collection);
     PendingRestore ready;
     ready.collection = collection;
@@ -66,7 +66,7 @@ Result<LocalSnapshots::PendingRestore> LocalSnapshots::prepare_restore(const std
         QD_TRY(verify(directory));
         held.insert(id);
     }
-    const bool replaces = twice || deps_.log->published()->state.collection(collection);
+    const bool replaces = duplicate || deps_.log->published()->state.collection(collection);
     if (replaces && held != archive.head.all_shards()) {
         return Error{ErrorCode::kBadInput,
                      fmt::format("Snapshot {} holds {} of {} shards and cannot replace collection "
@@ -77,25 +77,28 @@ Result<LocalSnapshots::PendingRestore> LocalSnapshots::prepare_restore(const std
     return ready;
 }
 
-/// The old one is removed first, and what other peers refuse then could not be undone.
+/// The old collection is removed first, which could not be undone if other peers rejected a later
+/// step.
 Status LocalSnapshots::check_no_remote_replicas(const std::string& collection) const {
     if (deps_.log->published()->state.peers().size() <= 1) return {};
-    return Error{
-        ErrorCode::kUnsupported,
-        fmt::format("replacing collection {} at the start of one of several peers", collection)};
+    return Error{ErrorCode::kUnsupported,
+                 fmt::format("replacing collection {} at startup in a cluster of several peers",
+                             collection)};
 }
 
-/// Looks again: another peer may have made one of that name meanwhile.
-Status LocalSnapshots::restore_one(const PendingRestore& one, bool force) {
-    QD_TRY(check_name(one.collection, false, force));
-    if (deps_.log->published()->state.collection(one.collection)) {
-        QD_TRY(check_no_remote_replicas(one.collection));
-        QD_TRY(remove_collection(one.collection));
+/// Checks the name again, because another peer may have created such a collection meanwhile.
+Status LocalSnapshots::restore_one(const PendingRestore& restore, bool force) {
+    QD_TRY(check_name(restore.collection, false, force));
+    if (deps_.log->published()->state.collection(restore.collection)) {
+        QD_TRY(check_no_remote_replicas(restore.collection));
+        QD_TRY(remove_collection(restore.collection));
     }
-    return recover_unpacked({one.collection, {}}, one.unpacked, SnapshotPriority::kSnapshot);
+    return recover_unpacked({restore.collection, {}}, restore.unpacked,
+                            SnapshotPriority::kSnapshot);
 }
 
-/// What a full snapshot names fits together and to what is there.
+/// Checks that the names in a full snapshot conflict neither with each other nor with existing
+/// ones.
 Status LocalSnapshots::check_contents(const StorageSnapshotContents& contents, bool force) const {
     const auto before = deps_.log->published();
     for (const auto& [alias, target] : contents.aliases) {
@@ -130,13 +133,13 @@ Status LocalSnapshots::restore_storage(const std::string& path, bool force) {
     QD_ASSIGN(const auto config, storage::read_file(directory + "/config.json"));
     QD_ASSIGN(const auto contents, decode_storage_contents(config));
     QD_TRY(check_contents(contents, force));
-    std::vector<PendingRestore> all;
+    std::vector<PendingRestore> restores;
     for (const auto& [name, file] : contents.collections) {
         QD_ASSIGN(auto ready, prepare_restore(fmt::format("{}/{}", directory, file), name, false));
-        all.push_back(std::move(ready));
+        restores.push_back(std::move(ready));
     }
-    for (const auto& one : all)
-        QD_TRY(restore_one(one, force));
+    for (const auto& restore : restores)
+        QD_TRY(restore_one(restore, force));
     std::vector<AliasAction> actions;
     for (const auto& [alias, target] : contents.aliases) {
         if (deps_.log->published()->state.aliases().contains(alias))
@@ -145,8 +148,8 @@ Status LocalSnapshots::restore_storage(const std::string& path, bool force) {
     }
     if (actions.empty()) return {};
     QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
-        deps_.collections->update_aliases(std::move(actions), Deadline::after(kMetadataChangeTimeout),
-                                           std::move(reply));
+        deps_.collections->update_aliases(
+            std::move(actions), Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));
     return {};
 }

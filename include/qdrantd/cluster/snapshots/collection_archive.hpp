@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is in the archive of a collection's snapshot or of a shard's (docs/formats/snapshot.md).
-// Thread safety: free functions. Errors: kBadInput for an archive that is none of ours, kIo.
+// The contents of the archive of a collection snapshot or shard snapshot
+// (docs/formats/snapshot.md).
+// Thread safety: free functions.
+// Errors: kBadInput for an archive that qdrantd did not write; kIo.
 #pragma once
 
 #include <map>
@@ -19,34 +21,36 @@ namespace qdrantd::cluster {
 struct ArchiveHeader {
     model::CollectionConfig config;
     std::map<model::JsonPath, model::FieldSchema> schema;
-    model::ShardKeys keys;  // of all shards, here or not
-    /// Of all shards of a collection without keys; none: 0 and up. Resharding leaves gaps.
+    model::ShardKeys keys;  // for all shards, including those that the archive lacks
+    /// The shard ids of a collection without shard keys, if resharding has left gaps. Empty means
+    /// that they are consecutive from 0.
     std::vector<ShardId> numbers = {};
-    /// Of the whole collection.
+    /// All shards of the collection, including those that the archive lacks.
     [[nodiscard]] std::set<ShardId> all_shards() const;
 };
 
-/// The head alone, as one object of JSON.
+/// Encodes the header as one JSON object.
 std::string encode_archive_header(const ArchiveHeader& head);
 Result<ArchiveHeader> decode_archive_header(const std::string& json);
 
-/// `shards`: what add_shard() adds; an archive that lacks one of them was cut.
+/// `shards` lists what add_shard() will add, so that a truncated archive can be detected.
 Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& head,
-                const std::set<ShardId>& shards);
-/// `prefix` is empty, or ends with a slash. `have`: files that are left out; null: none.
+                          const std::set<ShardId>& shards);
+/// `prefix` is empty or ends with a slash. Files that `have` lists are omitted; it may be null.
 Status add_shard(storage::ArchiveWriter& archive, const std::string& prefix,
                  const std::string& directory, const shard::SnapshotFileList& list,
                  const SnapshotManifest* have = nullptr);
 
-/// An archive of a collection or of a shard, unpacked.
+/// An unpacked archive of a collection or of a shard.
 struct UnpackedArchive {
     ArchiveHeader head;
-    std::map<ShardId, std::string> shards;  // folder of each
+    std::map<ShardId, std::string> shards;  // the directory of each shard
 };
 
-/// `shard`: the archive must be of this shard alone, else kBadRequest. Takes the head's files out
-/// of the folder.
-Result<UnpackedArchive> read_unpacked_archive(const std::string& directory, std::optional<ShardId> shard);
+/// If `shard` is set, the archive must hold exactly that shard, or the call fails with kBadRequest.
+/// Removes the header's files from the directory.
+Result<UnpackedArchive> read_unpacked_archive(const std::string& directory,
+                                              std::optional<ShardId> shard);
 
 /// The table of contents of a full snapshot.
 struct StorageSnapshotContents {
@@ -56,12 +60,12 @@ struct StorageSnapshotContents {
 std::string encode_storage_contents(const StorageSnapshotContents& contents);
 Result<StorageSnapshotContents> decode_storage_contents(const std::string& json);
 
-/// A request that makes a collection like that.
+/// Returns a request that creates a collection with the archive's configuration.
 model::CreateCollection create_request_of(const ArchiveHeader& head);
-/// kBadInput where points of one do not fit into the other.
+/// Fails with kBadInput if the snapshot's points do not fit the existing collection.
 Status check_compatible(const model::CollectionConfig& snapshot,
                         const model::CollectionConfig& existing);
-/// The same: the keys of the archive's shards must have the same shards there.
+/// Fails with kBadInput unless each shard key in the archive has the same shards in `existing`.
 Status check_keys(const UnpackedArchive& archive, const model::ShardKeys& existing);
 
 }  // namespace qdrantd::cluster

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// What one copy of a shard has, told to another one that sends only what is missing: the files of
-// its snapshot by their content, and a sum over its points. How to use: encode() as the public API
-// shows it; lacks() of the files of another snapshot. Thread safety: value. Errors: kFormat for
-// what does not read; what nobody has is only sent in vain. Source: spec operations.md §3.7.
+// The manifest of a replica, which lets another server send only the missing files. It identifies
+// the snapshot files by content and includes a digest of the points.
+// How to use: encode() gives the JSON of the public API; lacks() selects the files to send.
+// Thread safety: value type.
+// Errors: kFormat for malformed input. Unrecognized entries only cause more files to be sent.
 #pragma once
 
 #include <map>
@@ -16,13 +17,13 @@
 
 namespace qdrantd::cluster {
 
-/// Equal where size and checksum are, whatever the names.
+/// Identifies a file by its size and checksum, regardless of its name.
 std::string content_key_of(const shard::SnapshotFile& file);
 
 class SnapshotManifest {
   public:
     SnapshotManifest() = default;
-    /// `state`: nothing where writes disturb the sum. `origin`: names the copy.
+    /// `state` is empty if concurrent writes prevented a digest. `origin` identifies the replica.
     SnapshotManifest(const shard::SnapshotFileList& list,
                      const std::optional<shard::StateDigest>& state, std::string origin);
 
@@ -32,15 +33,16 @@ class SnapshotManifest {
     [[nodiscard]] bool lacks(const shard::SnapshotFile& file) const {
         return !contents_.contains(content_key_of(file));
     }
-    /// Whether the points are the same, however they are stored.
+    /// Whether the points are the same, regardless of how they are stored.
     [[nodiscard]] bool has_state(const std::optional<shard::StateDigest>& state) const;
     [[nodiscard]] const std::string& origin() const { return origin_; }
 
   private:
-    std::map<std::string, std::map<std::string, std::string>> directories_;  // to files and contents
+    /// Directory, then file name, to content key.
+    std::map<std::string, std::map<std::string, std::string>> directories_;
     std::set<std::string> contents_;
     std::uint64_t applied_ = 0;
-    std::string state_, origin_;  // empty: not known
+    std::string state_, origin_;  // empty if unknown
 };
 
 }  // namespace qdrantd::cluster

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the snapshots of a process are, and how it fetches those of others. Thread safety: values;
-// the functions are called from any thread. Units: bytes.
+// Where this process stores snapshots, and how it downloads them from other servers.
+// Thread safety: value type; the functions may be called from any thread.
+// Units: bytes.
 #pragma once
 
 #include <cstdint>
@@ -12,21 +13,21 @@
 
 namespace qdrantd::cluster {
 
-/// Where snapshots are, and from where they may come.
 struct SnapshotOptions {
-    std::string path;       // made when needed; empty: `snapshots` in the storage folder
-    std::string temp_path;  // of downloads and uploads; empty: below `path`
+    std::string path;       // created on demand; defaults to `snapshots` in the storage directory
+    std::string temp_path;  // for downloads and uploads; defaults to a directory below `path`
     bool url_recovery = true;
-    /// Making or recovering one that takes longer is given up.
+    /// Creation or recovery is aborted after this time.
     Duration time_max = std::chrono::hours(12);
-    /// Making and recovering leave as much on the disks they write to, for what serves there.
+    /// Creation and recovery leave this much disk space free for live traffic.
     std::uint64_t free_bytes_min = std::uint64_t{128} << 20U;
-    /// Fetches a URL into a file; null: URLs are refused. `check_cancelled` is asked now and then.
+    /// Downloads a URL into a file, calling `check_cancelled` periodically. If null, URLs are
+    /// rejected.
     std::function<Status(const std::string& url, const std::string& api_key,
                          const std::string& path, const std::function<Status()>& check_cancelled)>
         fetch;
-    /// The same for the answer to a request with a body of JSON; false where it says that nothing
-    /// is new. Null: refused.
+    /// Like `fetch`, but sends a POST with a JSON body. Returns false if the server has nothing
+    /// newer.
     std::function<Result<bool>(const std::string& url, const std::string& api_key,
                                const std::string& json, const std::string& path,
                                const std::function<Status()>& check_cancelled)>

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where stored snapshots are and how they are called (spec operations.md §3.1):
-// <root>/<collection>/…, <root>/<collection>/shards/<shard>/…, <root>/… for full ones, each with
-// its SHA-256 beside it. Thread safety: all methods; they block on the disk. Errors: kNotFound for
-// names that are none of a stored snapshot, kBadInput for collections that can have no folder, kIo.
+// The names and locations of stored snapshots: <root>/<collection>/ for collections,
+// <root>/<collection>/shards/<shard>/ for shards, and <root>/ for full snapshots. Each snapshot has
+// a file with its SHA-256 beside it.
+// Thread safety: all methods; they block on the disk.
+// Errors: kNotFound for an unknown snapshot; kBadInput for a collection name that cannot be a
+// directory name; kIo.
 #pragma once
 
 #include <optional>
@@ -21,30 +23,30 @@ class SnapshotStore {
     explicit SnapshotStore(std::string root) : root_(std::move(root)) {}
 
     [[nodiscard]] const std::string& root() const { return root_; }
-    [[nodiscard]] Result<std::string> directory_of(const SnapshotScope& subject) const;
-    /// A name nobody has, of the time `now_sec` since 1970 or a little later.
-    [[nodiscard]] Result<std::string> new_name(const SnapshotScope& subject, PeerId self,
+    [[nodiscard]] Result<std::string> directory_of(const SnapshotScope& scope) const;
+    /// Returns an unused name with the Unix time `now_sec`, or a slightly later one.
+    [[nodiscard]] Result<std::string> new_name(const SnapshotScope& scope, PeerId self,
                                                std::int64_t now_sec) const;
-    [[nodiscard]] Result<std::vector<SnapshotDescription>> list(
-        const SnapshotScope& subject) const;
-    [[nodiscard]] Result<StoredSnapshot> find(const SnapshotScope& subject,
+    [[nodiscard]] Result<std::vector<SnapshotDescription>> list(const SnapshotScope& scope) const;
+    [[nodiscard]] Result<StoredSnapshot> find(const SnapshotScope& scope,
                                               const std::string& name) const;
-    Status remove(const SnapshotScope& subject, const std::string& name) const;
-    /// Lets what was written at `temporary` take its name, durably, with its checksum.
-    [[nodiscard]] Result<SnapshotDescription> add(const SnapshotScope& subject,
+    Status remove(const SnapshotScope& scope, const std::string& name) const;
+    /// Durably renames `temporary` to `name` and stores its checksum.
+    [[nodiscard]] Result<SnapshotDescription> add(const SnapshotScope& scope,
                                                   const std::string& name,
                                                   const std::string& temporary,
                                                   const storage::ArchiveSummary& summary) const;
-    /// The file of a `file://` URL. kForbidden outside of the root, kBadInput where there is none.
+    /// Resolves a `file://` URL. Fails with kForbidden outside the root, and with kBadInput if the
+    /// file does not exist.
     [[nodiscard]] Result<std::string> path_of_file_url(const std::string& url) const;
 
   private:
     const std::string root_;
 };
 
-/// The last part of what a client called a file, where a snapshot can be kept under it.
+/// Returns the base name of a client's file name, if it is valid for a stored snapshot.
 std::optional<std::string> snapshot_file_name(const std::string& name);
-/// Whether it stays in its folder.
+/// Whether `name` is a single path component, which cannot escape its directory.
 bool is_file_name(const std::string& name);
 
 /// `2026-01-02T03:04:05`, UTC.
