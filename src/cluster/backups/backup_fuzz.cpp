@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a backup's target and the peers that make it say.
+// Fuzzes the data that backups read from the target and from other peers.
 #include <qdrantd/cluster/backups/backup_options.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
@@ -11,18 +11,18 @@
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(backup_fuzz) {
-    if (const auto call = decode_backup_request(input); call.ok()) {
-        const auto again = decode_backup_request(encode(*call));
-        QD_HOLDS(again.ok() && *again == *call);
+    if (const auto request = decode_backup_request(input); request.ok()) {
+        const auto round_trip = decode_backup_request(encode(*request));
+        QD_HOLDS(round_trip.ok() && *round_trip == *request);
     }
-    if (const auto answer = decode_backup_response(input); answer.ok()) {
-        const auto again = decode_backup_response(encode(*answer));
-        QD_HOLDS(again.ok() && *again == *answer);
+    if (const auto response = decode_backup_response(input); response.ok()) {
+        const auto round_trip = decode_backup_response(encode(*response));
+        QD_HOLDS(round_trip.ok() && *round_trip == *response);
     }
     if (const auto manifest = decode_manifest(input); manifest.ok()) {
         const auto bytes = encode(*manifest);
-        const auto again = decode_manifest(bytes);
-        QD_HOLDS(again.ok() && encode(*again) == bytes);
+        const auto round_trip = decode_manifest(bytes);
+        QD_HOLDS(round_trip.ok() && encode(*round_trip) == bytes);
     }
     static_cast<void>(decode_verification(input));
     static_cast<void>(decode_run(input));

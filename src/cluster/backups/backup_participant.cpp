@@ -6,10 +6,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/shard/snapshot_check.hpp>
 
 #include "cluster/backups/repository/manifest.hpp"
@@ -19,23 +19,24 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// Who leads asks several times a second.
-constexpr Duration kForgottenAfter = std::chrono::minutes(2);
+/// The coordinator polls several times a second.
+constexpr Duration kSessionIdleTimeout = std::chrono::minutes(2);
 constexpr Duration kPrepareTimeMax = std::chrono::minutes(15);
-constexpr Duration kLookAgain = std::chrono::seconds(20);
-/// For what serves there.
+constexpr Duration kSessionCheckInterval = std::chrono::seconds(20);
+/// Disk space that is left free for live traffic.
 constexpr std::uint64_t kFreeBytesMin = 128UL << 20;
-constexpr Duration kOpenTime = std::chrono::seconds(60);
-constexpr Duration kOpenLook = std::chrono::milliseconds(50);
+constexpr Duration kShardOpenTimeout = std::chrono::seconds(60);
+constexpr Duration kShardOpenPollInterval = std::chrono::milliseconds(50);
 
-TimePoint this_moment() { return SystemClock::instance().now(); }
+TimePoint monotonic_now() { return SystemClock::instance().now(); }
 
 }  // namespace
 
-BackupParticipant::BackupParticipant(Dependencies parts)
-    : deps_(std::move(parts)),
+BackupParticipant::BackupParticipant(Dependencies dependencies)
+    : deps_(std::move(dependencies)),
       calls_({.name = "backup-call", .threads = 3, .queue_capacity = 100}),
-      link_pool_({.name = "backup-link", .threads = LinkedReplicas::kThreads, .queue_capacity = 100}),
+      link_pool_(
+          {.name = "backup-link", .threads = LinkedReplicas::kThreads, .queue_capacity = 100}),
       transfer_pool_({.name = "backup-move", .threads = 4, .queue_capacity = 100, .nice = 10}),
       work_({.name = "backup", .threads = 1, .queue_capacity = 10, .nice = 10}) {}
 
@@ -57,69 +58,69 @@ void BackupParticipant::stop() {
 }
 
 void BackupParticipant::handle(std::string body, Reply<std::string> reply) {
-    auto told = std::make_shared<Reply<std::string>>(std::move(reply));
-    const auto posted = calls_.post([this, body = std::move(body), told] {
-        const auto call = decode_backup_request(body);
-        (*told)(call.ok() ? dispatch(*call) : Result<std::string>(call.error()));
+    auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
+    const auto posted = calls_.post([this, body = std::move(body), shared_reply] {
+        const auto request = decode_backup_request(body);
+        (*shared_reply)(request.ok() ? dispatch(*request) : Result<std::string>(request.error()));
     });
-    if (!posted.ok()) (*told)(posted.error());
+    if (!posted.ok()) (*shared_reply)(posted.error());
 }
 
-BackupParticipant::SessionPtr BackupParticipant::session(std::uint64_t run, bool make) {
-    SessionPtr found;
-    bool made = false;
+BackupParticipant::SessionPtr BackupParticipant::session(std::uint64_t run, bool create) {
+    SessionPtr entry;
+    bool created = false;
     {
         const std::lock_guard lock(mutex_);
         const auto at = sessions_.find(run);
-        if (at != sessions_.end()) found = at->second;
-        if (!found && make && !stopping_.load()) {
-            found = std::make_shared<Session>();
-            found->directory = fmt::format("{}/backup-{:016x}", deps_.directory, Random::entropy());
+        if (at != sessions_.end()) entry = at->second;
+        if (!entry && create && !stopping_.load()) {
+            entry = std::make_shared<Session>();
+            entry->directory = fmt::format("{}/backup-{:016x}", deps_.directory, Random::entropy());
             const auto not_stopping = [this]() -> Status {
                 if (!stopping_.load()) return {};
                 return Error{ErrorCode::kUnavailable, "the server is stopping"};
             };
-            found->replicas = std::make_unique<LinkedReplicas>(
+            entry->replicas = std::make_unique<LinkedReplicas>(
                 LinkedReplicas::Dependencies{deps_.self, deps_.registry, deps_.log, &link_pool_,
                                              not_stopping},
-                found->directory);
-            sessions_.emplace(run, found);
-            made = true;
+                entry->directory);
+            sessions_.emplace(run, entry);
+            created = true;
         }
     }
-    if (!found) return found;
+    if (!entry) return entry;
     {
-        const std::lock_guard lock(found->mutex);
-        found->last_request_at = this_moment();
+        const std::lock_guard lock(entry->mutex);
+        entry->last_request_at = monotonic_now();
     }
-    if (made) schedule_session_expiry(run);
-    return found;
+    if (created) schedule_session_expiry(run);
+    return entry;
 }
 
-/// Forgets it once who leads is gone.
+/// Expires the session once its coordinator has stopped polling.
 void BackupParticipant::schedule_session_expiry(std::uint64_t run) {
-    Timer::instance().after(kLookAgain, [held = weak_from_this(), run] {
-        const auto self = held.lock();
+    Timer::instance().after(kSessionCheckInterval, [weak = weak_from_this(), run] {
+        const auto self = weak.lock();
         if (!self || self->stopping_.load()) return;
-        ignore_result(self->calls_.post([part = self.get(), run] {
+        ignore_result(self->calls_.post([participant = self.get(), run] {
             SessionPtr session;
             {
-                const std::lock_guard lock(part->mutex_);
-                const auto at = part->sessions_.find(run);
-                if (at == part->sessions_.end()) return;
+                const std::lock_guard lock(participant->mutex_);
+                const auto at = participant->sessions_.find(run);
+                if (at == participant->sessions_.end()) return;
                 session = at->second;
             }
             std::unique_lock lock(session->mutex);
-            const bool old = this_moment() - session->last_request_at > kForgottenAfter;
+            const bool expired = monotonic_now() - session->last_request_at > kSessionIdleTimeout;
             lock.unlock();
-            if (old) {
-                log_warn("cluster", "backup_forgotten", "run={:016x}", run);
-                part->forget(run);
+            if (expired) {
+                log_warn("cluster", "backup_session_expired", "run={:016x}", run);
+                participant->forget(run);
             } else {
-                part->schedule_session_expiry(run);
+                participant->schedule_session_expiry(run);
             }
         }),
-                      "it is stopping");
+                      "the server is stopping");
     });
 }
 
@@ -134,113 +135,116 @@ void BackupParticipant::forget(std::uint64_t run) {
     }
     deps_.pause->end(session->pause.exchange(0));
     {
-        // Its work sees that, and ends.
+        // This cancels any running work of the session.
         const std::lock_guard lock(session->mutex);
         session->last_request_at = TimePoint{};
         if (session->working) return;
     }
     const auto removed = storage::remove_tree(session->directory);
     if (!removed.ok())
-        log_warn("cluster", "backup_leftover", "error={:?}", describe(removed.error()));
+        log_warn("cluster", "backup_temp_not_removed", "error={:?}", describe(removed.error()));
 }
 
 Status BackupParticipant::check_cancelled(Session& session) const {
     if (stopping_.load()) return Error{ErrorCode::kUnavailable, "the server is stopping"};
-    // Linked files keep the room of what the shards have replaced since.
+    // The hard links pin the disk space of files that the shards have since replaced.
     if (storage::free_bytes(deps_.directory) < kFreeBytesMin) {
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("less than {} bytes are free on the disk of {}", kFreeBytesMin,
                                  deps_.directory)};
     }
     const std::lock_guard lock(session.mutex);
-    if (this_moment() - session.last_request_at <= kForgottenAfter) return {};
-    return Error{ErrorCode::kCancelled, "nobody leads this backup any more"};
+    if (monotonic_now() - session.last_request_at <= kSessionIdleTimeout) return {};
+    return Error{ErrorCode::kCancelled, "the coordinator of this backup stopped responding"};
 }
 
-Result<std::string> BackupParticipant::dispatch(const BackupRequest& call) {
-    BackupResponse said;
-    if (call.step == BackupStep::kIsCoordinator) {
-        said.affirmative = deps_.leads(call.run);
-        return encode(said);
+Result<std::string> BackupParticipant::dispatch(const BackupRequest& request) {
+    BackupResponse response;
+    if (request.step == BackupStep::kIsCoordinator) {
+        response.affirmative = deps_.is_coordinator(request.run);
+        return encode(response);
     }
-    if (call.step == BackupStep::kEnd) {
-        forget(call.run);
-        return encode(said);
+    if (request.step == BackupStep::kEnd) {
+        forget(request.run);
+        return encode(response);
     }
-    if (call.step == BackupStep::kPrepare) QD_TRY(check_same_target(call.run));
-    const bool begins = call.step == BackupStep::kPrepare || call.step == BackupStep::kRestore;
-    const auto session = this->session(call.run, begins);
+    if (request.step == BackupStep::kPrepare) QD_TRY(check_same_target(request.run));
+    const bool begins =
+        request.step == BackupStep::kPrepare || request.step == BackupStep::kRestore;
+    const auto session = this->session(request.run, begins);
     if (!session)
-        return Error{ErrorCode::kNotFound, "this peer knows nothing of that backup; it restarted"};
-    switch (call.step) {
+        return Error{ErrorCode::kNotFound,
+                     "this peer has no session for the backup; it has probably restarted"};
+    switch (request.step) {
         case BackupStep::kPrepare: {
-            QD_ASSIGN(said.shards, ready(call, *session));
+            QD_ASSIGN(response.shards, prepare(request, *session));
             break;
         }
         case BackupStep::kPause: {
-            QD_ASSIGN(said.index, pause(call, *session));
+            QD_ASSIGN(response.index, pause(request, *session));
             break;
         }
         case BackupStep::kLink:
         case BackupStep::kLinkWithoutQuorum:
-            QD_TRY(link(call, *session));
+            QD_TRY(link(request, *session));
             break;
         case BackupStep::kResume:
-            said.affirmative = deps_.pause->end(session->pause.exchange(0));
+            response.affirmative = deps_.pause->end(session->pause.exchange(0));
             break;
         case BackupStep::kStore:
-            QD_TRY(
-                begin(session, [this, session, run = call.run] { return store(run, *session); }));
+            QD_TRY(begin(session,
+                         [this, session, run = request.run] { return store(run, *session); }));
             break;
         case BackupStep::kRestore:
-            QD_TRY(begin(session, [this, session, shards = call.restored] {
+            QD_TRY(begin(session, [this, session, shards = request.restored] {
                 return restore(*session, shards);
             }));
             break;
         case BackupStep::kProgress: {
             const std::lock_guard lock(session->mutex);
             QD_TRY(session->status);
-            said.affirmative = !session->working;
-            said.done = session->done.load();
-            said.total = session->total.load();
-            said.uploaded_bytes = session->uploaded_bytes.load();
-            if (said.affirmative) said.shards = session->stored;
+            response.affirmative = !session->working;
+            response.done = session->done.load();
+            response.total = session->total.load();
+            response.uploaded_bytes = session->uploaded_bytes.load();
+            if (response.affirmative) response.shards = session->stored;
             break;
         }
         default:
             break;
     }
-    return encode(said);
+    return encode(response);
 }
 
 // --- the cut ---
 
 Status BackupParticipant::check_same_target(std::uint64_t run) const {
-    const auto seen = deps_.target->get(key_of_run(run));
-    if (!seen.ok() && seen.error().code == ErrorCode::kNotFound) {
+    const auto claim = deps_.target->get(key_of_run(run));
+    if (!claim.ok() && claim.error().code == ErrorCode::kNotFound) {
         return Error{ErrorCode::kBadInput,
-                     fmt::format("peer {} does not see in {} what the peer that leads wrote there: "
+                     fmt::format("peer {} does not see in {} what the coordinator wrote there: "
                                  "do all peers see the same target?",
                                  deps_.self.value, deps_.target->name())};
     }
-    QD_TRY(seen);
+    QD_TRY(claim);
     return {};
 }
 
-/// Does before the pause all that can be done before it. Returns the unusable replicas.
-Result<std::vector<BackedUpShard>> BackupParticipant::ready(const BackupRequest& call, Session& session) {
+/// Does as much work as possible before writes are paused. Returns the unusable replicas.
+Result<std::vector<BackedUpShard>> BackupParticipant::prepare(const BackupRequest& request,
+                                                              Session& session) {
     const auto keep_session_from = [&session](TimePoint moment) {
         const std::lock_guard lock(session.mutex);
         session.last_request_at = moment;
     };
     // Preparing may take longer than an idle session is kept.
-    keep_session_from(this_moment() + kPrepareTimeMax);
-    auto prepared = session.replicas->prepare(call.shards);
-    keep_session_from(this_moment());
+    keep_session_from(monotonic_now() + kPrepareTimeMax);
+    auto prepared = session.replicas->prepare(request.shards);
+    keep_session_from(monotonic_now());
     QD_ASSIGN(auto unusable, std::move(prepared));
     {
         const std::lock_guard lock(mutex_);
-        if (corrupt_run_ == call.run)
+        if (corrupt_run_ == request.run)
             unusable.insert(unusable.end(), corrupt_.begin(), corrupt_.end());
     }
     std::vector<BackedUpShard> shards;
@@ -250,26 +254,26 @@ Result<std::vector<BackedUpShard>> BackupParticipant::ready(const BackupRequest&
     return shards;
 }
 
-Result<std::uint64_t> BackupParticipant::pause(const BackupRequest& call, Session& session) {
+Result<std::uint64_t> BackupParticipant::pause(const BackupRequest& request, Session& session) {
     constexpr std::uint32_t kPauseMaxMs = 20'000;
-    const std::chrono::milliseconds most(std::min(call.pause_ms, kPauseMaxMs));
+    const std::chrono::milliseconds pause_max(std::min(request.pause_ms, kPauseMaxMs));
     {
         const std::lock_guard lock(session.mutex);
-        session.pause_end = Deadline::after(most);
+        session.pause_end = Deadline::after(pause_max);
     }
-    QD_ASSIGN(const auto begun, deps_.pause->begin(most));
-    session.pause.store(begun);
+    QD_ASSIGN(const auto pause_id, deps_.pause->begin(pause_max));
+    session.pause.store(pause_id);
     return deps_.log->published()->index;
 }
 
-Status BackupParticipant::link(const BackupRequest& call, Session& session) {
+Status BackupParticipant::link(const BackupRequest& request, Session& session) {
     std::unique_lock lock(session.mutex);
     const auto deadline = session.pause_end;
     lock.unlock();
-    return session.replicas->cut(call.shards, deadline, call.step == BackupStep::kLink);
+    return session.replicas->cut(request.shards, deadline, request.step == BackupStep::kLink);
 }
 
-// --- what takes long ---
+// --- uploads and restores ---
 
 Status BackupParticipant::begin(const SessionPtr& session, std::function<Status()> work) {
     {
@@ -293,7 +297,8 @@ Status BackupParticipant::begin(const SessionPtr& session, std::function<Status(
 Status BackupParticipant::store(std::uint64_t run, Session& session) {
     ContentStore objects(*deps_.target);
     QD_TRY(objects.load_index());
-    const TransferContext moving{&transfer_pool_, [&] { return check_cancelled(session); }, &session.done};
+    const TransferContext transfer{&transfer_pool_, [&] { return check_cancelled(session); },
+                                   &session.done};
     const auto replicas = session.replicas->cut_replicas();
     std::vector<Result<shard::SnapshotFileList>> lists;
     for (const auto& linked : replicas) {
@@ -303,10 +308,10 @@ Status BackupParticipant::store(std::uint64_t run, Session& session) {
     }
     const auto store_one = [&](const LinkedReplica& linked,
                                const shard::SnapshotFileList& list) -> Status {
-        QD_ASSIGN(auto digest, store_shard(linked.directory, list, objects, tables_, moving));
+        QD_ASSIGN(auto digest, store_shard(linked.directory, list, objects, tables_, transfer));
         // Checking after the upload also finds corruption that arose during it.
-        QD_TRY(shard::check_linked_snapshot(linked.directory, moving.check_cancelled));
-        // The space of what the shard has given up meanwhile is free again.
+        QD_TRY(shard::check_linked_snapshot(linked.directory, transfer.check_cancelled));
+        // Removing the links frees the files that the shard has since replaced.
         QD_TRY(storage::remove_tree(linked.directory));
         session.uploaded_bytes.store(objects.new_bytes());
         const std::lock_guard lock(session.mutex);
@@ -329,15 +334,17 @@ Status BackupParticipant::store(std::uint64_t run, Session& session) {
 
 /// Starts the repair of the replica if another one is in sync. The error is then
 /// kPreconditionFailed, upon which the coordinator tries again; otherwise it is kChecksum.
-Error BackupParticipant::reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason) {
-    const auto facts = shard_metadata_of(deps_.log->published()->state, shard).value_or(ShardMetadata());
+Error BackupParticipant::reject_corrupt(std::uint64_t run, const ShardAddress& shard,
+                                        const Error& reason) {
+    const auto metadata =
+        shard_metadata_of(deps_.log->published()->state, shard).value_or(ShardMetadata());
     log_error("cluster", "backup_replica_corrupt", "collection={:?} shard={} peer={} error={:?}",
-              facts.collection, shard.shard.value, deps_.self.value, describe(reason));
-    const auto what = fmt::format("the replica of shard {} of collection `{}` is corrupt: {}",
-                                  shard.shard.value, facts.collection, reason.message);
-    if (facts.set.in_sync_count() < 2) {
+              metadata.collection, shard.shard.value, deps_.self.value, describe(reason));
+    const auto message = fmt::format("the replica of shard {} of collection `{}` is corrupt: {}",
+                                     shard.shard.value, metadata.collection, reason.message);
+    if (metadata.set.in_sync_count() < 2) {
         return {ErrorCode::kChecksum,
-                what + ". No other replica is in sync; restore the collection from a backup"};
+                message + ". No other replica is in sync; restore the collection from a backup"};
     }
     const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     if (const auto replica = collection ? collection->replica(shard.shard) : nullptr)
@@ -345,7 +352,7 @@ Error BackupParticipant::reject_corrupt(std::uint64_t run, const ShardAddress& s
     const std::lock_guard lock(mutex_);
     if (std::exchange(corrupt_run_, run) != run) corrupt_.clear();
     corrupt_.push_back(shard);
-    return {ErrorCode::kPreconditionFailed, what};
+    return {ErrorCode::kPreconditionFailed, message};
 }
 
 Status BackupParticipant::restore(Session& session, const std::vector<ShardToRestore>& shards) {
@@ -355,24 +362,25 @@ Status BackupParticipant::restore(Session& session, const std::vector<ShardToRes
 }
 
 Status BackupParticipant::restore_one(Session& session, const ShardToRestore& shard,
-                             const std::string& directory) {
+                                      const std::string& directory) {
     ContentStore objects(*deps_.target);
     QD_ASSIGN(const auto bytes, objects.get(shard.digest));
     QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
-    const auto wanted = stored.list().bytes();
-    const auto free = storage::free_bytes(deps_.directory);
-    if (free < wanted + wanted / 16) {
+    const auto needed_bytes = stored.list().bytes();
+    const auto available_bytes = storage::free_bytes(deps_.directory);
+    if (available_bytes < needed_bytes + needed_bytes / 16) {
         return Error{
             ErrorCode::kInsufficientStorage,
             fmt::format("shard {} of {} needs {} bytes on peer {}, which has {}", shard.shard.value,
-                        shard.collection, wanted, deps_.self.value, free)};
+                        shard.collection, needed_bytes, deps_.self.value, available_bytes)};
     }
-    const TransferContext moving{&transfer_pool_, [&] { return check_cancelled(session); }, &session.done};
+    const TransferContext transfer{&transfer_pool_, [&] { return check_cancelled(session); },
+                                   &session.done};
     const TempPathGuard fetched(directory);
-    QD_TRY(fetch_shard(stored, directory, objects, moving));
+    QD_TRY(fetch_shard(stored, directory, objects, transfer));
     // The collection is new, and may not be open here yet.
-    for (const auto deadline = Deadline::after(kOpenTime);;
-         std::this_thread::sleep_for(kOpenLook)) {
+    for (const auto deadline = Deadline::after(kShardOpenTimeout);;
+         std::this_thread::sleep_for(kShardOpenPollInterval)) {
         QD_TRY(check_cancelled(session));
         const auto collection = deps_.registry->find(shard.collection);
         if (collection.ok() && (*collection)->local_shards().contains(shard.shard)) break;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What one peer does for a backup that any peer leads: holds its writes, links the files of the
-// shards over which it reigns, stores them, and restores shards. How to use: the door gives calls
-// of kind kBackup to handle(); who leads asks its own part the same way. Thread safety: all
-// methods; begin_shutdown() and stop() in this order. Ownership: borrows what Parts names until stop()
-// returned; owns the folders of linked files. Errors: those of the shards and of the target.
-// Limits: a run that nobody asks for is forgotten with its files; the pause ends by itself.
+// One peer's share of a backup or restore that any peer coordinates. It pauses writes, hard-links
+// the files of its assigned replicas, uploads them, and restores shards.
+// How to use: route calls of kind kBackup to handle(). The coordinator calls its own participant
+// the same way.
+// Thread safety: all methods. Call begin_shutdown() before stop().
+// Ownership: borrows its Dependencies until stop() has returned; owns the directories of links.
+// Errors: those of the shards and of the target.
+// Limits: an idle session expires and its files are removed. The write pause ends by itself.
 #pragma once
 
 #include <atomic>
@@ -15,18 +17,18 @@
 #include <set>
 #include <string>
 
-#include <qdrantd/cluster/calls/collection_registry.hpp>
-#include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/cluster/calls/collection_registry.hpp>
+#include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/shard/write_pause.hpp>
 #include <qdrantd/storage/rocksdb_store.hpp>
 
-#include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/linked_replicas.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -34,37 +36,37 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
   public:
     struct Dependencies {
         PeerId self;
-        std::string directory;  // for unfinished work, on the file system of the shards
+        std::string directory;  // for temporary files; on the same file system as the shards
         BackupStore* target = nullptr;
         const CollectionRegistry* registry = nullptr;
         consensus::MetaLog* log = nullptr;
         LocalSnapshots* snapshots = nullptr;
         storage::SharedResources* shared = nullptr;
         std::shared_ptr<shard::WritePause> pause;
-        /// Whether this process leads that run.
-        std::function<bool(std::uint64_t run)> leads;
+        /// Whether this process coordinates the run.
+        std::function<bool(std::uint64_t run)> is_coordinator;
     };
-    explicit BackupParticipant(Dependencies parts);
+    explicit BackupParticipant(Dependencies dependencies);
     ~BackupParticipant() { stop(); }
     BackupParticipant(const BackupParticipant&) = delete;
     BackupParticipant& operator=(const BackupParticipant&) = delete;
 
     void handle(std::string body, Reply<std::string> reply);
-    /// Ends what runs, soon.
+    /// Cancels running work without waiting for it.
     void begin_shutdown() { stopping_.store(true); }
     void stop();
 
-    /// For others that move much, too.
+    /// Other bulk transfers share this pool.
     [[nodiscard]] ThreadPool& transfer_pool() { return transfer_pool_; }
 
   private:
-    /// What is done here of one run.
+    /// This peer's state for one run.
     struct Session {
         std::string directory;
-        std::atomic<std::uint64_t> pause{0};  // its number; 0: none
+        std::atomic<std::uint64_t> pause{0};  // the id of the write pause, or 0
         std::unique_ptr<LinkedReplicas> replicas;
         std::atomic<std::uint64_t> done{0}, total{0}, uploaded_bytes{0};
-        std::mutex mutex;  // guards the rest
+        std::mutex mutex;  // guards the members below
         TimePoint last_request_at{};
         Deadline pause_end = Deadline::never();
         bool working = false;
@@ -73,14 +75,14 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
     };
     using SessionPtr = std::shared_ptr<Session>;
 
-    Result<std::string> dispatch(const BackupRequest& call);
-    [[nodiscard]] SessionPtr session(std::uint64_t run, bool make);
+    Result<std::string> dispatch(const BackupRequest& request);
+    [[nodiscard]] SessionPtr session(std::uint64_t run, bool create);
     void forget(std::uint64_t run);
     void schedule_session_expiry(std::uint64_t run);
     Status check_same_target(std::uint64_t run) const;
-    Result<std::vector<BackedUpShard>> ready(const BackupRequest& call, Session& session);
-    Result<std::uint64_t> pause(const BackupRequest& call, Session& session);
-    Status link(const BackupRequest& call, Session& session);
+    Result<std::vector<BackedUpShard>> prepare(const BackupRequest& request, Session& session);
+    Result<std::uint64_t> pause(const BackupRequest& request, Session& session);
+    Status link(const BackupRequest& request, Session& session);
     Status begin(const SessionPtr& session, std::function<Status()> work);
     Status store(std::uint64_t run, Session& session);
     Error reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason);
@@ -95,11 +97,11 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
     /// The replicas that the newest run found corrupt. Its next attempt reads others.
     std::uint64_t corrupt_run_ = 0;
     std::vector<ShardAddress> corrupt_;
-    TableDigestCache tables_;  // of the thread of work_
-    ThreadPool calls_;    // answers
-    ThreadPool link_pool_;  // short work on many shards
-    ThreadPool transfer_pool_;   // parts of files
-    ThreadPool work_;     // what takes long
+    TableDigestCache tables_;   // used only on `work_`
+    ThreadPool calls_;          // handles requests
+    ThreadPool link_pool_;      // short tasks on many shards
+    ThreadPool transfer_pool_;  // transfers parts of files
+    ThreadPool work_;           // long-running uploads and restores
 };
 
 }  // namespace qdrantd::cluster

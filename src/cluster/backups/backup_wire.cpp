@@ -9,7 +9,9 @@ namespace {
 
 constexpr std::uint8_t kWireVersion = 1;
 
-Error unreadable_call() { return {ErrorCode::kFormat, "a call for a backup does not read"}; }
+Error malformed_backup_message() {
+    return {ErrorCode::kFormat, "malformed backup message from another peer"};
+}
 
 void write_shard(ByteWriter& out, const ShardAddress& shard) {
     out.u64(shard.uid);
@@ -27,86 +29,86 @@ ShardAddress read_shard(ByteReader& in) {
 
 }  // namespace
 
-std::string encode(const BackupRequest& call) {
+std::string encode(const BackupRequest& request) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kWireVersion);
-    out.u8(static_cast<std::uint8_t>(call.step));
-    out.u64(call.run);
-    out.u32(call.pause_ms);
-    out.varint(call.shards.size());
-    for (const auto& shard : call.shards)
+    out.u8(static_cast<std::uint8_t>(request.step));
+    out.u64(request.run);
+    out.u32(request.pause_ms);
+    out.varint(request.shards.size());
+    for (const auto& shard : request.shards)
         write_shard(out, shard);
-    out.varint(call.restored.size());
-    for (const auto& one : call.restored) {
-        out.str(one.collection);
-        out.u32(one.shard.value);
-        out.str(one.digest);
+    out.varint(request.restored.size());
+    for (const auto& entry : request.restored) {
+        out.str(entry.collection);
+        out.u32(entry.shard.value);
+        out.str(entry.digest);
     }
     return bytes;
 }
 
 Result<BackupRequest> decode_backup_request(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kWireVersion) return unreadable_call();
-    BackupRequest call;
-    call.step = static_cast<BackupStep>(in.u8());
-    call.run = in.u64();
-    call.pause_ms = in.u32();
+    if (in.u8() != kWireVersion) return malformed_backup_message();
+    BackupRequest request;
+    request.step = static_cast<BackupStep>(in.u8());
+    request.run = in.u64();
+    request.pause_ms = in.u32();
     const auto shards = in.varint();
     for (std::uint64_t i = 0; i < shards && in.ok(); ++i)
-        call.shards.push_back(read_shard(in));
+        request.shards.push_back(read_shard(in));
     const auto restored = in.varint();
     for (std::uint64_t i = 0; i < restored && in.ok(); ++i) {
-        ShardToRestore one;
-        one.collection = std::string(in.str());
-        one.shard = ShardId(in.u32());
-        one.digest = std::string(in.str());
-        call.restored.push_back(std::move(one));
+        ShardToRestore entry;
+        entry.collection = std::string(in.str());
+        entry.shard = ShardId(in.u32());
+        entry.digest = std::string(in.str());
+        request.restored.push_back(std::move(entry));
     }
-    if (!in.ok() || !in.at_end()) return unreadable_call();
-    return call;
+    if (!in.ok() || !in.at_end()) return malformed_backup_message();
+    return request;
 }
 
-std::string encode(const BackupResponse& answer) {
+std::string encode(const BackupResponse& response) {
     std::string bytes;
     ByteWriter out(bytes);
     out.u8(kWireVersion);
-    out.u8(answer.affirmative ? 1 : 0);
-    out.u64(answer.index);
-    out.u64(answer.done);
-    out.u64(answer.total);
-    out.u64(answer.uploaded_bytes);
-    out.varint(answer.shards.size());
-    for (const auto& one : answer.shards) {
-        write_shard(out, one.shard);
-        out.u64(one.epoch.value);
-        out.u64(one.bytes);
-        out.str(one.digest);
+    out.u8(response.affirmative ? 1 : 0);
+    out.u64(response.index);
+    out.u64(response.done);
+    out.u64(response.total);
+    out.u64(response.uploaded_bytes);
+    out.varint(response.shards.size());
+    for (const auto& entry : response.shards) {
+        write_shard(out, entry.shard);
+        out.u64(entry.epoch.value);
+        out.u64(entry.bytes);
+        out.str(entry.digest);
     }
     return bytes;
 }
 
 Result<BackupResponse> decode_backup_response(std::string_view bytes) {
     ByteReader in(bytes);
-    if (in.u8() != kWireVersion) return unreadable_call();
-    BackupResponse answer;
-    answer.affirmative = in.u8() != 0;
-    answer.index = in.u64();
-    answer.done = in.u64();
-    answer.total = in.u64();
-    answer.uploaded_bytes = in.u64();
+    if (in.u8() != kWireVersion) return malformed_backup_message();
+    BackupResponse response;
+    response.affirmative = in.u8() != 0;
+    response.index = in.u64();
+    response.done = in.u64();
+    response.total = in.u64();
+    response.uploaded_bytes = in.u64();
     const auto shards = in.varint();
     for (std::uint64_t i = 0; i < shards && in.ok(); ++i) {
-        BackedUpShard one;
-        one.shard = read_shard(in);
-        one.epoch = Epoch(in.u64());
-        one.bytes = in.u64();
-        one.digest = std::string(in.str());
-        answer.shards.push_back(std::move(one));
+        BackedUpShard entry;
+        entry.shard = read_shard(in);
+        entry.epoch = Epoch(in.u64());
+        entry.bytes = in.u64();
+        entry.digest = std::string(in.str());
+        response.shards.push_back(std::move(entry));
     }
-    if (!in.ok() || !in.at_end()) return unreadable_call();
-    return answer;
+    if (!in.ok() || !in.at_end()) return malformed_backup_message();
+    return response;
 }
 
 }  // namespace qdrantd::cluster

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the peer that leads a backup asks the others, as the bytes of a call of kind kBackup
-// (docs/formats/backup.md). Thread safety: values; pure functions. Errors: kFormat.
+// The coordinator's requests and the participants' responses, encoded as the bodies of kBackup
+// calls (docs/formats/backup.md).
+// Thread safety: value types and pure functions.
+// Errors: kFormat.
 #pragma once
 
 #include <cstdint>
@@ -12,31 +14,31 @@
 
 namespace qdrantd::cluster {
 
-/// In the order in which they are asked for. Written to the wire: do not renumber.
+/// The values are part of the wire format and must not change.
 enum class BackupStep : std::uint8_t {
-    kPrepare = 1,               // write out what can be before the cut
-    kPause = 2,               // hold new writes
+    kPrepare = 1,             // checkpoint and link before the pause
+    kPause = 2,               // pause new writes
     kLink = 3,                // link the files of these shards
-    kResume = 4,                // let writes go on
-    kStore = 5,               // begin to store what was linked
-    kRestore = 6,             // begin to restore these shards
-    kProgress = 7,            // of the work that was begun
-    kEnd = 8,                 // forget the run, and what is left of it
-    kIsCoordinator = 9,               // whether this process leads the run
-    kLinkWithoutQuorum = 10,  // in the place of kLink, where no read barrier is possible
+    kResume = 4,              // resume writes
+    kStore = 5,               // start uploading the linked files
+    kRestore = 6,             // start restoring these shards
+    kProgress = 7,            // report the progress of the upload or restore
+    kEnd = 8,                 // end the session and remove its files
+    kIsCoordinator = 9,       // ask whether this process coordinates the run
+    kLinkWithoutQuorum = 10,  // replaces kLink if no read barrier is possible
 };
 
 struct ShardToRestore {
     std::string collection;
     ShardId shard;
-    std::string digest;  // of its StoredShard
+    std::string digest;  // the digest of its StoredShard
     bool operator==(const ShardToRestore&) const = default;
 };
 
 struct BackupRequest {
     BackupStep step = BackupStep::kPrepare;
     std::uint64_t run = 0;
-    std::uint32_t pause_ms = 0;  // at most
+    std::uint32_t pause_ms = 0;  // the maximum duration of the pause
     std::vector<ShardAddress> shards;
     std::vector<ShardToRestore> restored;
     bool operator==(const BackupRequest&) const = default;
@@ -44,24 +46,26 @@ struct BackupRequest {
 
 struct BackedUpShard {
     ShardAddress shard;
-    Epoch epoch;  // of the last operation in it
+    Epoch epoch;  // the epoch of its last operation
     std::uint64_t bytes = 0;
     std::string digest;
     bool operator==(const BackedUpShard&) const = default;
 };
 
 struct BackupResponse {
-    bool affirmative = false;         // kResume: writes were held until now; kIsCoordinator; kProgress: it has ended
-    std::uint64_t index = 0;  // kPause: of the metadata
+    /// For kResume, writes were still paused; for kIsCoordinator, the peer coordinates the run; for
+    /// kProgress, the work has finished.
+    bool affirmative = false;
+    std::uint64_t index = 0;                                // for kPause, the peer's metadata index
     std::uint64_t done = 0, total = 0, uploaded_bytes = 0;  // bytes
-    /// kPrepare: the replicas of this peer that are unusable. kProgress: what it has stored.
+    /// For kPrepare, the peer's unusable replicas. For kProgress, the shards that it has uploaded.
     std::vector<BackedUpShard> shards;
     bool operator==(const BackupResponse&) const = default;
 };
 
-std::string encode(const BackupRequest& call);
+std::string encode(const BackupRequest& request);
 Result<BackupRequest> decode_backup_request(std::string_view bytes);
-std::string encode(const BackupResponse& answer);
+std::string encode(const BackupResponse& response);
 Result<BackupResponse> decode_backup_response(std::string_view bytes);
 
 }  // namespace qdrantd::cluster

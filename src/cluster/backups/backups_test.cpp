@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What needs no server: names, formats, parts by content, claims, and what stays on the target.
+// Tests of backups that need no server: names, formats, deduplication, claims and retention.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -14,9 +14,9 @@
 #include "cluster/backups/jobs/restore_plan.hpp"
 #include "cluster/backups/repository/retention.hpp"
 #include "cluster/backups/repository/run_claim.hpp"
-#include "cluster/backups/store/s3_responses.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
 #include "cluster/backups/repository/verification.hpp"
+#include "cluster/backups/store/s3_responses.hpp"
 
 namespace qdrantd::cluster {
 namespace {
@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kDaySec = 24L * 60 * 60;
-const auto kResume = [] { return Status(); };
+const auto kNeverCancelled = [] { return Status(); };
 const std::string kMonday = "2026-01-05-00-00-00-000";
 const std::string kTuesday = "2026-01-06-00-00-00-000";
 
@@ -40,20 +40,21 @@ TEST(BackupScheduleTest, IntervalsAndTimesOfDay) {
         EXPECT_FALSE(parse_schedule(bad).ok()) << bad;
 }
 
-TEST(BackupWireTest, CallsAndAnswersComeBack) {
-    BackupRequest call{BackupStep::kRestore, 7, 250, {{1, 2, ShardId(3)}}, {{"a", ShardId(0), "sum"}}};
-    EXPECT_EQ(decode_backup_request(encode(call)).value(), call);
-    BackupResponse answer;
-    answer.affirmative = true;
-    answer.index = 9;
-    answer.shards.push_back({{1, 2, ShardId(3)}, Epoch(4), 5, "sum"});
-    EXPECT_EQ(decode_backup_response(encode(answer)).value(), answer);
-    const auto bytes = encode(call);
+TEST(BackupWireTest, RoundTripsRequestsAndResponses) {
+    BackupRequest request{
+        BackupStep::kRestore, 7, 250, {{1, 2, ShardId(3)}}, {{"a", ShardId(0), "sum"}}};
+    EXPECT_EQ(decode_backup_request(encode(request)).value(), request);
+    BackupResponse response;
+    response.affirmative = true;
+    response.index = 9;
+    response.shards.push_back({{1, 2, ShardId(3)}, Epoch(4), 5, "sum"});
+    EXPECT_EQ(decode_backup_response(encode(response)).value(), response);
+    const auto bytes = encode(request);
     for (std::size_t cut = 0; cut < bytes.size(); ++cut)
         EXPECT_FALSE(decode_backup_request(std::string_view(bytes).substr(0, cut)).ok()) << cut;
 }
 
-TEST(S3AnswersTest, ListsAndErrors) {
+TEST(S3ResponsesTest, ParsesListsAndErrors) {
     const std::string xml =
         "<?xml "
         "version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a&amp;b/c"
@@ -81,9 +82,9 @@ class BackupTargetTest : public ::testing::Test {
         fs::remove_all(root_);
     }
 
-    /// Files as list_snapshot() lists them.
+    /// Writes the files and returns their list, as list_snapshot() would.
     shard::SnapshotFileList files(const std::string& directory,
-                              const std::map<std::string, std::string>& contents) const {
+                                  const std::map<std::string, std::string>& contents) const {
         shard::SnapshotFileList list{Epoch(2), OpSeq(9), {}};
         for (const auto& [name, bytes] : contents) {
             const auto path = fmt::format("{}/{}/{}", root_, directory, name);
@@ -97,7 +98,7 @@ class BackupTargetTest : public ::testing::Test {
                               std::uint64_t& uploaded_bytes) {
         ContentStore objects(*target_);
         QD_TRY(objects.load_index());
-        auto digest = store_shard(root_ + "/" + directory, list, objects, tables_, moving_);
+        auto digest = store_shard(root_ + "/" + directory, list, objects, tables_, transfer_);
         tables_.advance_generation();
         uploaded_bytes = objects.new_bytes();
         return digest;
@@ -114,7 +115,7 @@ class BackupTargetTest : public ::testing::Test {
         manifest.aliases.emplace("a", "c");
         return manifest;
     }
-    void keep(const BackupManifest& manifest) {
+    void store_manifest(const BackupManifest& manifest) {
         ASSERT_TRUE(target_->put(kManifestPrefix + manifest.name, encode(manifest)).ok());
     }
     std::size_t parts() { return target_->list(kObjectPrefix).value().size(); }
@@ -124,10 +125,10 @@ class BackupTargetTest : public ::testing::Test {
     ThreadPool pool_{{.name = "move", .threads = 2}};
     std::atomic<std::uint64_t> done_{0};
     TableDigestCache tables_;
-    const TransferContext moving_{&pool_, kResume, &done_};
+    const TransferContext transfer_{&pool_, kNeverCancelled, &done_};
 };
 
-TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
+TEST_F(BackupTargetTest, RoundTripsShardsAndDeduplicatesParts) {
     std::string large(kPartBytes + 5, 'x');
     large[3] = 'y';
     const std::map<std::string, std::string> contents{
@@ -146,46 +147,49 @@ TEST_F(BackupTargetTest, ShardsComeBackAndNothingIsStoredTwice) {
     const auto list = decode_stored_shard(objects.get(*second).value());
     ASSERT_TRUE(list.ok()) << describe(list.error());
     EXPECT_EQ(list->applied, OpSeq(9));
-    const auto back = root_ + "/back";
-    const auto fetched = fetch_shard(*list, back, objects, moving_);
+    const auto restored = root_ + "/back";
+    const auto fetched = fetch_shard(*list, restored, objects, transfer_);
     ASSERT_TRUE(fetched.ok()) << describe(fetched.error());
     for (const auto& [name, bytes] : changed)
-        EXPECT_EQ(storage::read_file(fmt::format("{}/{}", back, name)).value(), bytes) << name;
-    const auto read = shard::read_snapshot_list(back);
+        EXPECT_EQ(storage::read_file(fmt::format("{}/{}", restored, name)).value(), bytes) << name;
+    const auto read = shard::read_snapshot_list(restored);
     ASSERT_TRUE(read.ok()) << describe(read.error());
-    EXPECT_TRUE(shard::verify_snapshot(back, *read).ok()) << "with the checksums of snapshots";
+    EXPECT_TRUE(shard::verify_snapshot(restored, *read).ok()) << "with the checksums of snapshots";
 }
 
 TEST_F(BackupTargetTest, TablesAreReadOnce) {
     std::uint64_t uploaded_bytes = 0;
     const auto list = files("a", {{"store/1.sst", "table"}, {"store/2", "other"}});
     const auto first = store("a", list, uploaded_bytes).value();
-    // Nobody writes to a table; this shows that it is not read.
+    // SST files are immutable. Changing this one shows that it is not read again.
     const auto path = root_ + "/a/store/1.sst";
     const auto time = fs::last_write_time(path);
     std::ofstream(path) << "tabel";
     fs::last_write_time(path, time);
     EXPECT_EQ(store("a", list, uploaded_bytes).value(), first);
     EXPECT_EQ(uploaded_bytes, 0U);
-    // Gone from the target, it is stored again.
+    // A part that has disappeared from the target is uploaded again.
     ASSERT_TRUE(target_->remove(ContentStore::key_of(storage::sha256_of("table"))).ok());
     EXPECT_NE(store("a", list, uploaded_bytes).value(), first);
     EXPECT_GT(uploaded_bytes, 0U);
 }
 
-TEST_F(BackupTargetTest, WhatNoBackupNamesGoes) {
+TEST_F(BackupTargetTest, RemovesUnreferencedParts) {
     std::uint64_t uploaded_bytes = 0;
-    const auto old = store("a", files("a", {{"store/1", "old"}, {"store/2", "both"}}), uploaded_bytes);
-    const auto now = store("b", files("b", {{"store/1", "new"}, {"store/2", "both"}}), uploaded_bytes);
-    keep(backup(kMonday, old.value()));
-    keep(backup(kTuesday, now.value()));
+    const auto old =
+        store("a", files("a", {{"store/1", "old"}, {"store/2", "both"}}), uploaded_bytes);
+    const auto now =
+        store("b", files("b", {{"store/1", "new"}, {"store/2", "both"}}), uploaded_bytes);
+    store_manifest(backup(kMonday, old.value()));
+    store_manifest(backup(kTuesday, now.value()));
     EXPECT_EQ(parts(), 5U);
-    EXPECT_EQ(remove_unreferenced_parts(*target_, kResume).value(), 0U);
+    EXPECT_EQ(remove_unreferenced_parts(*target_, kNeverCancelled).value(), 0U);
     ASSERT_TRUE(remove_manifest(*target_, kMonday).ok());
-    EXPECT_EQ(remove_unreferenced_parts(*target_, kResume).value(), 2U);
+    EXPECT_EQ(remove_unreferenced_parts(*target_, kNeverCancelled).value(), 2U);
     EXPECT_EQ(read_manifest(*target_, kMonday).error().code, ErrorCode::kNotFound);
-    EXPECT_EQ(count_corrupt_parts(*target_, read_manifest(*target_, kTuesday).value(), moving_).value(),
-              0U);
+    EXPECT_EQ(
+        count_corrupt_parts(*target_, read_manifest(*target_, kTuesday).value(), transfer_).value(),
+        0U);
 }
 
 TEST_F(BackupTargetTest, KeepsTheFilesOfOtherPrograms) {
@@ -197,7 +201,7 @@ TEST_F(BackupTargetTest, KeepsTheFilesOfOtherPrograms) {
     ASSERT_TRUE(adopt_target(*target_).ok());
     ASSERT_TRUE(ContentStore(*target_).put("an orphan of ours").ok());
     ASSERT_TRUE(adopt_target(*target_).ok()) << "the marker vouches for the orphan";
-    EXPECT_EQ(remove_unreferenced_parts(*target_, kResume).value(), 1U);
+    EXPECT_EQ(remove_unreferenced_parts(*target_, kNeverCancelled).value(), 1U);
     for (const auto& key : foreign)
         EXPECT_TRUE(target_->get(key).ok()) << key;
 }
@@ -209,7 +213,7 @@ TEST_F(BackupTargetTest, RejectsAnUnmarkedContentStoreUnlessItHoldsABackup) {
     ASSERT_FALSE(rejected.ok());
     EXPECT_EQ(rejected.error().code, ErrorCode::kBadRequest);
     EXPECT_FALSE(target_->get(kTargetMarker).ok());
-    keep(backup(kMonday, digest.value()));
+    store_manifest(backup(kMonday, digest.value()));
     EXPECT_TRUE(adopt_target(*target_).ok());
     EXPECT_TRUE(target_->get(kTargetMarker).ok());
 }
@@ -219,12 +223,12 @@ TEST_F(BackupTargetTest, OrdersBackupsBySequenceAndIgnoresTimesInTheFuture) {
     ahead.cluster = 7;
     ahead.sequence = 1;
     ahead.time_sec = 9000;
-    keep(ahead);
+    store_manifest(ahead);
     EXPECT_EQ(read_catalog(*target_, 7, {})->last_full_sec(100, true), 0);
     auto later = backup(kMonday, "s");
     later.cluster = 7;
     later.sequence = 2;
-    keep(later);
+    store_manifest(later);
     const auto catalog = read_catalog(*target_, 7, {}).value();
     EXPECT_EQ(catalog.next_sequence(), 3U);
     EXPECT_EQ(catalog.last_full_sec(100, true), later.time_sec);
@@ -283,11 +287,11 @@ TEST_F(BackupTargetTest, AnArchivedPartCountsAsAbsent) {
     FaultyStore faulty(*target_);
     faulty.archived = ContentStore::key_of(storage::sha256_of("one"));
     for (const auto depth : {VerifyDepth::kListing, VerifyDepth::kContent})
-        EXPECT_EQ(count_corrupt_parts(faulty, manifest, moving_, depth).value(), 1U);
+        EXPECT_EQ(count_corrupt_parts(faulty, manifest, transfer_, depth).value(), 1U);
     ContentStore objects(faulty);
     ASSERT_TRUE(objects.load_index().ok());
     ASSERT_TRUE(objects.put("one").ok());
-    EXPECT_EQ(count_corrupt_parts(faulty, manifest, moving_).value(), 0U);
+    EXPECT_EQ(count_corrupt_parts(faulty, manifest, transfer_).value(), 0U);
 }
 
 TEST_F(BackupTargetTest, AFullTargetAllowsDeletingButStillExcludesOtherWriters) {
@@ -340,33 +344,33 @@ TEST_F(BackupTargetTest, ARestorePinsItsBackupWithoutExcludingWriters) {
     EXPECT_TRUE((*claim)->pinned_backups()->empty());
 }
 
-TEST_F(BackupTargetTest, ADamagedPartIsFoundAndStoredAnew) {
+TEST_F(BackupTargetTest, DetectsCorruptPartAndUploadsItAgain) {
     std::uint64_t uploaded_bytes = 0;
     const auto list = files("a", {{"store/1", "one"}, {"store/2", "two"}});
     const auto digest = store("a", list, uploaded_bytes);
     const auto manifest = backup("1", digest.value());
     const auto part = ContentStore::key_of(storage::sha256_of("two"));
     ASSERT_TRUE(target_->put(part, "twi").ok());
-    EXPECT_EQ(count_corrupt_parts(*target_, manifest, moving_).value(), 1U);
+    EXPECT_EQ(count_corrupt_parts(*target_, manifest, transfer_).value(), 1U);
     ASSERT_TRUE(store("a", list, uploaded_bytes).ok());
     EXPECT_EQ(uploaded_bytes, 3U);
-    EXPECT_EQ(count_corrupt_parts(*target_, manifest, moving_).value(), 0U);
+    EXPECT_EQ(count_corrupt_parts(*target_, manifest, transfer_).value(), 0U);
     EXPECT_TRUE(target_->list(kCorruptMarkPrefix).value().empty());
 }
 
-TEST_F(BackupTargetTest, ManifestsComeBackOrAreDamaged) {
+TEST_F(BackupTargetTest, RoundTripsManifestsAndDetectsCorruption) {
     const auto manifest = backup("1", std::string(64, 'a'));
     auto bytes = encode(manifest);
-    const auto back = decode_manifest(bytes);
-    ASSERT_TRUE(back.ok()) << describe(back.error());
-    EXPECT_EQ(back->collections.front().shards, manifest.collections.front().shards);
-    EXPECT_EQ(back->aliases, manifest.aliases);
-    EXPECT_EQ(back->bytes(), 10U);
+    const auto restored = decode_manifest(bytes);
+    ASSERT_TRUE(restored.ok()) << describe(restored.error());
+    EXPECT_EQ(restored->collections.front().shards, manifest.collections.front().shards);
+    EXPECT_EQ(restored->aliases, manifest.aliases);
+    EXPECT_EQ(restored->bytes(), 10U);
     bytes[bytes.size() / 2] ^= 1;
     EXPECT_EQ(decode_manifest(bytes).error().code, ErrorCode::kChecksum);
 }
 
-TEST_F(BackupTargetTest, OneAtATimeWorksThere) {
+TEST_F(BackupTargetTest, AllowsOneWriterAtATime) {
     const auto alive = [](const BackupRun&) { return false; };
     const auto gone = [](const BackupRun&) { return true; };
     BackupRun run;
@@ -375,9 +379,9 @@ TEST_F(BackupTargetTest, OneAtATimeWorksThere) {
     auto first = RunClaim::take(*target_, run, alive);
     ASSERT_TRUE(first.ok()) << describe(first.error());
     run.number = 2;
-    const auto refused = RunClaim::take(*target_, run, alive);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.error().code, ErrorCode::kAlreadyExists);
+    const auto rejected = RunClaim::take(*target_, run, alive);
+    ASSERT_FALSE(rejected.ok());
+    EXPECT_EQ(rejected.error().code, ErrorCode::kAlreadyExists);
     EXPECT_EQ(list_runs(*target_).value().size(), 1U);
     EXPECT_TRUE(RunClaim::take(*target_, run, gone).ok()) << "its owner is gone";
     first->reset();

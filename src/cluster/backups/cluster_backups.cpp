@@ -8,31 +8,31 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 
+#include "cluster/backups/jobs/backup_job.hpp"
 #include "cluster/backups/jobs/job_supervisor.hpp"
 #include "cluster/backups/jobs/listing.hpp"
-#include "cluster/backups/jobs/backup_job.hpp"
-#include "cluster/backups/jobs/restore_job.hpp"
-#include "cluster/backups/repository/retention.hpp"
-#include "cluster/backups/jobs/schedule_timer.hpp"
 #include "cluster/backups/jobs/periodic_task.hpp"
+#include "cluster/backups/jobs/restore_job.hpp"
+#include "cluster/backups/jobs/schedule_timer.hpp"
+#include "cluster/backups/repository/retention.hpp"
 #include "cluster/backups/repository/verification.hpp"
 
 namespace qdrantd::cluster {
 
 namespace {
 
-constexpr Duration kUpkeepPause = std::chrono::seconds(1);
+constexpr Duration kMaintenanceInterval = std::chrono::seconds(1);
 constexpr Duration kCatalogRetry = std::chrono::minutes(1);
 /// A request that does not wait gets its response after this, even if the target is slow.
 constexpr Duration kAdmissionTime = std::chrono::seconds(5);
 constexpr Duration kCatchUpTime = std::chrono::seconds(2);
 constexpr std::int64_t kClockSkewSec = 60;
 
-std::string_view word_of(BackupJobStatus::Kind kind) {
+std::string_view job_kind_name(BackupJobStatus::Kind kind) {
     if (kind == BackupJobStatus::Kind::kVerify) return "verify";
     return kind == BackupJobStatus::Kind::kRestore ? "restore" : "make";
 }
@@ -42,25 +42,27 @@ Error no_target() {
             "backups have no target: set backups.folder or backups.s3.bucket on every peer"};
 }
 
-JobSupervisor::Dependencies supervision_of(const ClusterBackups::Dependencies& parts,
-                                           std::function<bool(const std::string&)> is_published) {
-    return {parts.self,   parts.calls,      parts.log,
-            parts.leader, parts.cluster_id, std::move(is_published)};
+JobSupervisor::Dependencies supervisor_dependencies(
+    const ClusterBackups::Dependencies& dependencies,
+    std::function<bool(const std::string&)> is_published) {
+    return {dependencies.self,   dependencies.calls,      dependencies.log,
+            dependencies.leader, dependencies.cluster_id, std::move(is_published)};
 }
 
 /// Rejects every request, because no target is set. It still rolls back abandoned restores.
 class NoBackups final : public ClusterBackups {
   public:
-    explicit NoBackups(const Dependencies& parts) : supervisor_(supervision_of(parts, nullptr)) {}
+    explicit NoBackups(const Dependencies& dependencies)
+        : supervisor_(supervisor_dependencies(dependencies, nullptr)) {}
 
     void register_handlers(CallTable& table) override {
         table.serve(CallKind::kBackup, [](PeerId, const std::string&, Deadline,
                                           Reply<std::string> reply) { reply(no_target()); });
     }
-    void start() override { upkeep_.start(); }
+    void start() override { maintenance_.start(); }
     [[nodiscard]] std::vector<Finding> findings() const override { return {}; }
     void begin_shutdown() override {}
-    void stop() override { upkeep_.stop(); }
+    void stop() override { maintenance_.stop(); }
     void make(std::set<std::string>, bool, Reply<BackupDescription> reply) override {
         reply(no_target());
     }
@@ -74,42 +76,42 @@ class NoBackups final : public ClusterBackups {
 
   private:
     JobSupervisor supervisor_;
-    PeriodicTask upkeep_{"backup-upkeep", kUpkeepPause, [this] { supervisor_.tick(); }};
+    PeriodicTask maintenance_{"backup-upkeep", kMaintenanceInterval,
+                              [this] { supervisor_.tick(); }};
 };
 
-class LeadingBackups final : public ClusterBackups {
+class BackupCoordinator final : public ClusterBackups {
     using Kind = BackupJobStatus::Kind;
     using State = BackupJobStatus::State;
 
   public:
-    explicit LeadingBackups(Dependencies parts)
-        : deps_(std::move(parts)),
+    explicit BackupCoordinator(Dependencies dependencies)
+        : deps_(std::move(dependencies)),
           target_(open_store(deps_.options, [this] { return check_cancelled(); })),
-          supervisor_(supervision_of(
+          supervisor_(supervisor_dependencies(
               deps_,
               [this](const std::string& name) { return read_manifest(*target_, name).ok(); })),
-          local_(std::make_shared<BackupParticipant>(part_of(deps_))),
+          local_(std::make_shared<BackupParticipant>(participant_dependencies(deps_))),
           peers_(deps_.self, deps_.calls, *local_, *deps_.log),
           work_({.name = "backup-lead", .threads = 1, .queue_capacity = 4, .nice = 10}),
-          quick_({.name = "backup-list", .threads = 2, .queue_capacity = 100}) {
+          request_pool_({.name = "backup-list", .threads = 2, .queue_capacity = 100}) {
         if (deps_.options.schedule) schedule_.emplace(*deps_.options.schedule, wall_clock_sec());
     }
-    ~LeadingBackups() override { stop(); }
+    ~BackupCoordinator() override { stop(); }
 
     void register_handlers(CallTable& table) override {
-        table.serve(CallKind::kBackup,
-                    [own = local_](PeerId, std::string body, Deadline, Reply<std::string> reply) {
-                        own->handle(std::move(body), std::move(reply));
-                    });
+        table.serve(CallKind::kBackup, [participant = local_](PeerId, std::string body, Deadline,
+                                                              Reply<std::string> reply) {
+            participant->handle(std::move(body), std::move(reply));
+        });
     }
 
     void start() override {
-        upkeep_.start();
+        maintenance_.start();
         scheduling_.start();
     }
     [[nodiscard]] std::vector<Finding> findings() const override {
-        auto finding =
-            find_failing_backups(supervisor_.jobs(), deps_.options.schedule.has_value());
+        auto finding = find_failing_backups(supervisor_.jobs(), deps_.options.schedule.has_value());
         if (!finding) return {};
         return {*std::move(finding)};
     }
@@ -120,8 +122,8 @@ class LeadingBackups final : public ClusterBackups {
     void stop() override {
         begin_shutdown();
         scheduling_.stop();
-        upkeep_.stop();
-        quick_.stop();
+        maintenance_.stop();
+        request_pool_.stop();
         work_.stop();
         local_->stop();
     }
@@ -132,44 +134,46 @@ class LeadingBackups final : public ClusterBackups {
         std::set<std::string> chosen;
         for (const auto& name : collections) {
             const auto alias = now->state.aliases().find(name);
-            const auto& real = alias == now->state.aliases().end() ? name : alias->second;
-            if (!now->state.collection(real) || meta::is_staged(real))
+            const auto& resolved = alias == now->state.aliases().end() ? name : alias->second;
+            if (!now->state.collection(resolved) || meta::is_staged(resolved))
                 return reply(collection_not_found(name));
-            chosen.insert(real);
+            chosen.insert(resolved);
         }
         JobRecord record;
         record.name = backup_name_at(SystemClock::instance().wall_micros() / 1000);
         record.scope = scope_of(chosen);
         begin(std::move(record), wait, std::move(reply),
-              [this, chosen](Job& job) { return make_now(job, chosen); });
+              [this, chosen](Job& job) { return run_backup(job, chosen); });
     }
     void verify(std::string name, bool wait, Reply<BackupDescription> reply) override {
-        begin_with(
+        begin_for_stored_backup(
             Kind::kVerify, std::move(name), wait, std::move(reply),
             [](const BackupManifest&) { return Status(); },
-            [this](Job& job) { return verify_now(job); });
+            [this](Job& job) { return run_verification(job); });
     }
-    void restore(std::string name, BackupRestoreOptions how, bool wait,
+    void restore(std::string name, BackupRestoreOptions options, bool wait,
                  Reply<BackupDescription> reply) override {
-        begin_with(
+        begin_for_stored_backup(
             Kind::kRestore, std::move(name), wait, std::move(reply),
-            [this, how](const BackupManifest& manifest) -> Status {
+            [this, options](const BackupManifest& manifest) -> Status {
                 catch_up();
                 QD_TRY(check_no_restore_elsewhere());
-                return check_restore(manifest, how, deps_.log->published()->state, peers_.is_standalone());
+                return check_restore(manifest, options, deps_.log->published()->state,
+                                     peers_.is_standalone());
             },
-            [this, how](Job& job) { return restore_now(job, how); });
+            [this, options](Job& job) { return run_restore(job, options); });
     }
     void list(Reply<std::vector<BackupDescription>> reply) override {
-        quickly<std::vector<BackupDescription>>(std::move(reply), [this] { return list_now(); });
+        run_request<std::vector<BackupDescription>>(std::move(reply),
+                                                    [this] { return list_descriptions(); });
     }
     void find(std::string name, Reply<BackupDescription> reply) override {
-        quickly<BackupDescription>(std::move(reply),
-                                   [this, name = std::move(name)] { return find_now(name); });
+        run_request<BackupDescription>(
+            std::move(reply), [this, name = std::move(name)] { return find_description(name); });
     }
     void remove(std::string name, Reply<bool> reply) override {
-        quickly<bool>(std::move(reply), [this, name = std::move(name)]() -> Result<bool> {
-            QD_TRY(remove_now(name));
+        run_request<bool>(std::move(reply), [this, name = std::move(name)]() -> Result<bool> {
+            QD_TRY(remove_backup(name));
             return true;
         });
     }
@@ -191,7 +195,7 @@ class LeadingBackups final : public ClusterBackups {
         Guarded<Reply<BackupDescription>> reply_;
     };
 
-    /// Work that takes long, one at a time.
+    /// A long-running job. This process runs one at a time.
     struct Job {
         explicit Job(JobSupervisor& supervisor) : active(supervisor) {}
 
@@ -212,18 +216,20 @@ class LeadingBackups final : public ClusterBackups {
     using JobPtr = std::shared_ptr<Job>;
     using JobWork = std::function<Result<BackupDescription>(Job&)>;
 
-    BackupParticipant::Dependencies part_of(const Dependencies& parts) {
-        BackupParticipant::Dependencies part;
-        part.self = parts.self;
-        part.directory = parts.storage_path + "/tmp";
-        part.target = target_.get();
-        part.registry = parts.registry;
-        part.log = parts.log;
-        part.snapshots = parts.snapshots;
-        part.shared = parts.shared;
-        part.pause = parts.pause;
-        part.leads = [this](std::uint64_t run) { return supervisor_.is_responsible_for(run); };
-        return part;
+    BackupParticipant::Dependencies participant_dependencies(const Dependencies& dependencies) {
+        BackupParticipant::Dependencies participant;
+        participant.self = dependencies.self;
+        participant.directory = dependencies.storage_path + "/tmp";
+        participant.target = target_.get();
+        participant.registry = dependencies.registry;
+        participant.log = dependencies.log;
+        participant.snapshots = dependencies.snapshots;
+        participant.shared = dependencies.shared;
+        participant.pause = dependencies.pause;
+        participant.is_coordinator = [this](std::uint64_t run) {
+            return supervisor_.is_responsible_for(run);
+        };
+        return participant;
     }
 
     [[nodiscard]] Status check_cancelled() const {
@@ -232,11 +238,11 @@ class LeadingBackups final : public ClusterBackups {
     }
 
     template <typename T, typename Work>
-    void quickly(Reply<T> reply, Work work) {
-        auto answer = std::make_shared<Reply<T>>(std::move(reply));
-        const auto posted =
-            quick_.post([answer, work = std::move(work)]() mutable { (*answer)(work()); });
-        if (!posted.ok()) (*answer)(posted.error());
+    void run_request(Reply<T> reply, Work work) {
+        auto shared_reply = std::make_shared<Reply<T>>(std::move(reply));
+        const auto posted = request_pool_.post(
+            [shared_reply, work = std::move(work)]() mutable { (*shared_reply)(work()); });
+        if (!posted.ok()) (*shared_reply)(posted.error());
     }
 
     // --- jobs ---
@@ -270,29 +276,31 @@ class LeadingBackups final : public ClusterBackups {
         if (*current) {
             const auto& other = (*current)->record;
             return Error{ErrorCode::kAlreadyExists,
-                         fmt::format("backup {} is under way here ({}); try again when that has "
-                                     "ended",
-                                     other.name, word_of(other.work.kind))};
+                         fmt::format("a job for backup {} is already running on this peer ({}); "
+                                     "try again when it has ended",
+                                     other.name, job_kind_name(other.work.kind))};
         }
         *current = job;
         return {};
     }
 
-    /// The same for a backup that has to be there. What is asked wrongly is refused at once.
-    void begin_with(Kind kind, std::string name, bool wait, Reply<BackupDescription> reply,
-                    std::function<Status(const BackupManifest&)> check, JobWork work) {
-        auto answer = std::make_shared<Reply<BackupDescription>>(std::move(reply));
-        const auto posted = quick_.post([this, kind, name = std::move(name), wait, answer,
-                                         check = std::move(check), work = std::move(work)] {
-            const auto manifest = read_manifest(*target_, name);
-            const auto checked = manifest.ok() ? check(*manifest) : Status(manifest.error());
-            if (!checked.ok()) return (*answer)(checked.error());
-            JobRecord record;
-            record.name = name;
-            record.work.kind = kind;
-            begin(std::move(record), wait, std::move(*answer), work);
-        });
-        if (!posted.ok()) (*answer)(posted.error());
+    /// Begins a job on an existing backup. An invalid request is rejected immediately.
+    void begin_for_stored_backup(Kind kind, std::string name, bool wait,
+                                 Reply<BackupDescription> reply,
+                                 std::function<Status(const BackupManifest&)> check, JobWork work) {
+        auto shared_reply = std::make_shared<Reply<BackupDescription>>(std::move(reply));
+        const auto posted =
+            request_pool_.post([this, kind, name = std::move(name), wait, shared_reply,
+                                check = std::move(check), work = std::move(work)] {
+                const auto manifest = read_manifest(*target_, name);
+                const auto checked = manifest.ok() ? check(*manifest) : Status(manifest.error());
+                if (!checked.ok()) return (*shared_reply)(checked.error());
+                JobRecord record;
+                record.name = name;
+                record.work.kind = kind;
+                begin(std::move(record), wait, std::move(*shared_reply), work);
+            });
+        if (!posted.ok()) (*shared_reply)(posted.error());
     }
 
     /// From here on the job is part of the history.
@@ -313,14 +321,14 @@ class LeadingBackups final : public ClusterBackups {
         record.work.state = result.ok() ? State::kDone : State::kFailed;
         if (result.ok()) {
             if (result->verified) record.corrupt = result->verified->corrupt;
-            log_info("cluster", "backup", "what={} name={} bytes={}", word_of(record.work.kind),
-                     record.name, record.work.done);
+            log_info("cluster", "backup_job_finished", "what={} name={} bytes={}",
+                     job_kind_name(record.work.kind), record.name, record.work.done);
         } else {
             record.work.error = result.error().message;
             log_warn("cluster", "backup_failed", "what={} name={} error={:?}",
-                     word_of(record.work.kind), record.name, describe(result.error()));
+                     job_kind_name(record.work.kind), record.name, describe(result.error()));
             counter("qdrantd_cluster_backups_failed_total",
-                    "Backups, verifications and restorations that failed.")
+                    "Backups, verifications and restores that failed.")
                 .add();
         }
         supervisor_.publish(record);
@@ -373,8 +381,7 @@ class LeadingBackups final : public ClusterBackups {
 
     [[nodiscard]] Status check_no_restore_elsewhere() const {
         for (const auto& job : supervisor_.jobs()) {
-            if (!job.is(Kind::kRestore, State::kRunning) || job.coordinator == deps_.self)
-                continue;
+            if (!job.is(Kind::kRestore, State::kRunning) || job.coordinator == deps_.self) continue;
             return Error{ErrorCode::kAlreadyExists,
                          fmt::format("peer {} is restoring backup {}; try again when it has ended",
                                      job.coordinator.value, job.name)};
@@ -382,32 +389,33 @@ class LeadingBackups final : public ClusterBackups {
         return {};
     }
 
-    // --- the work ---
+    // --- job bodies ---
 
-    Result<BackupDescription> make_now(Job& job, const std::set<std::string>& collections) {
+    Result<BackupDescription> run_backup(Job& job, const std::set<std::string>& collections) {
         QD_ASSIGN(const auto claim, take_claim(job.record.run, job.record.name));
         admit(job);
-        return make_backup({target_.get(), &deps_.options, &peers_, deps_.log, &local_->transfer_pool(),
-                            claim.get(), job.record, collections,
+        return make_backup({target_.get(), &deps_.options, &peers_, deps_.log,
+                            &local_->transfer_pool(), claim.get(), job.record, collections,
                             [&](std::uint64_t done, std::uint64_t total) -> Status {
                                 QD_TRY(report_progress(job, done, total));
                                 return claim->renew(done, total);
                             }});
     }
 
-    Result<BackupDescription> verify_now(Job& job) {
+    Result<BackupDescription> run_verification(Job& job) {
         admit(job);
         QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
         job.total.store(manifest.bytes());
-        const TransferContext reading{&local_->transfer_pool(), [this] { return check_cancelled(); }, &job.done};
+        const TransferContext reading{&local_->transfer_pool(),
+                                      [this] { return check_cancelled(); }, &job.done};
         QD_ASSIGN(const auto corrupt, count_corrupt_parts(*target_, manifest, reading));
-        auto backup = describe_here(manifest);
+        auto backup = describe_manifest(manifest);
         backup.verified = {wall_clock_sec(), corrupt};
         store_verification(*target_, job.record.name, *backup.verified);
         return backup;
     }
 
-    Result<BackupDescription> restore_now(Job& job, const BackupRestoreOptions& how) {
+    Result<BackupDescription> run_restore(Job& job, const BackupRestoreOptions& options) {
         admit(job);
         BackupPin pin(deps_.options, claim_for(job.record.run, job.record.name));
         QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
@@ -416,12 +424,12 @@ class LeadingBackups final : public ClusterBackups {
             return report_progress(job, done, total);
         };
         QD_TRY(restore_backup(
-            {target_.get(), &peers_, deps_.log, deps_.collections, job.record, on_progress}, manifest,
-            how));
-        return describe_here(manifest);
+            {target_.get(), &peers_, deps_.log, deps_.collections, job.record, on_progress},
+            manifest, options));
+        return describe_manifest(manifest);
     }
 
-    Status remove_now(const std::string& name) {
+    Status remove_backup(const std::string& name) {
         QD_ASSIGN(const auto names, list_backups(*target_));
         if (std::find(names.begin(), names.end(), name) == names.end())
             return dismiss_failure(name);
@@ -434,13 +442,13 @@ class LeadingBackups final : public ClusterBackups {
         }
         QD_TRY(adopt_target(*target_));
         QD_TRY(remove_manifest(*target_, name));
-        // Gone it is; what stays of it goes with the next one.
+        // The backup is deleted. The next cleanup removes any parts that remain.
         const auto removed = remove_unreferenced_parts(*target_, [&]() -> Status {
             QD_TRY(check_cancelled());
             return claim->renew(0, 0);
         });
         if (!removed.ok())
-            log_warn("cluster", "backups_not_tidied", "error={:?}", describe(removed.error()));
+            log_warn("cluster", "backup_cleanup_failed", "error={:?}", describe(removed.error()));
         return {};
     }
 
@@ -460,35 +468,35 @@ class LeadingBackups final : public ClusterBackups {
         return {};
     }
 
-    // --- looking ---
+    // --- listing ---
 
     [[nodiscard]] Result<Catalog> catalog() const {
         return read_catalog(*target_, deps_.cluster_id(), deps_.log->published()->state);
     }
 
-    [[nodiscard]] BackupDescription describe_here(const BackupManifest& manifest) const {
+    [[nodiscard]] BackupDescription describe_manifest(const BackupManifest& manifest) const {
         auto backup = describe(manifest, true);
         backup.this_cluster =
             is_made_by(manifest, deps_.cluster_id(), deps_.log->published()->state);
         return backup;
     }
 
-    void add_verdict(BackupDescription& backup) const {
-        const auto verdict = target_->get(kVerificationPrefix + backup.name);
-        if (verdict.ok()) backup.verified = decode_verification(*verdict);
+    void add_verification(BackupDescription& backup) const {
+        const auto verification = target_->get(kVerificationPrefix + backup.name);
+        if (verification.ok()) backup.verified = decode_verification(*verification);
     }
 
-    /// The history, in which the job of this process runs until the next one can begin.
+    /// The history, in which this process's job counts as running until the next one can begin.
     [[nodiscard]] std::vector<JobRecord> jobs_with_progress() const {
-        const JobPtr here = *job_.read();
+        const JobPtr local_job = *job_.read();
         auto jobs = supervisor_.jobs();
-        if (!here) return jobs;
-        std::erase_if(jobs, [&](const JobRecord& job) { return job.run == here->record.run; });
-        jobs.push_back(here->current());
+        if (!local_job) return jobs;
+        std::erase_if(jobs, [&](const JobRecord& job) { return job.run == local_job->record.run; });
+        jobs.push_back(local_job->current());
         return jobs;
     }
 
-    /// Claims tell the progress of other peers' backups, and of backups that are missing from the
+    /// Claims report the progress of other peers' backups, and of backups that are missing from the
     /// history because an older version or another cluster makes them.
     Status add_claims(std::vector<JobRecord>& jobs) const {
         QD_ASSIGN(const auto claims, list_runs(*target_));
@@ -515,17 +523,17 @@ class LeadingBackups final : public ClusterBackups {
         return {};
     }
 
-    Result<std::vector<BackupDescription>> list_now() {
+    Result<std::vector<BackupDescription>> list_descriptions() {
         // The jobs come first, because a backup that ends meanwhile is then in the catalog.
         auto jobs = jobs_with_progress();
         QD_TRY(add_claims(jobs));
         QD_ASSIGN(auto stored, catalog());
         for (auto& entry : stored.entries)
-            add_verdict(entry.backup);
+            add_verification(entry.backup);
         return merge_listing(stored, jobs);
     }
 
-    Result<BackupDescription> find_now(const std::string& name) {
+    Result<BackupDescription> find_description(const std::string& name) {
         auto jobs = jobs_with_progress();
         const auto incomplete = [&] {
             return std::find_if(jobs.begin(), jobs.end(), [&](const JobRecord& job) {
@@ -538,8 +546,8 @@ class LeadingBackups final : public ClusterBackups {
             return describe(*job);
         auto manifest = read_manifest(*target_, name);
         if (manifest.ok()) {
-            auto backup = describe_here(*manifest);
-            add_verdict(backup);
+            auto backup = describe_manifest(*manifest);
+            add_verification(backup);
             add_newest_job(backup, jobs);
             return backup;
         }
@@ -573,7 +581,7 @@ class LeadingBackups final : public ClusterBackups {
         const auto stored = catalog();
         catalog_due_ = stored.ok() ? Deadline::never() : Deadline::after(kCatalogRetry);
         if (!stored.ok()) {
-            log_warn("cluster", "backup_target", "error={:?}", describe(stored.error()));
+            log_warn("cluster", "backup_target_unreadable", "error={:?}", describe(stored.error()));
             return;
         }
         const auto latest = wall_clock_sec() + kClockSkewSec;
@@ -597,7 +605,7 @@ class LeadingBackups final : public ClusterBackups {
             const auto stored = catalog();
             if (stored.ok()) return stored->last_full_sec(wall_clock_sec(), has_quorum);
             // The backup is attempted when it is due all the same, so that its failure is reported.
-            log_warn("cluster", "backup_target", "error={:?}", describe(stored.error()));
+            log_warn("cluster", "backup_target_unreadable", "error={:?}", describe(stored.error()));
             return last_success_sec(supervisor_.jobs(), wall_clock_sec());
         };
         // The outcome is logged and recorded.
@@ -618,23 +626,23 @@ class LeadingBackups final : public ClusterBackups {
     const std::shared_ptr<BackupParticipant> local_;
     const BackupParticipants peers_;
     ThreadPool work_;
-    ThreadPool quick_;
-    PeriodicTask upkeep_{"backup-upkeep", kUpkeepPause, [this] {
-                       update_gauges();
-                       supervisor_.tick();
-                   }};
-    /// Apart from upkeep_, because it waits for the target.
-    PeriodicTask scheduling_{"backup-schedule", kUpkeepPause, [this] {
-                           read_last_backup();
-                           if (schedule_) follow_schedule();
-                       }};
+    ThreadPool request_pool_;
+    PeriodicTask maintenance_{"backup-upkeep", kMaintenanceInterval, [this] {
+                                  update_gauges();
+                                  supervisor_.tick();
+                              }};
+    /// Separate from maintenance_, because it blocks on the target.
+    PeriodicTask scheduling_{"backup-schedule", kMaintenanceInterval, [this] {
+                                 read_last_backup();
+                                 if (schedule_) follow_schedule();
+                             }};
 };
 
 }  // namespace
 
-std::unique_ptr<ClusterBackups> ClusterBackups::open(Dependencies parts) {
-    if (!parts.options.has_target()) return std::make_unique<NoBackups>(parts);
-    return std::make_unique<LeadingBackups>(std::move(parts));
+std::unique_ptr<ClusterBackups> ClusterBackups::open(Dependencies dependencies) {
+    if (!dependencies.options.has_target()) return std::make_unique<NoBackups>(dependencies);
+    return std::make_unique<BackupCoordinator>(std::move(dependencies));
 }
 
 }  // namespace qdrantd::cluster

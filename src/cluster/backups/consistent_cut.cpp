@@ -12,62 +12,65 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// While peers fail, others take over within some seconds.
-constexpr int kCutTries = 15;
-constexpr Duration kBetweenTries = std::chrono::seconds(1);
-/// Writing out what is in memory takes as long as that is large.
-constexpr Duration kReadyTime = std::chrono::minutes(15);
+/// Enough attempts to outlast a failover, which takes a few seconds.
+constexpr int kCutAttempts = 15;
+constexpr Duration kCutRetryDelay = std::chrono::seconds(1);
+/// A checkpoint takes time in proportion to the unflushed data.
+constexpr Duration kPrepareTimeout = std::chrono::minutes(15);
 constexpr std::uint32_t kFirstPauseMs = 1000;
 /// The pause doubles after each timeout, up to this.
 constexpr std::uint32_t kLongestPauseMs = 16'000;
-constexpr Duration kShortCall = std::chrono::seconds(5);
-constexpr Duration kMetadataLook = std::chrono::milliseconds(1);
+constexpr Duration kShortCallTimeout = std::chrono::seconds(5);
+constexpr Duration kMetadataPollInterval = std::chrono::milliseconds(1);
 
-/// A later try may succeed.
-bool passes_by(const Error& error) {
+/// Whether a retry may succeed.
+bool is_transient_cut_error(const Error& error) {
     return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout ||
            error.code == ErrorCode::kPreconditionFailed || error.code == ErrorCode::kNotFound;
 }
 
-/// Writes are held on all of `peers` while this lives, or until end().
-class HeldWrites {
+/// Pauses writes on the given peers from begin() until end() or destruction.
+class ClusterWritePause {
   public:
-    HeldWrites(const BackupParticipants& peers, std::vector<PeerId> held, std::uint64_t run)
-        : peers_(peers), held_(std::move(held)), run_(run) {}
-    ~HeldWrites() { ignore_result(end(), "the error of the cut says more"); }
-    HeldWrites(const HeldWrites&) = delete;
-    HeldWrites& operator=(const HeldWrites&) = delete;
+    ClusterWritePause(const BackupParticipants& peers, std::vector<PeerId> paused,
+                      std::uint64_t run)
+        : peers_(peers), paused_(std::move(paused)), run_(run) {}
+    ~ClusterWritePause() { ignore_result(end(), "the error of the cut says more"); }
+    ClusterWritePause(const ClusterWritePause&) = delete;
+    ClusterWritePause& operator=(const ClusterWritePause&) = delete;
 
-    /// The newest metadata that any of them had.
-    Result<std::uint64_t> begin(std::uint32_t most_ms) {
-        BackupRequest call;
-        call.step = BackupStep::kPause;
-        call.run = run_;
-        call.pause_ms = most_ms;
-        const auto answers = peers_.broadcast(held_, call, kShortCall);
-        QD_TRY(first_peer_error(answers));
+    /// Returns the highest metadata index among the peers.
+    Result<std::uint64_t> begin(std::uint32_t pause_ms_max) {
+        BackupRequest request;
+        request.step = BackupStep::kPause;
+        request.run = run_;
+        request.pause_ms = pause_ms_max;
+        const auto responses = peers_.broadcast(paused_, request, kShortCallTimeout);
+        QD_TRY(first_peer_error(responses));
         std::uint64_t index = 0;
-        for (const auto& [peer, answer] : answers)
-            index = std::max(index, answer->index);
+        for (const auto& [peer, response] : responses)
+            index = std::max(index, response->index);
         return index;
     }
-    /// An error where one did not hold them until now.
+    /// Fails if the pause has already expired on some peer.
     Status end() {
         if (std::exchange(ended_, true)) return {};
-        BackupRequest call;
-        call.step = BackupStep::kResume;
-        call.run = run_;
-        const auto answers = peers_.broadcast(held_, call, kShortCall);
-        QD_TRY(first_peer_error(answers));
-        const bool total = std::all_of(answers.begin(), answers.end(),
-                                     [](const auto& answer) { return answer.second->affirmative; });
-        if (total) return {};
-        return Error{ErrorCode::kTimeout, "linking the files took longer than writes may wait"};
+        BackupRequest request;
+        request.step = BackupStep::kResume;
+        request.run = run_;
+        const auto responses = peers_.broadcast(paused_, request, kShortCallTimeout);
+        QD_TRY(first_peer_error(responses));
+        const bool still_paused =
+            std::all_of(responses.begin(), responses.end(),
+                        [](const auto& response) { return response.second->affirmative; });
+        if (still_paused) return {};
+        return Error{ErrorCode::kTimeout,
+                     "linking the files took longer than writes may be paused"};
     }
 
   private:
     const BackupParticipants& peers_;
-    const std::vector<PeerId> held_;
+    const std::vector<PeerId> paused_;
     const std::uint64_t run_;
     bool ended_ = false;
 };
@@ -91,9 +94,10 @@ PeerId choose_replica(const meta::ShardPlacement& placement, const ShardAddress&
     // With a quorum, a failover is about to replace a primary that is unreachable.
     if (primary == PeerId() ? scope.has_quorum : !is_unusable(scope, primary, shard))
         return primary;
-    for (const auto& copy : placement.set.replicas) {
-        if (copy.in_sync && is_reachable(copy.peer) && !is_unusable(scope, copy.peer, shard))
-            return copy.peer;
+    for (const auto& replica : placement.set.replicas) {
+        if (replica.in_sync && is_reachable(replica.peer) &&
+            !is_unusable(scope, replica.peer, shard))
+            return replica.peer;
     }
     // Reading it fails with the reason why it is unusable.
     return primary;
@@ -106,58 +110,59 @@ Status prepare_peers(const BackupParticipants& peers, const meta::State& state, 
     std::map<PeerId, BackupRequest> calls;
     for (const auto peer : scope.reachable)
         calls[peer] = {BackupStep::kPrepare, run, 0, std::move(chosen[peer]), {}};
-    const auto answers = peers.call_each(calls, kReadyTime);
-    QD_TRY(first_peer_error(answers));
-    for (const auto& [peer, answer] : answers) {
-        for (const auto& one : answer->shards)
-            scope.unusable[peer].push_back(one.shard);
+    const auto responses = peers.call_each(calls, kPrepareTimeout);
+    QD_TRY(first_peer_error(responses));
+    for (const auto& [peer, response] : responses) {
+        for (const auto& unusable_replica : response->shards)
+            scope.unusable[peer].push_back(unusable_replica.shard);
     }
     return {};
 }
 
-Result<ConsistentCut> try_cut(const BackupParticipants& peers, const consensus::MetaLog& log, std::uint64_t run,
-                    std::uint32_t pause_ms, CutScope& scope) {
+Result<ConsistentCut> try_cut(const BackupParticipants& peers, const consensus::MetaLog& log,
+                              std::uint64_t run, std::uint32_t pause_ms, CutScope& scope) {
     scope.reachable = peers.members();
     scope.has_quorum = peers.is_quorum(scope.reachable);
     QD_TRY(prepare_peers(peers, log.published()->state, run, scope));
     const auto begun = SystemClock::instance().now();
     const std::chrono::milliseconds pause(pause_ms);
     const auto deadline = Deadline::after(pause);
-    HeldWrites held(peers, scope.reachable, run);
-    QD_ASSIGN(const auto index, held.begin(pause_ms));
+    ClusterWritePause paused(peers, scope.reachable, run);
+    QD_ASSIGN(const auto index, paused.begin(pause_ms));
     ConsistentCut cut;
     cut.scope = scope;
     for (cut.metadata = log.published(); cut.metadata->index < index;
          cut.metadata = log.published()) {
         if (deadline.passed())
-            return Error{ErrorCode::kTimeout, "the newest metadata did not come in time"};
-        std::this_thread::sleep_for(kMetadataLook);
+            return Error{ErrorCode::kTimeout, "timed out waiting for the newest metadata"};
+        std::this_thread::sleep_for(kMetadataPollInterval);
     }
     QD_ASSIGN(cut.shards, choose_shards(cut.metadata->state, scope));
     const auto step = scope.has_quorum ? BackupStep::kLink : BackupStep::kLinkWithoutQuorum;
     std::map<PeerId, BackupRequest> links;
     for (const auto& [peer, shards] : cut.shards)
         links[peer] = {step, run, 0, shards, {}};
-    auto linked = first_peer_error(peers.call_each(links, pause + kShortCall));
+    auto linked = first_peer_error(peers.call_each(links, pause + kShortCallTimeout));
     // A replica that runs out of time reports that it cannot pass the read barrier.
-    if (!linked.ok() && passes_by(linked.error()) && deadline.passed())
+    if (!linked.ok() && is_transient_cut_error(linked.error()) && deadline.passed())
         linked.error().code = ErrorCode::kTimeout;
     QD_TRY(linked);
-    QD_TRY(held.end());
-    const auto held_for = SystemClock::instance().now() - begun;
+    QD_TRY(paused.end());
+    const auto paused_for = SystemClock::instance().now() - begun;
     cut.pause_ms = static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::milliseconds>(held_for).count());
+        std::chrono::duration_cast<std::chrono::milliseconds>(paused_for).count());
     return cut;
 }
 
-/// Those of a collection without keys, unless they count from 0.
+/// Returns the shard ids of a collection without shard keys, or none if they are consecutive from
+/// 0.
 std::vector<ShardId> numbers_with_gaps(const meta::CollectionRecord& record) {
     std::vector<ShardId> numbers;
     for (const auto& placement : record.shards) {
         if (!placement.key) numbers.push_back(placement.shard);
     }
-    const bool counts = numbers.empty() || numbers.back().value + 1 == numbers.size();
-    return counts ? std::vector<ShardId>() : numbers;
+    const bool consecutive = numbers.empty() || numbers.back().value + 1 == numbers.size();
+    return consecutive ? std::vector<ShardId>() : numbers;
 }
 
 }  // namespace
@@ -172,10 +177,11 @@ Result<ShardsByPeer> choose_shards(const meta::State& state, const CutScope& sco
     for (const auto& [name, record] : state.collections()) {
         if (!scope.covers(name)) continue;
         if (record->resharding && !record->resharding->over()) {
-            return Error{ErrorCode::kUnavailable,
-                         fmt::format("the number of shards of collection {} is being changed; try "
-                                     "again after that",
-                                     name)};
+            return Error{
+                ErrorCode::kUnavailable,
+                fmt::format(
+                    "collection {} is being resharded; try again when resharding has finished",
+                    name)};
         }
         for (const auto& placement : record->shards) {
             const ShardAddress shard{record->uid, record->incarnation, placement.shard};
@@ -192,21 +198,22 @@ Result<ShardsByPeer> choose_shards(const meta::State& state, const CutScope& sco
     return chosen;
 }
 
-Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self, const consensus::MetaLog& log,
-                     std::uint64_t run, const std::set<std::string>& collections,
-                     const std::function<Status()>& check_cancelled) {
+Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self,
+                                          const consensus::MetaLog& log, std::uint64_t run,
+                                          const std::set<std::string>& collections,
+                                          const std::function<Status()>& check_cancelled) {
     CutScope scope{collections, peers.is_standalone() ? self : PeerId()};
     auto pause_ms = kFirstPauseMs;
     for (int tries = 1;; ++tries) {
         QD_TRY(check_cancelled());
         auto cut = try_cut(peers, log, run, pause_ms, scope);
-        if (cut.ok() || tries == kCutTries || !passes_by(cut.error())) return cut;
+        if (cut.ok() || tries == kCutAttempts || !is_transient_cut_error(cut.error())) return cut;
         if (cut.error().code == ErrorCode::kTimeout) {
             if (pause_ms >= kLongestPauseMs) return cut;
             pause_ms *= 2;
         }
-        log_warn("cluster", "backup_cut_again", "error={:?}", describe(cut.error()));
-        std::this_thread::sleep_for(kBetweenTries);
+        log_warn("cluster", "backup_pause_retried", "error={:?}", describe(cut.error()));
+        std::this_thread::sleep_for(kCutRetryDelay);
     }
 }
 
@@ -222,8 +229,9 @@ Result<std::vector<BackupManifest::Collection>> check_shards(
         collection.head.numbers = numbers_with_gaps(*record);
         for (const auto& placement : record->shards) {
             const ShardAddress address{record->uid, record->incarnation, placement.shard};
-            const auto found = std::find_if(stored.begin(), stored.end(),
-                                            [&](const auto& one) { return one.shard == address; });
+            const auto found = std::find_if(stored.begin(), stored.end(), [&](const auto& entry) {
+                return entry.shard == address;
+            });
             if (found == stored.end() || (epochs_known && found->epoch > placement.set.epoch)) {
                 return Error{ErrorCode::kUnavailable,
                              fmt::format("the primary of shard {} of collection {} changed while "

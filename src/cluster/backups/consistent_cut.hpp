@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The moment of a backup: all shards of all collections as of one moment, so that a write is in it
-// only with every write that was acknowledged before that one began (docs/backups.md). New writes
-// are held on all peers; from then on, what was acknowledged is in the files of the primaries,
-// which are linked; then writes go on. How to use: make_consistent_cut(); have the peers store what they
-// linked; check_shards() of what they stored. Thread safety: pure functions, but make_consistent_cut(), which
-// blocks. Errors: kUnavailable where shards have no primary that can be reached for long; those of
-// the target as the peers see it.
+// Takes a consistent cut across all shards of all collections: if a backup contains a write, it
+// also contains every write that was acknowledged before that one began
+// (docs/operations/backups.md). New writes are paused on all peers. The primaries' files then hold
+// every acknowledged write; they are hard-linked, and writes resume.
+// How to use: call make_consistent_cut(), have the peers upload what they linked, and pass the
+// uploaded shards to check_shards().
+// Thread safety: free functions; only make_consistent_cut() blocks.
+// Errors: kUnavailable if a shard stays without a reachable primary; the peers' errors for the
+// target.
 #pragma once
 
 #include <functional>
@@ -16,8 +18,8 @@
 
 #include <qdrantd/consensus/meta_log.hpp>
 
-#include "cluster/backups/repository/manifest.hpp"
 #include "cluster/backups/backup_participants.hpp"
+#include "cluster/backups/repository/manifest.hpp"
 
 namespace qdrantd::cluster {
 
@@ -48,12 +50,13 @@ struct ConsistentCut {
     ShardsByPeer shards;
     std::uint64_t pause_ms = 0;
 };
-Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self, const consensus::MetaLog& log,
-                     std::uint64_t run, const std::set<std::string>& collections,
-                     const std::function<Status()>& check_cancelled);
+Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self,
+                                          const consensus::MetaLog& log, std::uint64_t run,
+                                          const std::set<std::string>& collections,
+                                          const std::function<Status()>& check_cancelled);
 
-/// What the backup has, by collection. kUnavailable where a shard is missing, or another copy
-/// became its primary during the cut: that one may have taken writes.
+/// Groups the uploaded shards by collection. Fails with kUnavailable if a shard is missing, or if
+/// it failed over during the cut, because the new primary may have accepted writes.
 Result<std::vector<BackupManifest::Collection>> check_shards(
     const ConsistentCut& cut, const std::vector<BackedUpShard>& stored);
 

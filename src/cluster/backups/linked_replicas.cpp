@@ -3,9 +3,9 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 
 #include "cluster/backups/repository/task_window.hpp"
 
@@ -28,7 +28,8 @@ bool has_unapplied_entries(collection::ShardReplica* replica) {
 
 }  // namespace
 
-std::optional<ShardMetadata> shard_metadata_of(const meta::State& state, const ShardAddress& shard) {
+std::optional<ShardMetadata> shard_metadata_of(const meta::State& state,
+                                               const ShardAddress& shard) {
     for (const auto& [name, record] : state.collections()) {
         if (record->uid != shard.uid || record->incarnation != shard.incarnation) continue;
         for (const auto& placement : record->shards) {
@@ -123,19 +124,19 @@ Status LinkedReplicas::cut_one(const ShardAddress& shard, Links& links, Deadline
 Status LinkedReplicas::link_if_changed(const ShardAddress& shard, Links& links,
                                        const collection::ReadOptions& read) const {
     const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
-    const auto here = collection ? collection->here(shard.shard) : nullptr;
-    const auto facts = shard_metadata_of(deps_.log->published()->state, shard);
-    if (!here || !facts) return not_on_peer(shard, deps_.self);
+    const auto replica = collection ? collection->here(shard.shard) : nullptr;
+    const auto metadata = shard_metadata_of(deps_.log->published()->state, shard);
+    if (!replica || !metadata) return not_on_peer(shard, deps_.self);
     QD_ASSIGN(const auto info, await_reply<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
-                  here->info(read, std::move(reply));
+                  replica->info(read, std::move(reply));
               }));
     if (!info.failure.empty()) {
         // This call gives the typed error of a shard that is closed or has failed.
         QD_TRY(await_reply<model::StoredSizes>(
-            [&](Reply<model::StoredSizes> reply) { here->sizes(read, std::move(reply)); }));
+            [&](Reply<model::StoredSizes> reply) { replica->sizes(read, std::move(reply)); }));
     }
     // The version is read before linking, so the links are at least as new as it says.
-    const Version version{info.applied, facts->set.epoch, facts->config_version};
+    const Version version{info.applied, metadata->set.epoch, metadata->config_version};
     if (links.version == version) return {};
     links.version.reset();
     QD_TRY(storage::remove_tree(links.directory));

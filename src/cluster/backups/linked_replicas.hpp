@@ -15,9 +15,9 @@
 #include <tuple>
 #include <vector>
 
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {

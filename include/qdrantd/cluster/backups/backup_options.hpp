@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where backups go and when they are made, as an operator sets it. Thread safety: values; pure
-// functions. Errors: kBadInput for a schedule that does not read.
+// The configured target and schedule of backups.
+// Thread safety: value types and pure functions.
+// Errors: kBadInput for a malformed schedule.
 #pragma once
 
 #include <chrono>
@@ -9,29 +10,29 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/cluster/backups/s3_target.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/backups/s3_target.hpp>
 
 namespace qdrantd::cluster {
 
-/// Every so often, or once a day at a time of UTC.
+/// Either a fixed interval, or a time of day in UTC.
 struct BackupSchedule {
     std::chrono::seconds period{0};
-    std::optional<std::chrono::seconds> at = {};  // since midnight; then `period` is a day
+    std::optional<std::chrono::seconds> at = {};  // since midnight; `period` is then a day
     bool operator==(const BackupSchedule&) const = default;
 };
 
-/// `30m`, `6h`, `2d`, or `02:30`.
+/// Accepts an interval such as `30m`, `6h` or `2d`, or a time of day such as `02:30`.
 Result<BackupSchedule> parse_schedule(std::string_view text);
-/// When the next backup is due, if the last one began at `last`. Seconds since 1970.
+/// Returns when the next backup is due if the last one began at `last`, in Unix seconds.
 std::int64_t next_backup_time(const BackupSchedule& schedule, std::int64_t last);
 
 struct BackupOptions {
-    std::string directory;  // that all peers see
+    std::string directory;  // must be shared by all peers
     std::optional<S3Target> s3;
     std::optional<BackupSchedule> schedule;
-    std::uint32_t keep = 0;  // newest backups; 0: all
-    bool verify = false;     // read each new one back
+    std::uint32_t keep = 0;  // the number of newest backups to retain; 0 retains all
+    bool verify = false;     // read each new backup back to verify it
     [[nodiscard]] bool has_target() const { return !directory.empty() || s3; }
 };
 

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// BackupService of this peer, which leads what it is asked for, and the part of this peer in the
-// backups that others lead (docs/backups.md). How to use: register_handlers() a table of calls, start() for
-// the schedule, begin_shutdown() and stop() in this order. Thread safety: all methods. Ownership: borrows
-// what Parts names until stop() returned. Errors: see the facade.
+// This peer's BackupService. It coordinates the jobs that clients request here, and takes part in
+// the jobs that other peers coordinate (docs/operations/backups.md).
+// How to use: call register_handlers(), then start() to run the schedule. To shut down, call
+// begin_shutdown() and then stop().
+// Thread safety: all methods.
+// Ownership: borrows its Dependencies until stop() has returned.
+// Errors: see BackupService.
 #pragma once
 
 #include <functional>
@@ -29,25 +32,25 @@ class ClusterBackups : public BackupService {
         PeerId self;
         std::string storage_path;
         BackupOptions options;
-        PeerCalls* calls = nullptr;  // null: no other peers
+        PeerCalls* calls = nullptr;  // null on a single node
         const CollectionRegistry* registry = nullptr;
         consensus::MetaLog* log = nullptr;
         CollectionService* collections = nullptr;
         LocalSnapshots* snapshots = nullptr;
         storage::SharedResources* shared = nullptr;
-        std::shared_ptr<shard::WritePause> pause;  // of the shards here
+        std::shared_ptr<shard::WritePause> pause;  // pauses writes to the local shards
         /// The consensus leader, or 0 if none is known. A single node is its own leader.
         std::function<PeerId()> leader;
-        /// Tells this cluster's backups from those of others in the same target. Never 0.
+        /// Distinguishes this cluster's backups from others in the same target. Never 0.
         std::function<std::uint64_t()> cluster_id;
     };
-    static std::unique_ptr<ClusterBackups> open(Dependencies parts);
+    static std::unique_ptr<ClusterBackups> open(Dependencies dependencies);
 
     virtual void register_handlers(CallTable& table) = 0;
     virtual void start() = 0;
     /// For the health report. Does not block.
     [[nodiscard]] virtual std::vector<Finding> findings() const = 0;
-    /// Ends what runs, soon.
+    /// Cancels running work without waiting for it.
     virtual void begin_shutdown() = 0;
     virtual void stop() = 0;
 };

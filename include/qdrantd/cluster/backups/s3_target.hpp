@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A bucket of an S3-compatible object store, and how to authenticate to it (docs/s3.md).
+// A bucket of an S3-compatible object store, and how to authenticate to it (docs/operations/s3.md).
 // Thread safety: values. Invariants: exactly one source of credentials is set.
 #pragma once
 
@@ -34,7 +34,7 @@ struct S3Target {
     std::string bucket;
     std::string region = "us-east-1";
     std::string endpoint;  // a URL; empty: Amazon's endpoint for the region
-    std::string prefix;    // of all keys; may be empty
+    std::string prefix;    // prepended to all keys; may be empty
     S3Addressing addressing = S3Addressing::kPath;
 
     S3Credentials credentials;

@@ -15,42 +15,44 @@ namespace {
 
 constexpr Duration kStartUploadTime = std::chrono::seconds(5);
 /// A peer may die during the upload, and a replica or a reused part may turn out to be corrupt.
-constexpr int kMakeTries = 4;
+constexpr int kBackupAttempts = 4;
 
-bool is_worth_another_try(const Error& error) {
+bool is_retryable_backup_error(const Error& error) {
     return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kNotFound ||
            error.code == ErrorCode::kPreconditionFailed;
 }
 
 class BackupMaker {
   public:
-    explicit BackupMaker(const BackupJobContext& with) : with_(with), target_(*with.target) {}
+    explicit BackupMaker(const BackupJobContext& context)
+        : context_(context), target_(*context.target) {}
 
     Result<BackupDescription> run() {
         QD_TRY(adopt_target(target_));
         QD_ASSIGN(catalog_,
-                  read_catalog(target_, with_.job.cluster, with_.log->published()->state));
-        auto made = attempt();
-        for (int tries = 1; !made.ok() && tries < kMakeTries; ++tries) {
-            if (!is_worth_another_try(made.error()) || !check_cancelled().ok()) break;
-            log_warn("cluster", "backup_again", "name={} error={:?}", with_.job.name,
-                     describe(made.error()));
-            made = attempt();
+                  read_catalog(target_, context_.job.cluster, context_.log->published()->state));
+        auto candidate = attempt();
+        for (int tries = 1; !candidate.ok() && tries < kBackupAttempts; ++tries) {
+            if (!is_retryable_backup_error(candidate.error()) || !check_cancelled().ok()) break;
+            log_warn("cluster", "backup_retried", "name={} error={:?}", context_.job.name,
+                     describe(candidate.error()));
+            candidate = attempt();
         }
-        if (!made.ok()) {
+        if (!candidate.ok()) {
             // Parts that were uploaded speed up the next backup, unless they fill the target.
-            if (made.error().code == ErrorCode::kInsufficientStorage) clean_up({});
-            return std::move(made).error();
+            if (candidate.error().code == ErrorCode::kInsufficientStorage) clean_up({});
+            return std::move(candidate).error();
         }
         // The backup exists from here on.
-        QD_TRY(with_.claim->confirm());
-        QD_TRY(target_.put(kManifestPrefix + made->manifest.name, encode(made->manifest)));
-        auto backup = describe(made->manifest, true);
-        if (made->depth == VerifyDepth::kContent) {
+        QD_TRY(context_.claim->confirm());
+        QD_TRY(
+            target_.put(kManifestPrefix + candidate->manifest.name, encode(candidate->manifest)));
+        auto backup = describe(candidate->manifest, true);
+        if (candidate->depth == VerifyDepth::kContent) {
             backup.verified = {wall_clock_sec(), 0};
             store_verification(target_, backup.name, *backup.verified);
         }
-        clean_up(made->expired);
+        clean_up(candidate->expired);
         return backup;
     }
 
@@ -61,21 +63,24 @@ class BackupMaker {
         std::vector<std::string> expired;  // the backups that it supersedes
     };
 
-    Status check_cancelled() const { return with_.on_progress(done_, all_); }
+    Status check_cancelled() const { return context_.on_progress(done_, total_); }
 
     Result<Verified> attempt() {
         auto uploaded = upload();
-        with_.peers->end(with_.peers->members(), with_.job.run);
-        Verified made;
-        QD_ASSIGN(made.manifest, std::move(uploaded));
+        context_.peers->end(context_.peers->members(), context_.job.run);
+        Verified candidate;
+        QD_ASSIGN(candidate.manifest, std::move(uploaded));
         auto entries = catalog_.entries;
-        entries.push_back(catalog_entry(made.manifest, true));
-        made.expired = expired_backups(entries, with_.options->keep);
-        if (!with_.options->verify && made.expired.empty()) made.depth = VerifyDepth::kListing;
+        entries.push_back(catalog_entry(candidate.manifest, true));
+        candidate.expired = expired_backups(entries, context_.options->keep);
+        if (!context_.options->verify && candidate.expired.empty())
+            candidate.depth = VerifyDepth::kListing;
         std::atomic<std::uint64_t> read{0};
-        const TransferContext reading{with_.readers, [this] { return check_cancelled(); }, &read};
-        QD_ASSIGN(const auto corrupt, count_corrupt_parts(target_, made.manifest, reading, made.depth));
-        if (corrupt == 0) return made;
+        const TransferContext reading{context_.readers, [this] { return check_cancelled(); },
+                                      &read};
+        QD_ASSIGN(const auto corrupt,
+                  count_corrupt_parts(target_, candidate.manifest, reading, candidate.depth));
+        if (corrupt == 0) return candidate;
         // The corrupt parts are marked now, so another attempt uploads them again.
         return Error{ErrorCode::kUnavailable,
                      fmt::format("{} parts of the backup are missing or corrupt in {}; check that "
@@ -83,12 +88,13 @@ class BackupMaker {
                                  corrupt, target_.name())};
     }
 
-    /// One cut, and what the peers store of it.
+    /// Takes one cut and has the peers upload it.
     Result<BackupManifest> upload() {
-        const auto& peers = *with_.peers;
-        const auto run = with_.job.run;
-        QD_ASSIGN(const auto cut, make_consistent_cut(peers, with_.job.coordinator, *with_.log, run,
-                                           with_.collections, [this] { return check_cancelled(); }));
+        const auto& peers = *context_.peers;
+        const auto run = context_.job.run;
+        QD_ASSIGN(const auto cut,
+                  make_consistent_cut(peers, context_.job.coordinator, *context_.log, run,
+                                      context_.collections, [this] { return check_cancelled(); }));
         std::vector<PeerId> storing;
         for (const auto& [peer, shards] : cut.shards)
             storing.push_back(peer);
@@ -96,25 +102,25 @@ class BackupMaker {
             peers.broadcast(storing, {BackupStep::kStore, run, 0, {}, {}}, kStartUploadTime)));
         const auto note_progress = [this](const BackupResponse& sums) {
             done_ = sums.done;
-            all_ = sums.total;
+            total_ = sums.total;
             return check_cancelled();
         };
-        QD_ASSIGN(const auto answers, peers.wait_for_work(storing, run, note_progress));
+        QD_ASSIGN(const auto responses, peers.wait_for_work(storing, run, note_progress));
         BackupManifest manifest;
         std::vector<BackedUpShard> stored;
-        for (const auto& [peer, answer] : answers) {
-            stored.insert(stored.end(), answer.shards.begin(), answer.shards.end());
-            new_bytes_ += answer.uploaded_bytes;
+        for (const auto& [peer, response] : responses) {
+            stored.insert(stored.end(), response.shards.begin(), response.shards.end());
+            new_bytes_ += response.uploaded_bytes;
         }
         QD_ASSIGN(manifest.collections, check_shards(cut, stored));
         for (const auto& [alias, collection] : cut.metadata->state.aliases()) {
             if (cut.scope.covers(collection)) manifest.aliases.emplace(alias, collection);
         }
-        manifest.name = with_.job.name;
-        manifest.time_sec = with_.job.started_sec;
-        manifest.cluster = with_.job.cluster;
+        manifest.name = context_.job.name;
+        manifest.time_sec = context_.job.started_sec;
+        manifest.cluster = context_.job.cluster;
         manifest.sequence = catalog_.next_sequence();
-        manifest.partial = !with_.collections.empty();
+        manifest.partial = !context_.collections.empty();
         manifest.without_quorum = !cut.scope.has_quorum;
         manifest.pause_ms = cut.pause_ms;
         manifest.new_bytes = new_bytes_;
@@ -124,7 +130,7 @@ class BackupMaker {
     /// What cannot be removed now is removed by the next backup.
     void clean_up(const std::vector<std::string>& expired) {
         const auto cleaned = [&]() -> Status {
-            QD_ASSIGN(const auto pinned, with_.claim->pinned_backups());
+            QD_ASSIGN(const auto pinned, context_.claim->pinned_backups());
             for (const auto& name : expired) {
                 if (pinned.contains(name)) continue;
                 QD_TRY(check_cancelled());
@@ -135,24 +141,26 @@ class BackupMaker {
             return {};
         }();
         if (!cleaned.ok())
-            log_warn("cluster", "backups_not_tidied", "error={:?}", describe(cleaned.error()));
+            log_warn("cluster", "backup_cleanup_failed", "error={:?}", describe(cleaned.error()));
     }
 
-    const BackupJobContext& with_;
+    const BackupJobContext& context_;
     BackupStore& target_;
     Catalog catalog_;
-    std::uint64_t done_ = 0, all_ = 0, new_bytes_ = 0;
+    std::uint64_t done_ = 0, total_ = 0, new_bytes_ = 0;
 };
 
 }  // namespace
 
-Result<BackupDescription> make_backup(const BackupJobContext& with) { return BackupMaker(with).run(); }
+Result<BackupDescription> make_backup(const BackupJobContext& context) {
+    return BackupMaker(context).run();
+}
 
 void store_verification(BackupStore& target, const std::string& name,
-                   const BackupDescription::Verified& verdict) {
-    const auto stored = target.put(kVerificationPrefix + name, encode(verdict));
+                        const BackupDescription::Verified& verification) {
+    const auto stored = target.put(kVerificationPrefix + name, encode(verification));
     if (!stored.ok()) {
-        log_warn("cluster", "backup_verdict_not_stored", "name={} error={:?}", name,
+        log_warn("cluster", "backup_verification_not_saved", "name={} error={:?}", name,
                  describe(stored.error()));
     }
 }

@@ -10,10 +10,10 @@
 
 #include <qdrantd/consensus/meta_log.hpp>
 
-#include "cluster/backups/store/backup_store.hpp"
-#include "cluster/backups/jobs/job_record.hpp"
 #include "cluster/backups/backup_participants.hpp"
+#include "cluster/backups/jobs/job_record.hpp"
 #include "cluster/backups/repository/run_claim.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -29,10 +29,10 @@ struct BackupJobContext {
     /// Receives the bytes done and to do, often. Its error ends the backup.
     std::function<Status(std::uint64_t done, std::uint64_t total)> on_progress;
 };
-Result<BackupDescription> make_backup(const BackupJobContext& with);
+Result<BackupDescription> make_backup(const BackupJobContext& context);
 
 /// Stores the result of a verification beside the backup, if the target accepts it.
 void store_verification(BackupStore& target, const std::string& name,
-                   const BackupDescription::Verified& verdict);
+                        const BackupDescription::Verified& verification);
 
 }  // namespace qdrantd::cluster

@@ -54,8 +54,9 @@ std::optional<JobRecord> decode_job(std::string_view json) {
     job.corrupt = in.number(object, "damaged");
     const auto kind = in.number(object, "kind");
     const auto state = in.number(object, "state");
-    job.work = {static_cast<BackupJobStatus::Kind>(kind), static_cast<BackupJobStatus::State>(state),
-                in.number(object, "done"), in.number(object, "all"), in.text(object, "error")};
+    job.work = {static_cast<BackupJobStatus::Kind>(kind),
+                static_cast<BackupJobStatus::State>(state), in.number(object, "done"),
+                in.number(object, "all"), in.text(object, "error")};
     if (!in.ok() || kind > static_cast<std::uint64_t>(BackupJobStatus::Kind::kRestore) ||
         state > static_cast<std::uint64_t>(BackupJobStatus::State::kFailed))
         return std::nullopt;
@@ -65,7 +66,8 @@ std::optional<JobRecord> decode_job(std::string_view json) {
 std::vector<JobRecord> outstanding_failures(const std::vector<JobRecord>& jobs) {
     std::vector<JobRecord> failures;
     for (const auto& job : jobs) {
-        if (job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kFailed)) failures.push_back(job);
+        if (job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kFailed))
+            failures.push_back(job);
         if (!job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kDone)) continue;
         std::erase_if(failures, [&job](const JobRecord& failed) {
             return job.scope == 0 || job.scope == failed.scope;
@@ -76,8 +78,8 @@ std::vector<JobRecord> outstanding_failures(const std::vector<JobRecord>& jobs) 
 
 std::int64_t last_success_sec(const std::vector<JobRecord>& jobs, std::int64_t now_sec) {
     const auto found = std::find_if(jobs.rbegin(), jobs.rend(), [now_sec](const JobRecord& job) {
-        return job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kDone) && job.scope == 0 &&
-               job.started_sec <= now_sec;
+        return job.is(BackupJobStatus::Kind::kCreate, BackupJobStatus::State::kDone) &&
+               job.scope == 0 && job.started_sec <= now_sec;
     });
     return found == jobs.rend() ? 0 : found->started_sec;
 }
@@ -99,8 +101,8 @@ std::optional<RestoreRecord> decode_restore_record(std::string_view json) {
     restore.run = in.number(object, "run");
     restore.coordinator = PeerId(in.number(object, "peer"));
     restore.staged = in.flag(object, "staged");
-    for (const auto& one : in.list(object, "created"))
-        restore.created.emplace(in.text(one, "name"), in.number(one, "incarnation"));
+    for (const auto& entry : in.list(object, "created"))
+        restore.created.emplace(in.text(entry, "name"), in.number(entry, "incarnation"));
     if (!in.ok()) return std::nullopt;
     return restore;
 }

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/cluster/services/backup_service.hpp>
 #include <qdrantd/base/ids.hpp>
+#include <qdrantd/cluster/services/backup_service.hpp>
 
 namespace qdrantd::cluster {
 
@@ -24,9 +24,9 @@ struct JobRecord {
     /// Jobs are ordered without a clock: by the metadata index at their start, and then by a
     /// counter, because the index stands still without a quorum.
     std::uint64_t index = 0, counter = 0;
-    std::string name;  // of the backup
+    std::string name;  // the name of the backup
     std::int64_t started_sec = 0;
-    std::uint64_t scope = 0;    // of a backup, see scope_of()
+    std::uint64_t scope = 0;    // for a backup; see scope_of()
     std::uint64_t corrupt = 0;  // the parts that a verification found corrupt
     BackupJobStatus work;
 

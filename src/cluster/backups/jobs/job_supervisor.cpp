@@ -3,9 +3,9 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/jobs/restore_job.hpp"
@@ -75,8 +75,8 @@ std::vector<JobRecord> JobSupervisor::jobs() const {
     const auto active_before = *active_.read();
     auto jobs = journal_.records();
     for (auto& job : jobs) {
-        if (job.work.state == BackupJobStatus::State::kRunning && !active_before.contains(job.run) &&
-            has_stopped(job.coordinator, job.run))
+        if (job.work.state == BackupJobStatus::State::kRunning &&
+            !active_before.contains(job.run) && has_stopped(job.coordinator, job.run))
             mark_interrupted(job);
     }
     return jobs;
@@ -124,7 +124,7 @@ void JobSupervisor::tick() {
             log_warn("cluster", "restore_rolled_back", "run={:016x} peer={}", restore.run,
                      restore.coordinator.value);
         } else {
-            log_warn("cluster", "restore_not_undone", "run={:016x} error={:?}", restore.run,
+            log_warn("cluster", "restore_rollback_failed", "run={:016x} error={:?}", restore.run,
                      describe(undone.error()));
         }
     }

@@ -12,8 +12,8 @@
 #include <map>
 #include <set>
 
-#include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/cluster/calls/peer_calls.hpp>
 
 #include "cluster/backups/jobs/job_journal.hpp"
 

@@ -4,8 +4,8 @@
 
 #include "cluster/backups/consistent_cut.hpp"
 #include "cluster/backups/jobs/listing.hpp"
-#include "cluster/backups/repository/retention.hpp"
 #include "cluster/backups/jobs/schedule_timer.hpp"
+#include "cluster/backups/repository/retention.hpp"
 
 namespace qdrantd::cluster {
 namespace {

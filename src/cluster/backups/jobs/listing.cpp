@@ -28,8 +28,9 @@ void add_newest_job(BackupDescription& backup, const std::vector<JobRecord>& job
         backup.complete = !job.is(Kind::kCreate, State::kRunning);
         // The manifest exists, so the coordinator stopped only after the backup was complete.
         if (job.is(Kind::kCreate, State::kFailed))
-            backup.work = BackupJobStatus{Kind::kCreate, State::kDone, backup.bytes, backup.bytes, {}};
-        // A read-only target keeps an older verdict, or none.
+            backup.work =
+                BackupJobStatus{Kind::kCreate, State::kDone, backup.bytes, backup.bytes, {}};
+        // A read-only target keeps an older verification result, or none.
         if (job.is(Kind::kVerify, State::kDone) &&
             (!backup.verified || backup.verified->time_sec < job.started_sec))
             backup.verified = {job.started_sec, job.corrupt};
@@ -37,7 +38,8 @@ void add_newest_job(BackupDescription& backup, const std::vector<JobRecord>& job
 }
 
 bool is_incomplete_backup(const JobRecord& job) {
-    return job.work.kind == BackupJobStatus::Kind::kCreate && job.work.state != BackupJobStatus::State::kDone;
+    return job.work.kind == BackupJobStatus::Kind::kCreate &&
+           job.work.state != BackupJobStatus::State::kDone;
 }
 
 std::vector<BackupDescription> merge_listing(const Catalog& catalog,
@@ -47,8 +49,8 @@ std::vector<BackupDescription> merge_listing(const Catalog& catalog,
     for (const auto& [name, error] : catalog.unreadable) {
         auto& backup = entries.emplace_back().backup;
         backup.name = name;
-        backup.work =
-            BackupJobStatus{BackupJobStatus::Kind::kVerify, BackupJobStatus::State::kFailed, 0, 0, error.message};
+        backup.work = BackupJobStatus{BackupJobStatus::Kind::kVerify,
+                                      BackupJobStatus::State::kFailed, 0, 0, error.message};
         sequences.emplace(name, 0);
     }
     for (const auto& entry : catalog.entries) {

@@ -8,12 +8,12 @@
 
 #include <qdrantd/cluster/services/cluster_health.hpp>
 
-#include "cluster/backups/repository/catalog.hpp"
 #include "cluster/backups/jobs/job_record.hpp"
+#include "cluster/backups/repository/catalog.hpp"
 
 namespace qdrantd::cluster {
 
-/// A backup as far as one job tells of it.
+/// Describes a backup from one job record alone.
 BackupDescription describe(const JobRecord& job);
 /// Adds the newest job with this backup to the description of its manifest.
 void add_newest_job(BackupDescription& backup, const std::vector<JobRecord>& jobs);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs a task that may block, again and again, on a thread of its own.
+// Runs a task that may block periodically, on a dedicated thread.
 // Thread safety: start() once; stop() from any thread but the task's, and it waits for the task.
 #pragma once
 

@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/validate.hpp>
 
@@ -43,16 +43,16 @@ Status remove_created(consensus::MetaLog& log, const RestoreRecord& restore) {
 
 class RestoreRun {
   public:
-    RestoreRun(const RestoreJobContext& with, const BackupManifest& manifest, const BackupRestoreOptions& how,
-               std::vector<CollectionToRestore> chosen)
-        : with_(with),
+    RestoreRun(const RestoreJobContext& context, const BackupManifest& manifest,
+               const BackupRestoreOptions& options, std::vector<CollectionToRestore> chosen)
+        : context_(context),
           manifest_(manifest),
-          how_(how),
+          options_(options),
           chosen_(std::move(chosen)),
-          record_{with.job.run, with.job.coordinator,
-                  can_stage(with.log->published()->state, with.peers->is_standalone())} {
-        for (const auto& one : chosen_) {
-            for (const auto& shard : one.stored->shards)
+          record_{context.job.run, context.job.coordinator,
+                  can_stage(context.log->published()->state, context.peers->is_standalone())} {
+        for (const auto& item : chosen_) {
+            for (const auto& shard : item.stored->shards)
                 bytes_ += shard.bytes;
         }
     }
@@ -66,43 +66,43 @@ class RestoreRun {
             if (!is_committed()) return status;
         }
         // A change of aliases returns once the other peers have applied it, and with it the commit.
-        const auto shown = await_reply<bool>([&](Reply<bool> reply) {
-            with_.collections->update_aliases(
+        const auto applied = await_reply<bool>([&](Reply<bool> reply) {
+            context_.collections->update_aliases(
                 record_.staged ? std::vector<AliasAction>() : aliases(),
                 Deadline::after(kMetadataChangeTimeout), std::move(reply));
         });
-        if (!record_.staged) QD_TRY(shown);
+        if (!record_.staged) QD_TRY(applied);
         return {};
     }
 
   private:
-    [[nodiscard]] std::string working_name(const CollectionToRestore& one) const {
-        return record_.staged ? meta::staged_name(record_.run, one.name) : one.name;
+    [[nodiscard]] std::string working_name(const CollectionToRestore& item) const {
+        return record_.staged ? meta::staged_name(record_.run, item.name) : item.name;
     }
 
     [[nodiscard]] std::vector<AliasAction> aliases() const {
         std::vector<AliasAction> actions;
         for (const auto& [alias, collection] :
-             aliases_to_restore(manifest_, chosen_, how_, with_.log->published()->state))
+             aliases_to_restore(manifest_, chosen_, options_, context_.log->published()->state))
             actions.emplace_back(CreateAlias{collection, alias});
         return actions;
     }
 
     /// Fails early if a part is absent. The checksums are compared while the parts are downloaded.
     [[nodiscard]] Status check_parts() const {
-        ContentStore objects(*with_.target);
+        ContentStore objects(*context_.target);
         QD_TRY(objects.load_index());
-        for (const auto& one : chosen_) {
-            for (const auto& shard : one.stored->shards) {
-                QD_TRY(with_.on_progress(0, bytes_));
+        for (const auto& item : chosen_) {
+            for (const auto& shard : item.stored->shards) {
+                QD_TRY(context_.on_progress(0, bytes_));
                 QD_ASSIGN(const auto list, objects.get(shard.digest));
                 QD_ASSIGN(const auto stored, decode_stored_shard(list));
                 for (const auto& [file, parts] : stored.files) {
                     for (std::size_t i = 0; i < parts.size(); ++i) {
                         if (objects.listed_size(parts[i]) == part_bytes(file.bytes, i)) continue;
                         return Error{ErrorCode::kChecksum,
-                                     fmt::format("part {} of shard {} of {} is missing or damaged",
-                                                 parts[i], shard.id.value, one.stored->name)};
+                                     fmt::format("part {} of shard {} of {} is missing or corrupt",
+                                                 parts[i], shard.id.value, item.stored->name)};
                     }
                 }
             }
@@ -112,69 +112,70 @@ class RestoreRun {
 
     Status stage_and_commit() {
         QD_TRY(save_record());
-        for (const auto& one : chosen_)
-            QD_TRY(create(one));
+        for (const auto& item : chosen_)
+            QD_TRY(create(item));
         QD_TRY(fill());
         QD_TRY(wait_for_replicas());
-        QD_ASSIGN(const bool committed, propose_and_wait(*with_.log, commit(), kMetadataChangeTimeout));
+        QD_ASSIGN(const bool committed,
+                  propose_and_wait(*context_.log, commit(), kMetadataChangeTimeout));
         return committed ? Status() : Status(rolled_back());
     }
 
     [[nodiscard]] Status save_record() const {
         QD_TRY(propose_and_wait(
-            *with_.log, meta::SetClusterKey{meta::restore_key(record_.run), encode(record_)},
+            *context_.log, meta::SetClusterKey{meta::restore_key(record_.run), encode(record_)},
             kMetadataChangeTimeout));
         return {};
     }
 
-    Status create(const CollectionToRestore& one) {
-        QD_TRY(with_.on_progress(0, bytes_));
-        const auto name = working_name(one);
-        const auto& head = one.stored->head;
+    Status create(const CollectionToRestore& item) {
+        QD_TRY(context_.on_progress(0, bytes_));
+        const auto name = working_name(item);
+        const auto& head = item.stored->head;
         QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
-            with_.collections->create(name, create_request_of(head), Deadline::after(kMetadataChangeTimeout),
-                                      std::move(reply));
+            context_.collections->create(name, create_request_of(head),
+                                         Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
         if (!record_.staged) {
-            const auto created = with_.log->published()->state.collection(name);
+            const auto created = context_.log->published()->state.collection(name);
             if (!created) return collection_not_found(name);
             record_.created.emplace(name, created->incarnation);
             QD_TRY(save_record());
         }
         for (const auto& index : head.schema) {
             QD_TRY(await_reply<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
-                with_.collections->create_field_index(name, index.first, index.second, false,
-                                                      Deadline::after(kMetadataChangeTimeout),
-                                                      std::move(reply));
+                context_.collections->create_field_index(name, index.first, index.second, false,
+                                                         Deadline::after(kMetadataChangeTimeout),
+                                                         std::move(reply));
             }));
         }
         return {};
     }
 
     /// Assigns each shard to the peer of its primary.
-    [[nodiscard]] Result<std::map<PeerId, BackupRequest>> share_out() const {
-        const auto now = with_.log->published();
+    [[nodiscard]] Result<std::map<PeerId, BackupRequest>> assign_shards() const {
+        const auto now = context_.log->published();
         std::map<PeerId, BackupRequest> calls;
-        for (const auto& one : chosen_) {
-            const auto name = working_name(one);
+        for (const auto& item : chosen_) {
+            const auto name = working_name(item);
             const auto collection = now->state.collection(name);
             if (!collection) return rolled_back();
             std::map<ShardId, PeerId> primaries;
             for (const auto& placement : collection->shards) {
                 primaries[placement.shard] =
-                    with_.peers->is_standalone() ? record_.coordinator : placement.set.primary;
+                    context_.peers->is_standalone() ? record_.coordinator : placement.set.primary;
             }
-            for (const auto& shard : one.stored->shards) {
+            for (const auto& shard : item.stored->shards) {
                 const auto primary = primaries.find(shard.id);
                 if (primary == primaries.end() || primary->second.value == 0) {
                     return Error{
                         ErrorCode::kUnavailable,
-                        fmt::format("shard {} of {} has no primary", shard.id.value, one.name)};
+                        fmt::format("shard {} of {} has no primary", shard.id.value, item.name)};
                 }
-                auto& call = calls[primary->second];
-                call.step = BackupStep::kRestore;
-                call.run = record_.run;
-                call.restored.push_back({name, shard.id, shard.digest});
+                auto& request = calls[primary->second];
+                request.step = BackupStep::kRestore;
+                request.run = record_.run;
+                request.restored.push_back({name, shard.id, shard.digest});
             }
         }
         return calls;
@@ -182,18 +183,19 @@ class RestoreRun {
 
     /// Each peer downloads its shards, verifies every checksum and opens them.
     [[nodiscard]] Status fill() const {
-        QD_ASSIGN(const auto calls, share_out());
+        QD_ASSIGN(const auto calls, assign_shards());
         std::vector<PeerId> peers;
-        for (const auto& [peer, call] : calls)
+        for (const auto& [peer, request] : calls)
             peers.push_back(peer);
-        auto filled = first_peer_error(with_.peers->call_each(calls, kBeginTime));
+        auto filled = first_peer_error(context_.peers->call_each(calls, kBeginTime));
         if (filled.ok()) {
-            const auto done = with_.peers->wait_for_work(
-                peers, record_.run,
-                [this](const BackupResponse& sums) { return with_.on_progress(sums.done, bytes_); });
+            const auto done = context_.peers->wait_for_work(
+                peers, record_.run, [this](const BackupResponse& sums) {
+                    return context_.on_progress(sums.done, bytes_);
+                });
             if (!done.ok()) filled = done.error();
         }
-        with_.peers->end(peers, record_.run);
+        context_.peers->end(peers, record_.run);
         return filled;
     }
 
@@ -201,27 +203,28 @@ class RestoreRun {
     /// hold it. An error if some shard has no reachable replica with the data.
     [[nodiscard]] Result<bool> is_replicated() const {
         using replication::ReplicaState;
-        const auto now = with_.log->published();
-        const auto reachable = with_.peers->members();
+        const auto now = context_.log->published();
+        const auto reachable = context_.peers->members();
         bool replicated = true;
-        for (const auto& one : chosen_) {
-            const auto collection = now->state.collection(working_name(one));
+        for (const auto& item : chosen_) {
+            const auto collection = now->state.collection(working_name(item));
             if (!collection) return rolled_back();
             for (const auto& placement : collection->shards) {
                 bool available = false;
-                for (const auto& copy : placement.set.replicas) {
-                    if (std::find(reachable.begin(), reachable.end(), copy.peer) == reachable.end())
+                for (const auto& replica : placement.set.replicas) {
+                    if (std::find(reachable.begin(), reachable.end(), replica.peer) ==
+                        reachable.end())
                         continue;
-                    available = available || copy.in_sync;
-                    const bool recovers =
-                        copy.state == ReplicaState::kDead || copy.state == ReplicaState::kCatchingUp;
-                    if (one.replaces && !copy.in_sync && recovers) replicated = false;
+                    available = available || replica.in_sync;
+                    const bool recovers = replica.state == ReplicaState::kDead ||
+                                          replica.state == ReplicaState::kCatchingUp;
+                    if (item.replaces && !replica.in_sync && recovers) replicated = false;
                 }
                 if (available) continue;
                 return Error{ErrorCode::kUnavailable,
                              fmt::format("the peer that restored shard {} of collection `{}` is "
                                          "unreachable; restore again",
-                                         placement.shard.value, one.name)};
+                                         placement.shard.value, item.name)};
             }
         }
         return replicated;
@@ -229,15 +232,15 @@ class RestoreRun {
 
     /// Replicated live data should not be exchanged for data that exists on one peer only.
     [[nodiscard]] Status wait_for_replicas() const {
-        if (with_.peers->is_standalone()) return {};
+        if (context_.peers->is_standalone()) return {};
         QD_TRY(await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
-            with_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
+            context_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
         const auto deadline = Deadline::after(
             kReplicationTime +
             std::chrono::seconds(static_cast<std::int64_t>(bytes_ / kSlowTransferBytesPerSec)));
         for (; !deadline.passed(); std::this_thread::sleep_for(kReplicationPoll)) {
-            QD_TRY(with_.on_progress(bytes_, bytes_));
+            QD_TRY(context_.on_progress(bytes_, bytes_));
             QD_ASSIGN(const bool replicated, is_replicated());
             if (replicated) return {};
         }
@@ -249,19 +252,20 @@ class RestoreRun {
     [[nodiscard]] meta::Change commit() const {
         if (!record_.staged)
             return meta::SetClusterKey{meta::restore_key(record_.run), std::nullopt};
-        auto done = with_.job;
-        done.work = {BackupJobStatus::Kind::kRestore, BackupJobStatus::State::kDone, bytes_, bytes_, {}};
+        auto done = context_.job;
+        done.work = {
+            BackupJobStatus::Kind::kRestore, BackupJobStatus::State::kDone, bytes_, bytes_, {}};
         return meta::FinishRestore{
             record_.run,
             true,
-            how_.overwrite,
+            options_.overwrite,
             chosen_.size(),
-            aliases_to_restore(manifest_, chosen_, how_, with_.log->published()->state),
+            aliases_to_restore(manifest_, chosen_, options_, context_.log->published()->state),
             {{key_of_job(record_.run), encode(done)}}};
     }
 
     [[nodiscard]] bool is_committed() const {
-        const auto now = with_.log->published();
+        const auto now = context_.log->published();
         const auto recorded = now->state.cluster_keys().find(key_of_job(record_.run));
         if (recorded == now->state.cluster_keys().end()) return false;
         const auto job = decode_job(recorded->second);
@@ -270,17 +274,17 @@ class RestoreRun {
 
     /// If this fails, the supervisor finishes it.
     void roll_back() const {
-        auto undone = remove_created(*with_.log, record_);
-        if (undone.ok()) undone = roll_back_restore(*with_.log, record_);
+        auto undone = remove_created(*context_.log, record_);
+        if (undone.ok()) undone = roll_back_restore(*context_.log, record_);
         if (!undone.ok()) {
-            log_warn("cluster", "restore_not_undone", "run={:016x} error={:?}", record_.run,
+            log_warn("cluster", "restore_rollback_failed", "run={:016x} error={:?}", record_.run,
                      describe(undone.error()));
         }
     }
 
-    const RestoreJobContext& with_;
+    const RestoreJobContext& context_;
     const BackupManifest& manifest_;
-    const BackupRestoreOptions& how_;
+    const BackupRestoreOptions& options_;
     const std::vector<CollectionToRestore> chosen_;
     RestoreRecord record_;
     std::uint64_t bytes_ = 0;
@@ -288,27 +292,27 @@ class RestoreRun {
 
 }  // namespace
 
-Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions& how,
+Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions& options,
                      const meta::State& state, bool standalone) {
-    QD_ASSIGN(const auto chosen, choose_collections(manifest, how, state));
-    for (const auto& one : chosen) {
-        QD_TRY(model::validate_collection_name(one.name));
-        if (!one.replaces || can_stage(state, standalone)) continue;
+    QD_ASSIGN(const auto chosen, choose_collections(manifest, options, state));
+    for (const auto& item : chosen) {
+        QD_TRY(model::validate_collection_name(item.name));
+        if (!item.replaces || can_stage(state, standalone)) continue;
         return Error{ErrorCode::kPreconditionFailed,
                      fmt::format("collection `{}` cannot be replaced safely until all peers are "
                                  "upgraded and reachable; restore it under another name "
                                  "(`rename`), or delete it first",
-                                 one.name)};
+                                 item.name)};
     }
     return {};
 }
 
-Status restore_backup(const RestoreJobContext& with, const BackupManifest& manifest,
-                      const BackupRestoreOptions& how) {
-    const auto before = with.log->published();
-    QD_TRY(check_restore(manifest, how, before->state, with.peers->is_standalone()));
-    QD_ASSIGN(auto chosen, choose_collections(manifest, how, before->state));
-    return RestoreRun(with, manifest, how, std::move(chosen)).run();
+Status restore_backup(const RestoreJobContext& context, const BackupManifest& manifest,
+                      const BackupRestoreOptions& options) {
+    const auto before = context.log->published();
+    QD_TRY(check_restore(manifest, options, before->state, context.peers->is_standalone()));
+    QD_ASSIGN(auto chosen, choose_collections(manifest, options, before->state));
+    return RestoreRun(context, manifest, options, std::move(chosen)).run();
 }
 
 std::vector<RestoreRecord> open_restores(const meta::State& state) {

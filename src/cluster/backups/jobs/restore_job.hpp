@@ -12,15 +12,15 @@
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
-#include "cluster/backups/store/backup_store.hpp"
+#include "cluster/backups/backup_participants.hpp"
 #include "cluster/backups/jobs/job_record.hpp"
 #include "cluster/backups/repository/manifest.hpp"
-#include "cluster/backups/backup_participants.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
 /// Rejects a request that cannot succeed. `standalone`: this process has no peers.
-Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions& how,
+Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions& options,
                      const meta::State& state, bool standalone);
 
 struct RestoreJobContext {
@@ -32,8 +32,8 @@ struct RestoreJobContext {
     /// Receives the bytes done and to do, often. Its error ends the restore.
     std::function<Status(std::uint64_t done, std::uint64_t total)> on_progress;
 };
-Status restore_backup(const RestoreJobContext& with, const BackupManifest& manifest,
-                      const BackupRestoreOptions& how);
+Status restore_backup(const RestoreJobContext& context, const BackupManifest& manifest,
+                      const BackupRestoreOptions& options);
 
 /// The restores that have neither been committed nor rolled back.
 std::vector<RestoreRecord> open_restores(const meta::State& state);

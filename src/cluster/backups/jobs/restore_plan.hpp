@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which collections of a backup come back, and under which names. Thread safety: pure function.
-// Errors: kNotFound for one that is not in it, kBadInput for names that clash, kAlreadyExists for
-// one that is there and may not be replaced.
+// Decides which collections of a backup are restored, and under which names.
+// Thread safety: pure functions.
+// Errors: kNotFound for a collection that the backup lacks; kBadInput for conflicting names;
+// kAlreadyExists for an existing collection that may not be replaced.
 #pragma once
 
 #include <map>
@@ -16,17 +17,17 @@ namespace qdrantd::cluster {
 
 struct CollectionToRestore {
     const BackupManifest::Collection* stored = nullptr;
-    std::string name;       // from now on
-    bool replaces = false;  // a collection of that name
+    std::string name;       // the name after the restore
+    bool replaces = false;  // a collection of that name exists
 };
 
 Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest& manifest,
-                                                            const BackupRestoreOptions& how,
-                                                            const meta::State& now);
-/// The aliases of the backup, with their collections, for what is restored under its own name. An
-/// alias that leads elsewhere by now is left alone, unless `how` overwrites.
+                                                            const BackupRestoreOptions& options,
+                                                            const meta::State& state);
+/// Returns the backup's aliases for the collections that keep their names. An alias that already
+/// exists is left alone, unless `options.overwrite` is set.
 std::map<std::string, std::string> aliases_to_restore(
     const BackupManifest& manifest, const std::vector<CollectionToRestore>& chosen,
-    const BackupRestoreOptions& how, const meta::State& now);
+    const BackupRestoreOptions& options, const meta::State& state);
 
 }  // namespace qdrantd::cluster

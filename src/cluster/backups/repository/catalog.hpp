@@ -11,14 +11,14 @@
 
 #include <qdrantd/meta/state.hpp>
 
-#include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/repository/manifest.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
 /// The names of all manifests, sorted.
 Result<std::vector<std::string>> list_backups(BackupStore& target);
-/// kNotFound where there is no such backup.
+/// Fails with kNotFound if there is no such backup.
 Result<BackupManifest> read_manifest(BackupStore& target, const std::string& name);
 
 /// A manifest that names no cluster belongs to this one if it holds a collection that still exists

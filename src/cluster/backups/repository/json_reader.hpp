@@ -12,7 +12,7 @@
 
 namespace qdrantd::cluster {
 
-/// Reads members of objects; one that is missing or of another kind makes ok() false for good.
+/// Reads members of objects. A member that is missing or has the wrong type makes ok() false.
 class JsonReader {
   public:
     [[nodiscard]] bool ok() const { return ok_; }
@@ -39,7 +39,7 @@ class JsonReader {
         if (value == nullptr || !value->is_string()) return fail(), std::string();
         return value->get<std::string>();
     }
-    /// An empty array where there is none.
+    /// Returns an empty array on failure.
     const nlohmann::json& list(const nlohmann::json& object, const char* name) {
         static const nlohmann::json kNone = nlohmann::json::array();
         const auto* value = find(object, name);

@@ -16,7 +16,7 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::uint64_t kManifestVersion = 1;
-constexpr std::size_t kSumDigits = 64;
+constexpr std::size_t kDigestHexDigits = 64;
 
 Result<BackupManifest::Collection> read_collection(const nlohmann::json& json, JsonReader& in) {
     BackupManifest::Collection collection;
@@ -38,12 +38,12 @@ Result<BackupManifest::Collection> read_collection(const nlohmann::json& json, J
 }  // namespace
 
 std::uint64_t BackupManifest::bytes() const {
-    std::uint64_t digest = 0;
+    std::uint64_t total = 0;
     for (const auto& collection : collections) {
         for (const auto& shard : collection.shards)
-            digest += shard.bytes;
+            total += shard.bytes;
     }
-    return digest;
+    return total;
 }
 
 std::string encode(const BackupManifest& manifest) {
@@ -53,9 +53,10 @@ std::string encode(const BackupManifest& manifest) {
         for (const auto& shard : collection.shards)
             shards.push_back(
                 {{"id", shard.id.value}, {"bytes", shard.bytes}, {"files", shard.digest}});
-        collections.push_back({{"name", collection.name},
-                               {"head", parse_json_or_discard(encode_archive_header(collection.head))},
-                               {"shards", std::move(shards)}});
+        collections.push_back(
+            {{"name", collection.name},
+             {"head", parse_json_or_discard(encode_archive_header(collection.head))},
+             {"shards", std::move(shards)}});
     }
     const auto body = nlohmann::json{{"version", kManifestVersion},
                                      {"name", manifest.name},
@@ -73,11 +74,12 @@ std::string encode(const BackupManifest& manifest) {
 }
 
 Result<BackupManifest> decode_manifest(std::string_view bytes) {
-    const Error corrupt{ErrorCode::kChecksum, "the manifest of the backup is damaged"};
-    if (bytes.size() < kSumDigits + 2 || bytes[kSumDigits] != '\n' || bytes.back() != '\n')
+    const Error corrupt{ErrorCode::kChecksum, "the manifest of the backup is corrupt"};
+    if (bytes.size() < kDigestHexDigits + 2 || bytes[kDigestHexDigits] != '\n' ||
+        bytes.back() != '\n')
         return corrupt;
-    const auto body = bytes.substr(kSumDigits + 1, bytes.size() - kSumDigits - 2);
-    if (storage::sha256_of(body) != bytes.substr(0, kSumDigits)) return corrupt;
+    const auto body = bytes.substr(kDigestHexDigits + 1, bytes.size() - kDigestHexDigits - 2);
+    if (storage::sha256_of(body) != bytes.substr(0, kDigestHexDigits)) return corrupt;
     const auto json = parse_json_or_discard(body);
     JsonReader in;
     const auto version = in.number(json, "version");
@@ -95,8 +97,8 @@ Result<BackupManifest> decode_manifest(std::string_view bytes) {
     manifest.without_quorum = in.flag(json, "without_quorum");
     manifest.pause_ms = in.number(json, "pause_ms");
     manifest.new_bytes = in.number(json, "new_bytes");
-    for (const auto& one : in.list(json, "collections")) {
-        QD_ASSIGN(auto collection, read_collection(one, in));
+    for (const auto& entry : in.list(json, "collections")) {
+        QD_ASSIGN(auto collection, read_collection(entry, in));
         manifest.collections.push_back(std::move(collection));
     }
     const auto aliases = json.is_object() ? json.find("aliases") : json.end();
@@ -122,17 +124,17 @@ BackupDescription describe(const BackupManifest& manifest, bool contents) {
     if (!contents) return backup;
     backup.aliases = manifest.aliases;
     for (const auto& collection : manifest.collections) {
-        BackupDescription::Collection shown{collection.name, collection.shards.size(), 0};
+        BackupDescription::Collection summary{collection.name, collection.shards.size(), 0};
         for (const auto& shard : collection.shards)
-            shown.bytes += shard.bytes;
-        backup.collections.push_back(std::move(shown));
+            summary.bytes += shard.bytes;
+        backup.collections.push_back(std::move(summary));
     }
     return backup;
 }
 
-std::string encode(const BackupDescription::Verified& verdict) {
-    return nlohmann::json{{"time", static_cast<std::uint64_t>(verdict.time_sec)},
-                          {"damaged", verdict.corrupt}}
+std::string encode(const BackupDescription::Verified& verification) {
+    return nlohmann::json{{"time", static_cast<std::uint64_t>(verification.time_sec)},
+                          {"damaged", verification.corrupt}}
         .dump();
 }
 
@@ -140,9 +142,9 @@ std::optional<BackupDescription::Verified> decode_verification(std::string_view 
     const auto json = parse_json_or_discard(bytes);
     JsonReader in;
     const auto time = static_cast<std::int64_t>(in.number(json, "time"));
-    const auto bad = in.number(json, "damaged");
+    const auto corrupt_parts = in.number(json, "damaged");
     if (!in.ok()) return std::nullopt;
-    return BackupDescription::Verified{time, bad};
+    return BackupDescription::Verified{time, corrupt_parts};
 }
 
 std::string encode(const BackupRun& run) {
@@ -175,7 +177,9 @@ std::optional<BackupRun> decode_run(std::string_view bytes) {
     return run;
 }
 
-std::string key_of_run(std::uint64_t number) { return fmt::format("{}{:016x}", kRunPrefix, number); }
+std::string key_of_run(std::uint64_t number) {
+    return fmt::format("{}{:016x}", kRunPrefix, number);
+}
 
 std::string backup_name_at(std::int64_t milliseconds) {
     const auto time = static_cast<std::time_t>(milliseconds / 1000);

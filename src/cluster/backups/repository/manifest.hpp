@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a backup says of itself, and the keys of the target (docs/formats/backup.md). A backup is
-// there once its manifest is. Thread safety: values; pure functions. Errors: kChecksum for bytes
-// that are damaged, kFormat for another version.
+// The manifest of a backup, and the other records and keys in the target (docs/formats/backup.md).
+// A backup exists once its manifest does.
+// Thread safety: value types and pure functions.
+// Errors: kChecksum for corrupt bytes; kFormat for an unsupported version.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@ struct BackupManifest {
     struct Shard {
         ShardId id;
         std::uint64_t bytes = 0;
-        std::string digest;  // of its list of files, a StoredShard
+        std::string digest;  // the digest of its StoredShard, which lists its files
         bool operator==(const Shard&) const = default;
     };
     struct Collection {
@@ -33,7 +34,7 @@ struct BackupManifest {
         std::vector<Shard> shards;
     };
     std::string name;
-    std::int64_t time_sec = 0;  // when it was begun, since 1970
+    std::int64_t time_sec = 0;  // the start time, in Unix seconds
     std::uint64_t cluster = 0;  // the id of the cluster that made it; 0 in older manifests
     /// Higher than that of every earlier backup in the target, whatever the clocks said. It is 0 in
     /// older manifests.
@@ -49,19 +50,19 @@ struct BackupManifest {
 };
 std::string encode(const BackupManifest& manifest);
 Result<BackupManifest> decode_manifest(std::string_view bytes);
-/// `contents`: with its collections.
+/// With `contents`, the description includes the collections and aliases.
 BackupDescription describe(const BackupManifest& manifest, bool contents);
 
-std::string encode(const BackupDescription::Verified& verdict);
+std::string encode(const BackupDescription::Verified& verification);
 std::optional<BackupDescription::Verified> decode_verification(std::string_view bytes);
 
-/// Who works on the target just now, kept there and renewed while that lasts.
+/// A claim by a job that is using the target. It is stored there and renewed while the job runs.
 struct BackupRun {
-    std::uint64_t number = 0;   // drawn
-    PeerId peer;                // where it is led
-    std::uint64_t cluster = 0;  // of that peer; 0 if an older version wrote the claim
-    bool read_only = false;    // a restore, which only keeps its backup from being removed
-    std::string name;           // of the backup; empty: backups are removed
+    std::uint64_t number = 0;   // chosen at random
+    PeerId peer;                // the coordinator
+    std::uint64_t cluster = 0;  // the coordinator's cluster; 0 if an older version wrote the claim
+    bool read_only = false;     // a restore, which only keeps its backup from being removed
+    std::string name;           // the name of the backup; empty while backups are being deleted
     std::int64_t started_sec = 0, renewed_sec = 0;
     std::uint64_t done = 0, total = 0;  // bytes
 };

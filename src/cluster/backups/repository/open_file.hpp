@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// An open file, read or written in large pieces. Thread safety: write() from any threads.
-// Ownership: owns the descriptor. Errors: kIo, kInsufficientStorage; kChecksum for a file that ends
-// too early.
+// An open file that is read or written in large pieces.
+// Thread safety: write() may be called concurrently.
+// Ownership: owns the descriptor.
+// Errors: kIo; kInsufficientStorage; kChecksum if the file is shorter than expected.
 #pragma once
 
 #include <fcntl.h>
@@ -21,9 +22,9 @@ namespace qdrantd::cluster {
 class OpenFile {
   public:
     static Result<OpenFile> open(const std::string& path, int flags) {
-        const int number = ::open(path.c_str(), flags | O_CLOEXEC | O_NOFOLLOW, 0644);
-        if (number < 0) return storage::file_error(errno, "open", path);
-        return OpenFile(number, path);
+        const int fd = ::open(path.c_str(), flags | O_CLOEXEC | O_NOFOLLOW, 0644);
+        if (fd < 0) return storage::file_error(errno, "open", path);
+        return OpenFile(fd, path);
     }
     OpenFile(OpenFile&& other) noexcept
         : fd_(std::exchange(other.fd_, -1)), path_(std::move(other.path_)) {}
@@ -32,14 +33,14 @@ class OpenFile {
         if (fd_ >= 0) ::close(fd_);
     }
 
-    /// All of `bytes`; kChecksum where the file ends before.
+    /// Reads exactly `bytes`. Fails with kChecksum at the end of the file.
     [[nodiscard]] Result<std::string> read(std::uint64_t bytes) const {
         std::string out(static_cast<std::size_t>(bytes), '\0');
         for (std::size_t done = 0; done < out.size();) {
             const auto n = ::read(fd_, out.data() + done, out.size() - done);
             if (n < 0 && errno == EINTR) continue;
             if (n < 0) return storage::file_error(errno, "read", path_);
-            if (n == 0) return Error{ErrorCode::kChecksum, path_ + " is shorter than it was"};
+            if (n == 0) return Error{ErrorCode::kChecksum, path_ + " is shorter than expected"};
             done += static_cast<std::size_t>(n);
         }
         return out;
@@ -55,14 +56,14 @@ class OpenFile {
         return {};
     }
     [[nodiscard]] Result<struct ::stat> stat() const {
-        struct ::stat found {};
-        if (::fstat(fd_, &found) != 0) return storage::file_error(errno, "stat", path_);
-        return found;
+        struct ::stat file_stat {};
+        if (::fstat(fd_, &file_stat) != 0) return storage::file_error(errno, "stat", path_);
+        return file_stat;
     }
     [[nodiscard]] Status sync() const { return storage::sync_file(fd_, path_); }
 
   private:
-    OpenFile(int number, std::string path) : fd_(number), path_(std::move(path)) {}
+    OpenFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
     int fd_;
     std::string path_;
 };

@@ -75,8 +75,9 @@ Status remove_manifest(BackupStore& target, const std::string& name) {
     return target.remove(kVerificationPrefix + name);
 }
 
-Result<std::size_t> remove_unreferenced_parts(BackupStore& target, const std::function<Status()>& check_cancelled) {
-    std::unordered_set<std::string> named;
+Result<std::size_t> remove_unreferenced_parts(BackupStore& target,
+                                              const std::function<Status()>& check_cancelled) {
+    std::unordered_set<std::string> referenced;
     ContentStore objects(target);
     QD_ASSIGN(const auto names, list_backups(target));
     for (const auto& name : names) {
@@ -84,19 +85,19 @@ Result<std::size_t> remove_unreferenced_parts(BackupStore& target, const std::fu
         for (const auto& collection : manifest.collections) {
             for (const auto& shard : collection.shards) {
                 QD_TRY(check_cancelled());
-                if (!named.insert(shard.digest).second) continue;  // as in an earlier backup
+                if (!referenced.insert(shard.digest).second) continue;  // as in an earlier backup
                 QD_ASSIGN(const auto bytes, objects.get(shard.digest));
                 QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
                 for (const auto& file : stored.files)
-                    named.insert(file.parts.begin(), file.parts.end());
+                    referenced.insert(file.parts.begin(), file.parts.end());
             }
         }
     }
     std::size_t removed = 0;
-    QD_ASSIGN(const auto there, target.list(kObjectPrefix));
-    for (const auto& [key, bytes] : there) {
+    QD_ASSIGN(const auto listed, target.list(kObjectPrefix));
+    for (const auto& [key, bytes] : listed) {
         const auto digest = ContentStore::digest_of_key(key);
-        if (!digest || named.contains(*digest)) continue;
+        if (!digest || referenced.contains(*digest)) continue;
         QD_TRY(check_cancelled());
         QD_TRY(target.remove(key));
         ++removed;
@@ -104,7 +105,7 @@ Result<std::size_t> remove_unreferenced_parts(BackupStore& target, const std::fu
     QD_ASSIGN(const auto corrupt, target.list(kCorruptMarkPrefix));
     for (const auto& [key, bytes] : corrupt) {
         const auto digest = key.substr(kCorruptMarkPrefix.size());
-        if (is_sha256_hex(digest) && !named.contains(digest)) QD_TRY(target.remove(key));
+        if (is_sha256_hex(digest) && !referenced.contains(digest)) QD_TRY(target.remove(key));
     }
     if (removed > 0) log_info("cluster", "backup_parts_removed", "count={}", removed);
     return removed;

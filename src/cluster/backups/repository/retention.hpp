@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/repository/catalog.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -29,9 +29,10 @@ Status adopt_target(BackupStore& target);
 /// not. `entries` is ordered as in a Catalog.
 std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entries,
                                          std::size_t keep);
-/// The backup is no more; its parts stay until remove_unreferenced_parts().
+/// Deletes the backup. Its parts remain until remove_unreferenced_parts().
 Status remove_manifest(BackupStore& target, const std::string& name);
-/// Removes parts that no backup names, and returns their number.
-Result<std::size_t> remove_unreferenced_parts(BackupStore& target, const std::function<Status()>& check_cancelled);
+/// Removes the parts that no backup references, and returns their number.
+Result<std::size_t> remove_unreferenced_parts(BackupStore& target,
+                                              const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::cluster

@@ -19,7 +19,7 @@ constexpr std::int64_t kOlderVersionStaleAfterSec = 15L * 60;
 void release_claim(BackupStore& target, const BackupRun& run) {
     const auto removed = target.remove(key_of_run(run.number));
     if (!removed.ok())
-        log_warn("cluster", "backup_claim_stays", "error={:?}", describe(removed.error()));
+        log_warn("cluster", "backup_lock_not_released", "error={:?}", describe(removed.error()));
 }
 
 }  // namespace
@@ -73,11 +73,12 @@ Status RunClaim::check_no_other_writer() {
         if (is_gone_(other)) {
             QD_TRY(target_.remove(key_of_run(other.number)));
         } else if (!other.read_only) {
-            return Error{ErrorCode::kAlreadyExists,
-                         other.name.empty()
-                             ? fmt::format("peer {} removes backups just now", other.peer.value)
-                             : fmt::format("peer {} works on backup {} just now", other.peer.value,
-                                           other.name)};
+            return Error{
+                ErrorCode::kAlreadyExists,
+                other.name.empty()
+                    ? fmt::format("peer {} is deleting backups; try again later", other.peer.value)
+                    : fmt::format("peer {} is working on backup {}; try again later",
+                                  other.peer.value, other.name)};
         }
     }
     return {};

@@ -13,8 +13,8 @@
 
 #include <qdrantd/base/deadline.hpp>
 
-#include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/repository/manifest.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -70,7 +70,7 @@ class BackupPin {
     const std::unique_ptr<BackupStore> target_;
 };
 
-/// All that are there; those that do not read are left out.
+/// Lists all claims in the target, skipping malformed ones.
 Result<std::vector<BackupRun>> list_runs(BackupStore& target);
 /// Whether a claim has expired, for owners that cannot be asked. A claim that is dated in the
 /// future expires, too.

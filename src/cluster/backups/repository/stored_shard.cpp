@@ -23,14 +23,14 @@ namespace qdrantd::cluster {
 namespace {
 
 constexpr std::uint8_t kStoredVersion = 1;
-/// SnapshotFile::checksum goes by these.
-constexpr std::size_t kSumBlock = std::size_t{1} << 20;
-static_assert(kPartBytes % kSumBlock == 0);
+/// SnapshotFile::checksum is chained over blocks of this size.
+constexpr std::size_t kChecksumBlockBytes = std::size_t{1} << 20;
+static_assert(kPartBytes % kChecksumBlockBytes == 0);
 
-std::uint64_t checksum_on(std::string_view bytes, std::uint64_t digest) {
-    for (; !bytes.empty(); bytes.remove_prefix(std::min(kSumBlock, bytes.size())))
-        digest = checksum64(bytes.substr(0, kSumBlock), digest);
-    return digest;
+std::uint64_t extend_checksum(std::string_view bytes, std::uint64_t checksum) {
+    for (; !bytes.empty(); bytes.remove_prefix(std::min(kChecksumBlockBytes, bytes.size())))
+        checksum = checksum64(bytes.substr(0, kChecksumBlockBytes), checksum);
+    return checksum;
 }
 
 std::size_t parts_of(std::uint64_t file_bytes) {
@@ -50,8 +50,8 @@ std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index) {
 
 shard::SnapshotFileList StoredShard::list() const {
     shard::SnapshotFileList list{epoch, applied, {}};
-    for (const auto& one : files)
-        list.files.push_back(one.file);
+    for (const auto& entry : files)
+        list.files.push_back(entry.file);
     return list;
 }
 
@@ -68,10 +68,11 @@ std::string encode(const StoredShard& shard) {
 }
 
 Result<StoredShard> decode_stored_shard(std::string_view bytes) {
-    const Error corrupt{ErrorCode::kChecksum, "a shard's list of files does not read"};
+    const Error corrupt{ErrorCode::kChecksum,
+                        "the file list of a shard in the backup is malformed"};
     ByteReader reader(bytes);
     if (reader.u8() != kStoredVersion) return corrupt;
-    // Names that lead out of a folder are refused there.
+    // Decoding rejects names that would escape the directory.
     QD_ASSIGN(const auto list, shard::SnapshotFileList::decode(reader.str()));
     StoredShard shard{list.epoch, list.applied, {}};
     for (const auto& file : list.files) {
@@ -87,7 +88,7 @@ Result<StoredShard> decode_stored_shard(std::string_view bytes) {
     return shard;
 }
 
-// --- parts by their content ---
+// --- content-addressed parts ---
 
 std::string ContentStore::key_of(const std::string& digest) {
     return fmt::format("{}{}/{}", kObjectPrefix, digest.substr(0, 2), digest.substr(2));
@@ -133,13 +134,13 @@ Result<std::string> ContentStore::put(std::string_view bytes) {
     auto digest = storage::sha256_of(bytes);
     if (has(digest, bytes.size())) return digest;
     QD_TRY(store_.put(key_of(digest), bytes));
-    bool was_damaged = false;
+    bool was_corrupt = false;
     {
         const std::lock_guard lock(mutex_);
         sizes_[digest] = bytes.size();
-        was_damaged = corrupt_marks_.erase(digest) > 0;
+        was_corrupt = corrupt_marks_.erase(digest) > 0;
     }
-    if (was_damaged) QD_TRY(store_.remove(kCorruptMarkPrefix + digest));
+    if (was_corrupt) QD_TRY(store_.remove(kCorruptMarkPrefix + digest));
     new_bytes_ += bytes.size();
     return digest;
 }
@@ -149,7 +150,7 @@ Result<std::string> ContentStore::get(const std::string& digest) {
     if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound)
         return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is missing", digest)};
     if (bytes.ok() && storage::sha256_of(*bytes) != digest)
-        return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is damaged", digest)};
+        return Error{ErrorCode::kChecksum, fmt::format("part {} of the backup is corrupt", digest)};
     return bytes;
 }
 
@@ -167,90 +168,93 @@ void TableDigestCache::advance_generation() {
 
 namespace {
 
-/// Takes over what is known of the file, where all of it is still there.
-bool take_known(StoredShard::File& file, const StoredShard::File* known, const ContentStore& objects) {
-    if (known == nullptr || known->file.bytes != file.file.bytes) return false;
-    for (std::size_t i = 0; i < known->parts.size(); ++i) {
-        if (!objects.has(known->parts[i], part_bytes(file.file.bytes, i))) return false;
+/// Reuses the cached digests of a file if all of its parts are still in the store.
+bool reuse_cached_parts(StoredShard::File& file, const StoredShard::File* cached,
+                        const ContentStore& objects) {
+    if (cached == nullptr || cached->file.bytes != file.file.bytes) return false;
+    for (std::size_t i = 0; i < cached->parts.size(); ++i) {
+        if (!objects.has(cached->parts[i], part_bytes(file.file.bytes, i))) return false;
     }
-    file.file.checksum = known->file.checksum;
-    file.parts = known->parts;
+    file.file.checksum = cached->file.checksum;
+    file.parts = cached->parts;
     return true;
 }
 
 }  // namespace
 
 Result<std::string> store_shard(const std::string& directory, const shard::SnapshotFileList& list,
-                                ContentStore& objects, TableDigestCache& memory, const TransferContext& moving) {
+                                ContentStore& objects, TableDigestCache& cache,
+                                const TransferContext& transfer) {
     StoredShard stored{list.epoch, list.applied, {}};
     for (const auto& file : list.files)
         stored.files.push_back({file, std::vector<std::string>(parts_of(file.bytes))});
     std::vector<std::pair<TableDigestCache::Id, const StoredShard::File*>> tables;
-    TaskWindow window(*moving.pool);
-    for (auto& one : stored.files) {
-        auto& [file, parts] = one;
+    TaskWindow window(*transfer.pool);
+    for (auto& entry : stored.files) {
+        auto& [file, parts] = entry;
         QD_ASSIGN(const auto input, OpenFile::open(directory + "/" + file.name, O_RDONLY));
         if (file.name.ends_with(".sst")) {
-            QD_ASSIGN(const auto found, input.stat());
-            const TableDigestCache::Id id{found.st_ino, static_cast<std::uint64_t>(found.st_size),
-                                     found.st_mtim.tv_sec * 1'000'000'000 + found.st_mtim.tv_nsec};
-            tables.emplace_back(id, &one);
-            if (take_known(one, memory.find(id), objects)) {
-                *moving.done += file.bytes;
+            QD_ASSIGN(const auto file_stat, input.stat());
+            const TableDigestCache::Id id{
+                file_stat.st_ino, static_cast<std::uint64_t>(file_stat.st_size),
+                file_stat.st_mtim.tv_sec * 1'000'000'000 + file_stat.st_mtim.tv_nsec};
+            tables.emplace_back(id, &entry);
+            if (reuse_cached_parts(entry, cache.find(id), objects)) {
+                *transfer.done += file.bytes;
                 continue;
             }
         }
         file.checksum = 0;
         for (std::size_t i = 0; i < parts.size(); ++i) {
-            QD_TRY(moving.check_cancelled());
+            QD_TRY(transfer.check_cancelled());
             QD_ASSIGN(auto bytes, input.read(part_bytes(file.bytes, i)));
-            file.checksum = checksum_on(bytes, file.checksum);
-            const auto begun = window.run(
-                [&objects, &moving, &digest = parts[i],
+            file.checksum = extend_checksum(bytes, file.checksum);
+            const auto started = window.run(
+                [&objects, &transfer, &digest = parts[i],
                  part = std::make_shared<const std::string>(std::move(bytes))]() -> Status {
                     QD_ASSIGN(digest, objects.put(*part));
-                    *moving.done += part->size();
+                    *transfer.done += part->size();
                     return {};
                 });
-            QD_TRY(begun);
+            QD_TRY(started);
         }
     }
     QD_TRY(window.finish());
     for (const auto& [id, file] : tables)
-        memory.note(id, *file);
+        cache.note(id, *file);
     return objects.put(encode(stored));
 }
 
 Status fetch_shard(const StoredShard& shard, const std::string& directory, ContentStore& objects,
-                   const TransferContext& moving) {
+                   const TransferContext& transfer) {
     QD_TRY(storage::create_directories_durably(directory));
     std::set<std::string> directories{directory};
-    TaskWindow window(*moving.pool);
+    TaskWindow window(*transfer.pool);
     for (const auto& [file, parts] : shard.files) {
         const auto path = directory + "/" + file.name;
         auto parent = std::filesystem::path(path).parent_path().string();
         if (directories.insert(parent).second) QD_TRY(storage::create_directories_durably(parent));
-        QD_ASSIGN(auto made, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
-        const auto output = std::make_shared<const OpenFile>(std::move(made));
-        const auto left = std::make_shared<std::atomic<std::size_t>>(parts.size());
+        QD_ASSIGN(auto opened, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
+        const auto output = std::make_shared<const OpenFile>(std::move(opened));
+        const auto parts_left = std::make_shared<std::atomic<std::size_t>>(parts.size());
         if (parts.empty()) QD_TRY(output->sync());
         for (std::size_t i = 0; i < parts.size(); ++i) {
-            QD_TRY(moving.check_cancelled());
-            const auto begun =
-                window.run([&objects, &moving, output, left, i, &digest = parts[i]]() -> Status {
+            QD_TRY(transfer.check_cancelled());
+            const auto started = window.run(
+                [&objects, &transfer, output, parts_left, i, &digest = parts[i]]() -> Status {
                     QD_ASSIGN(const auto bytes, objects.get(digest));
                     QD_TRY(output->write(bytes, i * kPartBytes));
-                    *moving.done += bytes.size();
-                    return left->fetch_sub(1) == 1 ? output->sync() : Status();
+                    *transfer.done += bytes.size();
+                    return parts_left->fetch_sub(1) == 1 ? output->sync() : Status();
                 });
-            QD_TRY(begun);
+            QD_TRY(started);
         }
     }
     QD_TRY(window.finish());
     QD_TRY(storage::write_file_durably(fmt::format("{}/{}", directory, shard::kSnapshotListFile),
-                                     shard.list().encode()));
-    for (const auto& one : directories)
-        QD_TRY(storage::sync_directory(one));
+                                       shard.list().encode()));
+    for (const auto& entry : directories)
+        QD_TRY(storage::sync_directory(entry));
     return {};
 }
 

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files of a shard as a backup has them: cut into parts, which are kept by their content, so
-// that what two backups have alike is stored once. Objects is that store of parts: put() of what is
-// there costs a look into a table. How to use: load_index() once, then store_shard() from the files that
-// were linked, fetch_shard() into a new folder, whose files are then those of a snapshot
-// (shard/snapshot.hpp). Thread safety: Objects: all methods; load_index() first. The functions block,
-// and work with some threads of `pool`. Ownership: borrows the store. Errors: kChecksum for a part
-// that is missing or changed; those of the store, the disk and `check_cancelled`. Limits: some parts in
-// memory at once. Format: docs/formats/backup.md.
+// Stores the files of a shard in a backup (docs/formats/backup.md). Files are split into
+// content-addressed parts, so data that two backups share is stored once. In the ContentStore,
+// put() of an existing part costs only a hash and a lookup.
+// How to use: call load_index() once. store_shard() uploads hard-linked files, and fetch_shard()
+// downloads them into a new directory, which is then a shard snapshot.
+// Thread safety: all methods of ContentStore, after load_index(). The free functions block, and use
+// a few threads of `pool`.
+// Ownership: borrows the store.
+// Errors: kChecksum for a missing or corrupt part; those of the store, the disk and
+// `check_cancelled`.
+// Limits: only a few parts are in memory at a time.
 #pragma once
 
 #include <atomic>
@@ -28,7 +31,7 @@
 namespace qdrantd::cluster {
 
 inline const std::string kObjectPrefix = "objects/";
-/// Marks of parts that did not read back: who has their bytes stores them anew.
+/// Markers of corrupt parts. The next backup that has the same bytes uploads them again.
 inline const std::string kCorruptMarkPrefix = "damaged/";
 inline constexpr std::uint64_t kPartBytes = 16U << 20;
 
@@ -49,20 +52,20 @@ std::string encode(const StoredShard& shard);
 Result<StoredShard> decode_stored_shard(std::string_view bytes);
 /// Whether `text` is a SHA-256 in lower-case hex.
 bool is_sha256_hex(std::string_view text);
-/// Bytes of part `index` of a file.
+/// The size of part `index` of a file.
 std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index);
 
 class ContentStore {
   public:
     explicit ContentStore(BackupStore& store) : store_(store) {}
 
-    /// What is there.
+    /// Lists the parts and the corruption markers in the store.
     Status load_index();
-    /// Its SHA-256, by which get() finds it.
+    /// Stores the part unless it exists, and returns its SHA-256.
     Result<std::string> put(std::string_view bytes);
-    /// Verified.
+    /// Reads a part and verifies its SHA-256.
     Result<std::string> get(const std::string& digest);
-    /// Bytes that were not there before.
+    /// The number of bytes that put() has uploaded.
     [[nodiscard]] std::uint64_t new_bytes() const { return new_bytes_.load(); }
     [[nodiscard]] bool has(const std::string& digest, std::uint64_t bytes) const;
     /// Nothing if the part is absent or archived. Marks of corruption are not considered.
@@ -74,24 +77,25 @@ class ContentStore {
   private:
     BackupStore& store_;
     mutable std::mutex mutex_;
-    std::unordered_map<std::string, std::uint64_t> sizes_;  // sizes by sum
+    std::unordered_map<std::string, std::uint64_t> sizes_;  // by digest
     std::unordered_map<std::string, std::uint64_t> corrupt_marks_;
     std::atomic<std::uint64_t> new_bytes_{0};
 };
 
-/// What tables had when they were stored last: they never change, and need not be read again. Of
-/// one thread; forgotten with the process.
+/// An in-memory cache of the digests of SST files. They are immutable, so the next backup need not
+/// read them again.
+/// Thread safety: none.
 class TableDigestCache {
   public:
     struct Id {
         std::uint64_t inode = 0, bytes = 0;
-        std::int64_t changed = 0;  // in nanoseconds
+        std::int64_t changed = 0;  // the modification time, in nanoseconds
         auto operator<=>(const Id&) const = default;
     };
-    /// Null where it is not known.
+    /// Returns null on a cache miss.
     [[nodiscard]] const StoredShard::File* find(const Id& id) const;
     void note(const Id& id, const StoredShard::File& file) { current_.insert_or_assign(id, file); }
-    /// From now on, what was noted since the last call is what is known.
+    /// Replaces the cached entries with those that were noted since the last call.
     void advance_generation();
 
   private:
@@ -101,14 +105,15 @@ class TableDigestCache {
 struct TransferContext {
     ThreadPool* pool = nullptr;
     std::function<Status()> check_cancelled;
-    std::atomic<std::uint64_t>* done = nullptr;  // bytes, for who looks at it
+    std::atomic<std::uint64_t>* done = nullptr;  // counts the bytes for progress reports
 };
 
-/// `list` without checksums, as list_snapshot() gives it. The answer names the StoredShard.
+/// `list` comes from list_snapshot() and has no checksums. Returns the digest of the StoredShard.
 Result<std::string> store_shard(const std::string& directory, const shard::SnapshotFileList& list,
-                                ContentStore& objects, TableDigestCache& memory, const TransferContext& moving);
-/// Into the new folder, durably.
+                                ContentStore& objects, TableDigestCache& cache,
+                                const TransferContext& transfer);
+/// Downloads the shard into a new directory, durably.
 Status fetch_shard(const StoredShard& shard, const std::string& directory, ContentStore& objects,
-                   const TransferContext& moving);
+                   const TransferContext& transfer);
 
 }  // namespace qdrantd::cluster

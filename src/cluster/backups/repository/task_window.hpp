@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Some pieces of work at once on a pool, for one thread that waits for them. How to use: run()
-// each, finish() at the end; the first error is that of all. Thread safety: run() and finish() from
-// one thread. Ownership: borrows the pool; the work is over when the window is destroyed.
+// Runs tasks on a pool with bounded concurrency, for one thread that waits for them.
+// How to use: call run() for each task, then finish(), which returns the first error.
+// Thread safety: call run() and finish() from one thread.
+// Ownership: borrows the pool. The destructor waits for all tasks.
 #pragma once
 
 #include <condition_variable>
@@ -15,12 +16,13 @@ namespace qdrantd::cluster {
 
 class TaskWindow {
   public:
-    explicit TaskWindow(Executor& pool, std::size_t most = 4) : pool_(pool), concurrency_(most) {}
-    ~TaskWindow() { ignore_result(finish(), "told to who asked"); }
+    explicit TaskWindow(Executor& pool, std::size_t concurrency = 4)
+        : pool_(pool), concurrency_(concurrency) {}
+    ~TaskWindow() { ignore_result(finish(), "callers that need the status call finish()"); }
     TaskWindow(const TaskWindow&) = delete;
     TaskWindow& operator=(const TaskWindow&) = delete;
 
-    /// Waits for a place. An error: of earlier work; this one does not run.
+    /// Waits for a free slot. If an earlier task has failed, returns its error and skips this one.
     Status run(std::function<Status()> work) {
         {
             std::unique_lock lock(mutex_);

@@ -18,7 +18,7 @@ Result<std::optional<std::string>> read_or_mark(BackupStore& target, ContentStor
     auto bytes = objects.get(digest);
     if (bytes.ok()) return std::optional(*std::move(bytes));
     if (bytes.error().code != ErrorCode::kChecksum) return bytes.error();
-    log_error("cluster", "backup_damaged", "error={:?}", describe(bytes.error()));
+    log_error("cluster", "backup_corrupt", "error={:?}", describe(bytes.error()));
     // A read-only target can be verified, too.
     if (const auto marked = target.put(kCorruptMarkPrefix + digest, "-"); !marked.ok())
         log_warn("cluster", "backup_part_not_marked", "error={:?}", describe(marked.error()));
@@ -26,21 +26,21 @@ Result<std::optional<std::string>> read_or_mark(BackupStore& target, ContentStor
 }
 
 void log_absent_part(const std::string& digest) {
-    log_error("cluster", "backup_damaged",
+    log_error("cluster", "backup_corrupt",
               "error=\"part {} of the backup is missing, truncated or archived\"", digest);
 }
 
 }  // namespace
 
 Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManifest& manifest,
-                                    const TransferContext& moving, VerifyDepth depth) {
+                                          const TransferContext& transfer, VerifyDepth depth) {
     ContentStore objects(target);
     QD_TRY(objects.load_index());
     std::atomic<std::uint64_t> corrupt{0};
     std::unordered_set<std::string> seen;
-    TaskWindow window(*moving.pool);
+    TaskWindow window(*transfer.pool);
     const auto check = [&](const std::string& digest, std::uint64_t bytes) -> Status {
-        QD_TRY(moving.check_cancelled());
+        QD_TRY(transfer.check_cancelled());
         const bool first = seen.insert(digest).second;
         const bool listed = objects.listed_size(digest) == bytes;
         if (first && !listed) {
@@ -48,13 +48,13 @@ Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManif
             ++corrupt;
         }
         if (!first || !listed || depth == VerifyDepth::kListing) {
-            *moving.done += bytes;
+            *transfer.done += bytes;
             return {};
         }
-        return window.run([&target, &objects, &corrupt, &moving, digest, bytes]() -> Status {
+        return window.run([&target, &objects, &corrupt, &transfer, digest, bytes]() -> Status {
             QD_ASSIGN(const auto part, read_or_mark(target, objects, digest));
             if (!part) ++corrupt;
-            *moving.done += bytes;
+            *transfer.done += bytes;
             return {};
         });
     };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Backups in a folder that all peers see. A value is written beside its place and renamed.
+// Stores backups in a directory that all peers share. A value is written to a temporary file and
+// then renamed.
 #include <filesystem>
 #include <system_error>
 
@@ -8,14 +9,14 @@
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/storage/file.hpp>
 
-#include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/repository/open_file.hpp"
+#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
 namespace {
 
-/// Of values that are being written. Other names never contain it.
+/// Marks the names of temporary files. Keys never contain it.
 constexpr std::string_view kUnfinished = ".unfinished-";
 
 Status write_new(const std::string& path, std::string_view bytes) {
@@ -24,18 +25,20 @@ Status write_new(const std::string& path, std::string_view bytes) {
     return file.sync();
 }
 
-class FolderStore final : public BackupStore {
+class DirectoryStore final : public BackupStore {
   public:
-    explicit FolderStore(std::string directory) : directory_(std::move(directory)) {}
+    explicit DirectoryStore(std::string directory) : directory_(std::move(directory)) {}
 
     Status put(const std::string& key, std::string_view bytes) override {
         const auto path = path_of(key);
-        QD_TRY(storage::create_directories_durably(std::filesystem::path(path).parent_path().string()));
+        QD_TRY(storage::create_directories_durably(
+            std::filesystem::path(path).parent_path().string()));
         // Other peers may write the same value at the same time.
-        const auto beside = fmt::format("{}{}{:016x}", path, kUnfinished, Random::entropy());
-        auto written = write_new(beside, bytes);
-        if (written.ok()) written = storage::rename_durably(beside, path);
-        if (!written.ok()) ignore_result(storage::remove_file(beside), "why it failed says more");
+        const auto temporary = fmt::format("{}{}{:016x}", path, kUnfinished, Random::entropy());
+        auto written = write_new(temporary, bytes);
+        if (written.ok()) written = storage::rename_durably(temporary, path);
+        if (!written.ok())
+            ignore_result(storage::remove_file(temporary), "the first error is reported");
         return written;
     }
 
@@ -46,28 +49,31 @@ class FolderStore final : public BackupStore {
     Status remove(const std::string& key) override { return storage::remove_file(path_of(key)); }
 
     Result<std::map<std::string, std::uint64_t>> list(const std::string& prefix) override {
-        std::map<std::string, std::uint64_t> found;
+        std::map<std::string, std::uint64_t> sizes;
         const auto root = path_of(prefix);
         std::error_code error;
-        if (!std::filesystem::exists(root, error) && !error) return found;
+        if (!std::filesystem::exists(root, error) && !error) return sizes;
         std::filesystem::recursive_directory_iterator entries(root, error);
         for (; !error && entries != std::filesystem::recursive_directory_iterator();
              entries.increment(error)) {
-            std::error_code gone;  // others may remove or rename it just now
-            if (!entries->is_regular_file(gone) || gone) continue;
-            const auto bytes = entries->file_size(gone);
+            std::error_code entry_error;  // another process may remove or rename the file
+            if (!entries->is_regular_file(entry_error) || entry_error) continue;
+            const auto bytes = entries->file_size(entry_error);
             const auto name = entries->path().lexically_relative(directory_).string();
-            if (!gone && name.find(kUnfinished) == std::string::npos) found.emplace(name, bytes);
+            if (!entry_error && name.find(kUnfinished) == std::string::npos)
+                sizes.emplace(name, bytes);
         }
         if (error)
             return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", root, error.message())};
-        return found;
+        return sizes;
     }
 
     std::string name() const override { return directory_; }
 
   private:
-    [[nodiscard]] std::string path_of(const std::string& key) const { return directory_ + "/" + key; }
+    [[nodiscard]] std::string path_of(const std::string& key) const {
+        return directory_ + "/" + key;
+    }
 
     const std::string directory_;
 };
@@ -77,7 +83,7 @@ class FolderStore final : public BackupStore {
 std::unique_ptr<BackupStore> make_directory_store(std::string directory) {
     while (directory.size() > 1 && directory.back() == '/')
         directory.pop_back();
-    return std::make_unique<FolderStore>(std::move(directory));
+    return std::make_unique<DirectoryStore>(std::move(directory));
 }
 
 std::unique_ptr<BackupStore> open_store(const BackupOptions& options,

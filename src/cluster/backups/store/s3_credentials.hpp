@@ -12,10 +12,10 @@
 #include <string_view>
 #include <utility>
 
-#include <qdrantd/cluster/backups/s3_target.hpp>
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/backups/s3_target.hpp>
 
 namespace qdrantd::cluster {
 

@@ -12,8 +12,8 @@ namespace qdrantd::cluster {
 
 namespace {
 
-/// The text of the first element of that name, which has no attributes; moves behind it.
-std::optional<std::string_view> element(std::string_view& xml, std::string_view name) {
+/// Returns the text of the first element with this name and no attributes, and advances past it.
+std::optional<std::string_view> consume_element(std::string_view& xml, std::string_view name) {
     const auto open = fmt::format("<{}>", name);
     const auto close = fmt::format("</{}>", name);
     const auto begin = xml.find(open);
@@ -27,7 +27,7 @@ std::optional<std::string_view> element(std::string_view& xml, std::string_view 
 }
 
 std::optional<std::string_view> find_element(std::string_view xml, std::string_view name) {
-    return element(xml, name);
+    return consume_element(xml, name);
 }
 
 void append_code_point(std::string& out, std::uint32_t code) {
@@ -58,7 +58,7 @@ std::optional<std::uint32_t> referenced_character(std::string_view name) {
 }
 
 /// Decodes references, and leaves malformed ones as they are.
-std::string plain(std::string_view text) {
+std::string decode_xml_references(std::string_view text) {
     constexpr std::size_t kReferenceBytesMax = 16;
     std::string out;
     while (!text.empty()) {
@@ -93,20 +93,20 @@ bool is_archived(std::string_view entry) {
 
 std::optional<std::string> xml_text(std::string_view xml, std::string_view name) {
     const auto text = find_element(xml, name);
-    return text ? std::optional(plain(*text)) : std::nullopt;
+    return text ? std::optional(decode_xml_references(*text)) : std::nullopt;
 }
 
 Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix) {
-    const Error unreadable{ErrorCode::kFormat, "the object store's list does not read"};
-    const auto cut = find_element(xml, "IsTruncated");
-    if (!cut) return unreadable;
+    const Error unreadable{ErrorCode::kFormat, "the object store returned a malformed listing"};
+    const auto truncated = find_element(xml, "IsTruncated");
+    if (!truncated) return unreadable;
     S3ListPage list;
-    if (*cut == "true") {
+    if (*truncated == "true") {
         const auto next = find_element(xml, "NextContinuationToken");
         if (!next || next->empty()) return unreadable;
-        list.next = plain(*next);
+        list.next = decode_xml_references(*next);
     }
-    while (const auto entry = element(xml, "Contents")) {
+    while (const auto entry = consume_element(xml, "Contents")) {
         const auto key = find_element(*entry, "Key");
         const auto size = find_element(*entry, "Size");
         std::uint64_t bytes = 0;
@@ -114,7 +114,7 @@ Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix) 
         const auto* end = size->data() + size->size();
         const auto read = std::from_chars(size->data(), end, bytes);
         if (read.ec != std::errc() || read.ptr != end) return unreadable;
-        auto name = plain(*key);
+        auto name = decode_xml_references(*key);
         if (!name.starts_with(prefix)) {
             return Error{
                 ErrorCode::kFormat,
@@ -134,9 +134,10 @@ Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix) 
 S3Error parse_s3_error(std::string_view xml) {
     constexpr std::size_t kTextMax = 300;
     S3Error error;
-    if (const auto code = find_element(xml, "Code")) error.code = plain(code->substr(0, kTextMax));
+    if (const auto code = find_element(xml, "Code"))
+        error.code = decode_xml_references(code->substr(0, kTextMax));
     if (const auto text = find_element(xml, "Message"))
-        error.message = plain(text->substr(0, kTextMax));
+        error.message = decode_xml_references(text->substr(0, kTextMax));
     return error;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Backups in a bucket of an object store that speaks the protocol of Amazon S3. Values are small
-// enough for one request each.
+// Stores backups in a bucket of an S3-compatible object store. Every value is small enough for a
+// single request.
 #include <algorithm>
 #include <atomic>
 #include <thread>
@@ -14,8 +14,8 @@
 
 #include "cluster/backups/store/backup_store.hpp"
 #include "cluster/backups/store/s3_address.hpp"
-#include "cluster/backups/store/s3_responses.hpp"
 #include "cluster/backups/store/s3_credentials.hpp"
+#include "cluster/backups/store/s3_responses.hpp"
 #include "cluster/backups/store/s3_retry.hpp"
 
 namespace qdrantd::cluster {
@@ -30,23 +30,23 @@ class S3Store final : public BackupStore {
   public:
     S3Store(S3Target target, std::function<Status()> check_cancelled)
         : target_(std::move(target)),
-          keep_going_(std::move(check_cancelled)),
+          check_cancelled_(std::move(check_cancelled)),
           url_(s3_bucket_url(target_)),
           prefix_(s3_key_prefix(target_.prefix)),
           credentials_(
-              target_, [this] { return assume_role_with_web_identity(target_, keep_going_); },
+              target_, [this] { return assume_role_with_web_identity(target_, check_cancelled_); },
               SystemClock::instance()) {}
 
     Status put(const std::string& key, std::string_view bytes) override {
-        QD_ASSIGN(const auto answer, ask("PUT", key, {}, bytes));
-        return answer.status == 200 ? Status() : Status(rejection(answer, "write"));
+        QD_ASSIGN(const auto response, send_with_retries("PUT", key, {}, bytes));
+        return response.status == 200 ? Status() : Status(rejection(response, "write"));
     }
 
     Result<std::string> get(const std::string& key) override {
-        QD_ASSIGN(auto answer, ask("GET", key, {}, {}));
-        if (answer.status == 200) return std::move(answer.body);
-        const auto code = parse_s3_error(answer.body).code;
-        if (answer.status == 404 && code != "NoSuchBucket")
+        QD_ASSIGN(auto response, send_with_retries("GET", key, {}, {}));
+        if (response.status == 200) return std::move(response.body);
+        const auto code = parse_s3_error(response.body).code;
+        if (response.status == 404 && code != "NoSuchBucket")
             return Error{ErrorCode::kNotFound, fmt::format("no {} in {}", key, name())};
         if (code == "InvalidObjectState") {
             return Error{
@@ -56,41 +56,43 @@ class S3Store final : public BackupStore {
                             "the prefix from lifecycle rules",
                             name(), key)};
         }
-        return rejection(answer, "read");
+        return rejection(response, "read");
     }
 
     Status remove(const std::string& key) override {
-        QD_ASSIGN(const auto answer, ask("DELETE", key, {}, {}));
-        const bool gone = answer.status == 200 || answer.status == 204 ||
-                          (answer.status == 404 && parse_s3_error(answer.body).code != "NoSuchBucket");
-        return gone ? Status() : Status(rejection(answer, "remove"));
+        QD_ASSIGN(const auto response, send_with_retries("DELETE", key, {}, {}));
+        const bool removed =
+            response.status == 200 || response.status == 204 ||
+            (response.status == 404 && parse_s3_error(response.body).code != "NoSuchBucket");
+        return removed ? Status() : Status(rejection(response, "remove"));
     }
 
     Result<std::map<std::string, std::uint64_t>> list(const std::string& prefix) override {
-        std::map<std::string, std::uint64_t> found;
+        std::map<std::string, std::uint64_t> sizes;
         std::string next;
         do {
-            // Sorted by name, as the signature wants it.
+            // The signature requires the parameters to be sorted by name.
             auto query = next.empty()
                              ? std::string()
                              : fmt::format("continuation-token={}&", percent_encoded(next, false));
             query += fmt::format("list-type=2&prefix={}", percent_encoded(prefix_ + prefix, false));
             QD_ASSIGN(auto page, readable_objects(query, prefix_ + prefix));
             for (const auto& [key, bytes] : page.sizes)
-                found.emplace(key.substr(prefix_.size()), bytes);
+                sizes.emplace(key.substr(prefix_.size()), bytes);
             if (!next.empty() && page.next == next)
-                return Error{ErrorCode::kFormat, "the object store's list does not end"};
+                return Error{ErrorCode::kFormat,
+                             "the object store repeated a continuation token in its listing"};
             next = std::move(page.next);
         } while (!next.empty());
-        return found;
+        return sizes;
     }
 
     std::string name() const override { return fmt::format("s3://{}/{}", target_.bucket, prefix_); }
 
   private:
     Result<S3ListPage> list_page(const std::string& query, const std::string& prefix,
-                             std::vector<std::string> headers) {
-        QD_ASSIGN(const auto response, ask("GET", {}, query, {}, std::move(headers)));
+                                 std::vector<std::string> headers) {
+        QD_ASSIGN(const auto response, send_with_retries("GET", {}, query, {}, std::move(headers)));
         if (response.status != 200) return rejection(response, "list");
         return parse_s3_list(response.body, prefix);
     }
@@ -114,9 +116,9 @@ class S3Store final : public BackupStore {
     }
 
     /// Sends a request, with retries. An empty key addresses the bucket itself.
-    Result<net::HttpResponse> ask(const std::string& method, const std::string& key,
-                                const std::string& query, std::string_view body,
-                                std::vector<std::string> headers = {}) {
+    Result<net::HttpResponse> send_with_retries(const std::string& method, const std::string& key,
+                                                const std::string& query, std::string_view body,
+                                                std::vector<std::string> headers = {}) {
         net::SignedRequest request;
         request.method = method;
         request.url = key.empty() ? url_ : url_ + percent_encoded(prefix_ + key, true);
@@ -151,7 +153,7 @@ class S3Store final : public BackupStore {
         request.session_token = std::move(credentials.session_token);
         net::SignedRequestOptions options;
         options.trust = target_.trust;
-        options.check_cancelled = keep_going_;
+        options.check_cancelled = check_cancelled_;
         return session_.send(request, options);
     }
 
@@ -168,21 +170,22 @@ class S3Store final : public BackupStore {
 
     Status wait(Duration time) const {
         for (const auto until = Deadline::after(time); !until.passed();) {
-            if (keep_going_) QD_TRY(keep_going_());
+            if (check_cancelled_) QD_TRY(check_cancelled_());
             std::this_thread::sleep_for(std::min(kPauseStep, until.left()));
         }
         return {};
     }
 
-    [[nodiscard]] Error rejection(const net::HttpResponse& answer, std::string_view what) const {
-        const bool full = answer.status == 507;
+    [[nodiscard]] Error rejection(const net::HttpResponse& response,
+                                  std::string_view operation) const {
+        const bool full = response.status == 507;
         return {full ? ErrorCode::kInsufficientStorage : ErrorCode::kInternal,
-                fmt::format("{} refuses to {}: {}", name(), what,
-                            s3_failure_text(answer.status, parse_s3_error(answer.body)))};
+                fmt::format("{} rejected a {} request: {}", name(), operation,
+                            s3_failure_text(response.status, parse_s3_error(response.body)))};
     }
 
     const S3Target target_;
-    const std::function<Status()> keep_going_;
+    const std::function<Status()> check_cancelled_;
     const std::string url_, prefix_;
     const net::SignedSession session_;
     S3CredentialsProvider credentials_;
@@ -192,7 +195,8 @@ class S3Store final : public BackupStore {
 
 }  // namespace
 
-std::unique_ptr<BackupStore> make_s3_store(S3Target target, std::function<Status()> check_cancelled) {
+std::unique_ptr<BackupStore> make_s3_store(S3Target target,
+                                           std::function<Status()> check_cancelled) {
     return std::make_unique<S3Store>(std::move(target), std::move(check_cancelled));
 }
 

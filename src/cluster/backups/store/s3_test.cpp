@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "cluster/backups/store/s3_address.hpp"
-#include "cluster/backups/store/s3_responses.hpp"
 #include "cluster/backups/store/s3_credentials.hpp"
+#include "cluster/backups/store/s3_responses.hpp"
 #include "cluster/backups/store/s3_retry.hpp"
 
 namespace qdrantd::cluster {
