@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Links the archives of RocksDB, gRPC and libarchive instead of their shared libraries (docs/decisions/0019-archives-of-large-libraries.md). Only
-# with mold, which does not mind the order of archives that need each other.
+# Links RocksDB, gRPC and libarchive statically (decision 0019). This needs mold, which resolves mutually dependent
+# archives in any order.
 if(NOT QD_ARCHIVES OR NOT QD_MOLD)
   return()
 endif()
@@ -15,8 +15,8 @@ foreach(target IN LISTS targets)
     endif()
   endforeach()
 endforeach()
-# What the shared library brings itself.
+# The static library needs the dependencies that the shared one would load itself.
 get_target_property(needed RocksDB::rocksdb INTERFACE_LINK_LIBRARIES)
 target_link_libraries(RocksDB::rocksdb-shared INTERFACE ${needed})
-# One function of RocksDB is ours, the first one that is found (docs/decisions/0017-crc-for-rocksdb.md).
+# We override one function of RocksDB, and the linker takes the first definition (decision 0017).
 add_link_options("LINKER:--allow-multiple-definition")

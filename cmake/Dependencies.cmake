@@ -11,7 +11,7 @@ find_package(yaml-cpp REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(roaring REQUIRED)
 find_package(GTest REQUIRED)
-# Before gRPC, whose own configuration wants its targets.
+# This must precede gRPC, whose package configuration needs Protobuf's targets.
 find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -24,10 +24,10 @@ pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(libjwt REQUIRED IMPORTED_TARGET libjwt)
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
-# Not under the name zstd, which would hide the module that RocksDB looks for.
+# The prefix `zstd` would hide the module that RocksDB looks for.
 pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(libbrotli REQUIRED IMPORTED_TARGET libbrotlienc libbrotlidec)
-# Brings neither a configuration nor a .pc file.
+# libstemmer ships neither a CMake configuration nor a .pc file.
 find_library(QD_STEMMER NAMES stemmer REQUIRED)
 if(QD_BENCH)
   find_package(benchmark REQUIRED)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Fuzz targets: x_fuzz.cpp with its inputs in x_fuzz.corpus beside it (tests/support/fuzzing.hpp). Every build replays the inputs among the
-# module's unit tests. The preset `fuzz` makes a program of libFuzzer from each, with clang, and compiles nothing but what they read with:
-# the sources that a module lists as FUZZED, and the modules that are pure as a whole.
+# A fuzz target is a file x_fuzz.cpp with its inputs in x_fuzz.corpus (tests/support/fuzzing.hpp). Every build replays
+# those inputs as unit tests of the module. The preset `fuzz` builds a libFuzzer program from each target, and compiles
+# only the code under test: the sources that a module lists as FUZZED, and the modules that are entirely pure.
 option(QD_FUZZ "Build the fuzz targets, and nothing else" OFF)
 set(QD_FUZZED_WHOLE base text raft model access replication meta)
 set(QD_FUZZED_IN_PART storage segment shard cluster/services cluster/calls cluster/replicas cluster/placement cluster/snapshots cluster/backups
@@ -11,7 +11,7 @@ if(QD_FUZZ)
   add_custom_target(fuzz)
 endif()
 
-# What qd_module does in this build.
+# Replaces qd_module in a fuzzing build.
 function(qd_fuzz_module module name)
   cmake_parse_arguments(ARG "" "" "SOURCES;FUZZ;FUZZED;LINK;TEST_LINK" ${ARGN})
   if(NOT module IN_LIST QD_FUZZED_WHOLE)
@@ -27,7 +27,7 @@ function(qd_fuzz_module module name)
       target_link_libraries(qd_${name} PUBLIC qd_${used_name})
     endif()
   endforeach()
-  # Stand-ins for disks, which only unit tests use.
+  # Drop the fake disks, which only unit tests use.
   list(FILTER ARG_TEST_LINK EXCLUDE REGEX "_testing$")
   foreach(file IN LISTS ARG_FUZZ)
     get_filename_component(program "${file}" NAME_WE)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# The floors of the program, declared once. A module may include and link what it lists, and nothing else.
-# Kept by the link of every module's own test binary and by tests/lint/check_layers.py, which reads this list.
+# The layers of the program. A module may include and link only the modules that its row lists. Linking each module's
+# test binary enforces this, and so does tests/lint/check_layers.py, which reads this table.
 #
-#          floor  module        may use
+#          layer  module        may use
 set(QD_LAYERS
   "0|base|"
   "1|text|base"
@@ -75,8 +75,9 @@ endfunction()
 
 # qd_module(<module> SOURCES a.cpp … [TESTS a_test.cpp …] [BENCHES a_bench.cpp …] [LINK PRIVATE lib …] [TEST_LINK lib …]
 #           [FUZZ a_fuzz.cpp …] [FUZZED a.cpp …])
-# Library qd_<module>, its test binary <module>_test with the ctest label `unit`, and one binary for each bench. A *_test.cpp, *_bench.cpp
-# or *_fuzz.cpp that stands in the folder without being listed fails the configure step. FUZZ and FUZZED: Fuzz.cmake.
+# Defines the library qd_<module>, the test binary <module>_test with the ctest label `unit`, and one binary per
+# benchmark. Configuring fails if the directory holds a *_test.cpp, *_bench.cpp or *_fuzz.cpp that is not listed. See
+# Fuzz.cmake for FUZZ and FUZZED.
 function(qd_module module)
   cmake_parse_arguments(ARG "" "" "SOURCES;TESTS;BENCHES;LINK;TEST_LINK;FUZZ;FUZZED" ${ARGN})
   string(REPLACE "/" "_" name "${module}")
@@ -121,7 +122,7 @@ function(qd_module module)
   endif()
   file(GLOB_RECURSE present RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS "*_test.cpp" "*_bench.cpp" "*_fuzz.cpp")
   foreach(file IN LISTS present)
-    # Nested modules and crash tests have binaries of their own.
+    # Nested modules and crash tests have their own binaries.
     string(REGEX MATCH "^[^/]+" first "${file}")
     if(first STREQUAL "crash" OR EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${first}/CMakeLists.txt")
       continue()
@@ -133,8 +134,8 @@ function(qd_module module)
 endfunction()
 
 # qd_program(<name> SOURCES main.cpp … LINK lib …)
-# An executable at the top of the build folder. jemalloc keeps the memory of a long-lived server from fragmenting; a
-# sanitizer brings its own allocator.
+# Defines an executable at the top of the build directory. jemalloc limits heap fragmentation in a long-running server,
+# but sanitizers bring their own allocator.
 function(qd_program name)
   if(QD_FUZZ)
     return()

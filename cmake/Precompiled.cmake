@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# Precompiled headers (docs/decisions/0039-clang-and-precompiled-headers.md). Most of the time of a translation unit would go into
-# instantiating and compiling the same copy, move and destructor code of the model's variants. Each header of cmake/precompiled does
+# Precompiled headers (decision 0039). Without them, most translation units would spend most of their time instantiating
+# and compiling the same copy, move and destructor code of the model's variants. Each header in cmake/precompiled does
 # that once: Clang keeps the instantiations in the precompiled header and their machine code in one object file.
 
-# Clang accepts a precompiled header only with the options that it was made with, and some libraries ask for this one.
+# Clang accepts a precompiled header only with the options that it was built with, and some libraries add this one.
 add_compile_options(-pthread)
 # The shared object file holds every inline function of its headers, also those that call modules which a program does not link.
 add_link_options("LINKER:--gc-sections")
@@ -50,7 +50,7 @@ function(qd_add_precompiled name)
   target_link_libraries(${target}_code INTERFACE "${object}" fmt::fmt)
 endfunction()
 
-# What clang-tidy needs of a build.
+# The build outputs that clang-tidy needs.
 add_custom_target(tidy_inputs)
 
 foreach(tier IN ITEMS base model cluster)
@@ -76,7 +76,7 @@ endfunction()
 # qd_precompile(<target> <base|model|cluster> [TEST]). TEST adds GoogleTest and the options of test code.
 function(qd_precompile target tier)
   if("TEST" IN_LIST ARGN)
-    # First, so that the optimized functions win over those of the test's own header.
+    # Link this first, so that its optimized functions win over those of the test's own precompiled header.
     target_link_libraries(${target} PRIVATE qd_precompiled_${tier}_code)
     string(APPEND tier _test)
     target_compile_options(${target} PRIVATE ${QD_TEST_OPTIONS})

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # qd_proto(<target> <folder> FILES a.proto … [GRPC a.proto …])
-# Library of the code generated from proto/<folder>/*.proto, services too for those listed under GRPC; included as
-# "<folder>/a.pb.h". It is generated while configuring, so that clang-tidy finds the headers before anything is built, and
-# written only where it differs.
+# Defines a library of the code generated from proto/<folder>/*.proto, with services for the files listed under GRPC.
+# Include it as "<folder>/a.pb.h". The code is generated at configure time, so that clang-tidy finds the headers before
+# anything is built. Unchanged files are not rewritten.
 function(qd_proto target folder)
   cmake_parse_arguments(ARG "" "" "FILES;GRPC" ${ARGN})
   set(out "${CMAKE_BINARY_DIR}/proto")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Faster builds where the tools are there: a compiler cache and a parallel linker. Smaller ones: thin archives name the objects
-# instead of copying them.
+# Uses a compiler cache and a parallel linker if they are installed. Thin archives save space by referring to the object
+# files instead of copying them.
 find_program(QD_CCACHE ccache)
 if(QD_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER

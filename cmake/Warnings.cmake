@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# Every warning is an error. Left out: designated initializers omit fields on purpose, Clang takes `this` for unused in generic
-# lambdas that call overloaded members, and std::stable_sort of libstdc++ 12 calls a function that it deprecates itself.
+# Every warning is an error. A few are disabled: designated initializers omit fields on purpose, Clang considers `this`
+# unused in generic lambdas that call overloaded members, and std::stable_sort in libstdc++ 12 calls a deprecated
+# function.
 add_library(qd_warnings INTERFACE)
 target_compile_options(qd_warnings INTERFACE
   -Wall -Wextra -Wconversion -Wsign-conversion -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough -Werror

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The precompiled header of the modules below `model`: the standard library, fmt and `common`.
+// The precompiled header of the modules below `model`: the standard library, fmt and `base`.
 #pragma once
 
 #include <algorithm>
@@ -37,16 +37,16 @@
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/clock.hpp>
-#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/reply.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/ids.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/base/concurrency/reply.hpp>
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/unique_function.hpp>
 
 namespace qdrantd::precompiled {

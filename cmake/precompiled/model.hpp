@@ -4,16 +4,16 @@
 
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
-#include <qdrantd/model/query/expression.hpp>
+#include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 #include <qdrantd/model/point/payload.hpp>
 #include <qdrantd/model/point/point_id.hpp>
-#include <qdrantd/model/query/query.hpp>
-#include <qdrantd/model/query/query_tree.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
-#include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/point/update.hpp>
 #include <qdrantd/model/point/vector.hpp>
+#include <qdrantd/model/query/expression.hpp>
+#include <qdrantd/model/query/query.hpp>
+#include <qdrantd/model/query/query_tree.hpp>
 
 #include "base.hpp"
 
