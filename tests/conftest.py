@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures and reports that both suites use."""
+"""Fixtures and report hooks shared by all Python test suites."""
 
 import itertools
 import signal
@@ -10,7 +10,7 @@ from support.file_systems import folder_in_memory
 from support.seeds import Seed
 from support.server_process import ServerProcess
 
-# What a shell runs in the background ignores SIGINT, and so would all that is started from here.
+# A shell's background jobs ignore SIGINT, and child processes would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 _running: list[ServerProcess] = []
@@ -23,33 +23,33 @@ def seed(request):
 
 @pytest.fixture
 def new_server(tmp_path):
-    """Makes servers that are gone when the test ends, and shows their logs where it fails."""
-    made = []
+    """A factory for servers. They are killed when the test ends, and their logs are shown if it fails."""
+    servers = []
     numbers = itertools.count()
 
     def make(folder=None, kind=ServerProcess, **options):
         server = kind(folder or tmp_path / f"server{next(numbers)}", **options)
-        made.append(server)
+        servers.append(server)
         _running.append(server)
         return server
 
     yield make
-    for server in made:
+    for server in servers:
         server.kill()
         _running.remove(server)
 
 
 @pytest.fixture(scope="session")
 def shared_server(tmp_path_factory):
-    """One server for all tests that leave it as they found it."""
-    with folder_in_memory(tmp_path_factory.mktemp("shared")) as folder:
-        server = ServerProcess(folder)
+    """A server shared by all tests that leave its state unchanged."""
+    with folder_in_memory(tmp_path_factory.mktemp("shared")) as directory:
+        server = ServerProcess(directory)
         _running.append(server)
         try:
             yield server.start()
             server.assert_running()
             code = server.stop()
-            assert code == 0, f"the server ended with {code} on SIGTERM\n{server.log_tail()}"
+            assert code == 0, f"the server exited with {code} on SIGTERM\n{server.log_tail()}"
             server.assert_no_sanitizer_report()
         finally:
             server.kill()
@@ -58,7 +58,7 @@ def shared_server(tmp_path_factory):
 
 @pytest.fixture
 def say(capsys):
-    """Prints a figure past the capture, so that it is seen in every run."""
+    """Prints a measurement, bypassing output capture so that it appears in every run."""
     def show(text):
         with capsys.disabled():
             print(f"\n    {text}", flush=True)
@@ -66,7 +66,7 @@ def say(capsys):
 
 
 def fail_if_skipped(report):
-    """A test that cannot run has shown nothing, so it fails with the reason that it gave."""
+    """Turns a skipped test into a failure with the same reason, because a skipped test verifies nothing."""
     if report.skipped:
         report.outcome = "failed"
         report.longrepr = f"this test cannot run here: {report.longrepr}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs clusters of real processes under faults for some minutes and judges the histories of their clients: `./dev chaos`."""
+"""Runs clusters of real processes under injected faults and checks their clients' histories. This implements `./dev chaos`."""
 
 import argparse
 import secrets
@@ -16,7 +16,7 @@ from support.cluster_faults import ClusterFaults  # noqa: E402
 from support.seeds import Seed  # noqa: E402
 from support.server_process import REPOSITORY  # noqa: E402
 
-FOLDER = REPOSITORY / "build" / "chaos"
+DIRECTORY = REPOSITORY / "build" / "chaos"
 
 
 def plan_of(options, number):
@@ -31,32 +31,32 @@ def plan_of(options, number):
 
 
 def one_run(options, number, reports):
-    """True where nothing was wrong. The folder of a run that failed is kept."""
+    """Returns whether the run passed. The directory of a failed run is kept."""
     plan = plan_of(options, number)
-    folder = options.folder / f"run{number}"
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
-    print(f"run {number}, {plan.factor} copies{', transfers' if plan.transfers else ''}: {', '.join(plan.faults)}", flush=True)
+    directory = options.folder / f"run{number}"
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    print(f"run {number}, replication factor {plan.factor}{', transfers' if plan.transfers else ''}: {', '.join(plan.faults)}", flush=True)
     try:
-        report = ChaosRun(folder, plan, Seed("chaos", number, options.seed)).run()
+        report = ChaosRun(directory, plan, Seed("chaos", number, options.seed)).run()
     except AssertionError as failed:
         print(f"run {number} FAILED: {failed}", flush=True)
         return False
     print("\n".join(report.lines()), flush=True)
     reports.append(report)
-    (folder / "wrong.txt").write_text("\n\n".join([*report.wrong, *report.undecided]) + "\n")
+    (directory / "wrong.txt").write_text("\n\n".join([*report.wrong, *report.undecided]) + "\n")
     if report.wrong or report.undecided:
-        print(f"run {number} FAILED: {(report.wrong + report.undecided)[0].splitlines()[0]}; the histories: {folder}/wrong.txt", flush=True)
+        print(f"run {number} FAILED: {(report.wrong + report.undecided)[0].splitlines()[0]}; histories are in {directory}/wrong.txt", flush=True)
         return False
-    shutil.rmtree(folder)
+    shutil.rmtree(directory)
     return True
 
 
 def summary(reports):
-    """Of all runs that came to a judgement: what was acknowledged, and how long each kind of fault stopped writes."""
+    """Prints the totals of all completed runs, and how long each kind of fault blocked writes."""
     writes, reads = (sum(getattr(one, f"acknowledged_{kind}") for one in reports) for kind in ("writes", "reads"))
-    print(f"\n{writes} writes and {reads} reads acknowledged; equal copies after {max(one.equal_seconds for one in reports):.1f} s at the most")
-    print(f"| {'fault':<16} | times | no write for, median | worst | compared | equal in, worst |\n"
+    print(f"\n{writes} writes and {reads} reads acknowledged; replicas converged within {max(one.equal_seconds for one in reports):.1f} s")
+    print(f"| {'fault':<16} | count |  write stall, median |   max | compared | convergence max |\n"
           f"|{'-' * 18}|------:|---------------------:|------:|---------:|----------------:|")
     kinds = {}
     for fault in (fault for one in reports for fault in one.faults):
@@ -69,18 +69,18 @@ def summary(reports):
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev chaos", description=__doc__)
-    parser.add_argument("--minutes", type=float, default=4, help="how long to begin new runs (default 4)")
-    parser.add_argument("--seed", type=int, help="of faults and clients (default: a fresh one)")
+    parser.add_argument("--minutes", type=float, default=4, help="keep starting new runs for this long (default 4)")
+    parser.add_argument("--seed", type=int, help="seed for faults and clients (default: random)")
     parser.add_argument("--start", type=int, default=0, help="number of the first run of the seed")
-    parser.add_argument("--seconds", type=float, default=60, help="of one run (default 60)")
+    parser.add_argument("--seconds", type=float, default=60, help="duration of one run (default 60)")
     parser.add_argument("--peers", type=int, default=3)
     parser.add_argument("--shards", type=int, default=3)
-    parser.add_argument("--factor", type=int, help="copies of each shard (default: 2 or 3, by seed and run)")
-    parser.add_argument("--durability", choices=["disk", "interval", "os"], help="of the peers (default: the server's)")
-    parser.add_argument("--fault", action="append", choices=ClusterFaults.NAMES + ClusterFaults.LONGER, help="only these, in this order")
-    parser.add_argument("--folder", type=Path, default=FOLDER, help="of what a failed run leaves (default build/chaos)")
+    parser.add_argument("--factor", type=int, help="replication factor (default: 2 or 3, depending on seed and run)")
+    parser.add_argument("--durability", choices=["disk", "interval", "os"], help="durability mode of the peers (default: the server's default)")
+    parser.add_argument("--fault", action="append", choices=ClusterFaults.NAMES + ClusterFaults.LONGER, help="inject only these faults, in this order")
+    parser.add_argument("--folder", type=Path, default=DIRECTORY, help="directory for the files of failed runs (default build/chaos)")
     parser.add_argument("--transfers", action=argparse.BooleanOptionalAction,
-                        help="shards are moved and copied meanwhile (default: in every second pair of runs)")
+                        help="move and replicate shards during the run (default: in every second pair of runs)")
     options = parser.parse_args()
     if options.seed is None:
         options.seed = secrets.randbits(32)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The comparison of copies tells equal ones from those that lag and those that differ."""
+"""The replica comparison distinguishes identical, lagging and diverged replicas."""
 
 import copy
 
@@ -9,8 +9,8 @@ from support.copy_digests import CopiesDiffer, compare_copies
 from support.rest_client import NotAnswering
 
 
-class Told:
-    """A peer that tells what it is given."""
+class FakePeer:
+    """A fake peer that responds with a given view of the cluster."""
 
     def __init__(self, peer, view):
         self.id, self.view, self.client = peer, view, self
@@ -22,32 +22,32 @@ class Told:
         return self
 
 
-def copies():
-    """Two peers with shard 0, the first one alone with shard 1."""
+def converged_peers():
+    """Returns two peers. Both have shard 0, and only the first has shard 1."""
     digest = {"sequence": 7, "points": 3, "sum": "ab"}
-    return [Told(1, {"local_shards": [{"shard_id": 0, "state": "Active", "digest": dict(digest)},
+    return [FakePeer(1, {"local_shards": [{"shard_id": 0, "state": "Active", "digest": dict(digest)},
                                       {"shard_id": 1, "state": "Active", "digest": dict(digest, sequence=2)}],
                      "remote_shards": [{"shard_id": 0, "peer_id": 2, "state": "Active"}]}),
-            Told(2, {"local_shards": [{"shard_id": 0, "state": "Active", "digest": dict(digest)}],
+            FakePeer(2, {"local_shards": [{"shard_id": 0, "state": "Active", "digest": dict(digest)}],
                      "remote_shards": [{"shard_id": 0, "peer_id": 1, "state": "Active"},
                                        {"shard_id": 1, "peer_id": 1, "state": "Active"}]})]
 
 
-def test_equal_copies_are_equal():
-    assert compare_copies(copies(), "c") == ""
+def test_identical_replicas_have_converged():
+    assert compare_copies(converged_peers(), "c") == ""
 
 
 @pytest.mark.parametrize("field, value", [("sum", "ac"), ("points", 4)])
-def test_copies_that_differ_at_one_number_are_told(field, value):
-    peers = copies()
+def test_different_digests_at_the_same_sequence_number_raise(field, value):
+    peers = converged_peers()
     peers[1].view["local_shards"][0]["digest"][field] = value
     with pytest.raises(CopiesDiffer):
         compare_copies(peers, "c")
 
 
-def test_what_may_still_become_equal_is_waited_for():
+def test_replicas_that_may_still_converge_are_reported_as_pending():
     def after(change):
-        peers = copy.deepcopy(copies())
+        peers = copy.deepcopy(converged_peers())
         for peer in peers:
             peer.client = peer
         change(peers)
@@ -57,4 +57,4 @@ def test_what_may_still_become_equal_is_waited_for():
     assert "Partial" in after(lambda peers: peers[0].view["remote_shards"][0].update(state="Partial"))
     assert "no digest" in after(lambda peers: peers[1].view["local_shards"][0].pop("digest"))
     assert "listed" in after(lambda peers: peers[1].view["local_shards"].clear())
-    assert "do not answer" in after(lambda peers: setattr(peers[1], "view", None))
+    assert "do not respond" in after(lambda peers: setattr(peers[1], "view", None))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clusters of real processes. What is on their disks is not the question here, so they live in memory where they can."""
+"""Fixtures for clusters of real processes. These tests do not depend on durability, so storage is in RAM where possible."""
 
 import itertools
 
@@ -13,27 +13,27 @@ from support.peer_process import PeerProcess
 
 @pytest.fixture
 def new_peer(new_server, tmp_path):
-    """Makes single peers, for starts that are refused and for groups."""
-    made = []
-    with folder_in_memory(tmp_path) as folder:
+    """A factory for single peers, used by groups and by tests of failing starts."""
+    peers = []
+    with folder_in_memory(tmp_path) as directory:
         def make(kind=PeerProcess, **options):
-            made.append(new_server(folder / f"peer{len(made)}", kind=kind, **options))
-            return made[-1]
+            peers.append(new_server(directory / f"peer{len(peers)}", kind=kind, **options))
+            return peers[-1]
         yield make
-        # The folder goes before `new_server` ends: a peer that still writes there would fail its removal.
-        for peer in made:
+        # The directory is removed before `new_server` is torn down, and a peer that is still writing would make that fail.
+        for peer in peers:
             peer.kill()
 
 
 @pytest.fixture
 def new_cluster(new_peer):
-    """`new_cluster(3)` is a cluster of three peers that has formed."""
+    """`new_cluster(3)` returns a formed cluster of three peers."""
     return lambda count=0, **options: PeerGroup(new_peer, count, **options)
 
 
 @pytest.fixture
 def new_networked_cluster(new_peer):
-    """`net, cluster = new_networked_cluster(3)`: each peer in a network namespace of its own."""
+    """`net, cluster = new_networked_cluster(3)` puts each peer in its own network namespace."""
     opened = []
 
     def make(count):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The alerts of `docker/prometheus` in a Prometheus that watches a cluster: whom do they wake when a peer is killed?"""
+"""Runs the alert rules of `docker/prometheus` in a real Prometheus and checks which alerts fire when a peer is killed."""
 
 import re
 import subprocess
@@ -17,28 +17,28 @@ from support.waiting import wait_until
 
 RULES = REPOSITORY / "docker" / "prometheus" / "alerts.yml"
 SECONDS_OF = {"m": 60, "h": 3600}
-# A wait of the shipped rules takes that much less: half an hour becomes six seconds.
-FASTER = 300
-# They judge the machine that runs the test.
-OF_THE_MACHINE = {"QdrantDiskFillsUp", "QdrantMemoryLow", "QdrantDiskFull"}
-Watch = Callable[[PeerGroup], RestClient]
+# The rules' `for` durations are divided by this factor, so that half an hour becomes six seconds.
+SPEEDUP = 300
+# These alerts depend on the machine that runs the test.
+HOST_ALERTS = {"QdrantDiskFillsUp", "QdrantMemoryLow", "QdrantDiskFull"}
+StartPrometheus = Callable[[PeerGroup], RestClient]
 
 
-def impatient(rules: str) -> str:
-    """The same rules, which wait less before they fire."""
-    changed, count = re.subn(r"^( +for: )(\d+)([mh])$", lambda wait: f"{wait[1]}{int(wait[2]) * SECONDS_OF[wait[3]] * 1000 // FASTER}ms",
+def accelerated(rules: str) -> str:
+    """Returns the rules with shortened `for` durations."""
+    changed, count = re.subn(r"^( +for: )(\d+)([mh])$", lambda wait: f"{wait[1]}{int(wait[2]) * SECONDS_OF[wait[3]] * 1000 // SPEEDUP}ms",
                              rules, flags=re.MULTILINE)
     assert count == rules.count(" for: ") > 5
     return changed
 
 
 @pytest.fixture
-def watched(tmp_path: Path) -> Iterator[Watch]:
-    """Starts a Prometheus that asks all peers each second; gives its API."""
+def start_prometheus(tmp_path: Path) -> Iterator[StartPrometheus]:
+    """Starts a Prometheus that scrapes all peers every second, and returns a client for its API."""
     running: list[subprocess.Popen[bytes]] = []
 
     def start(cluster: PeerGroup) -> RestClient:
-        (tmp_path / "alerts.yml").write_text(impatient(RULES.read_text()))
+        (tmp_path / "alerts.yml").write_text(accelerated(RULES.read_text()))
         (tmp_path / "prometheus.yml").write_text(yaml.safe_dump({
             "global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"},
             "rule_files": ["alerts.yml"],
@@ -61,33 +61,33 @@ def address(peer: PeerProcess) -> str:
 
 
 def firing(api: RestClient) -> set[tuple[str, str]]:
-    """Names of alerts, with the server that they are about."""
+    """Returns (alert name, instance) for each firing alert."""
     alerts = api.get("/api/v1/alerts").json["data"]["alerts"]
     return {(alert["labels"]["alertname"], alert["labels"].get("instance", "")) for alert in alerts
-            if alert["state"] == "firing" and alert["labels"]["alertname"] not in OF_THE_MACHINE}
+            if alert["state"] == "firing" and alert["labels"]["alertname"] not in HOST_ALERTS}
 
 
 def wait_firing(api: RestClient, expected: set[tuple[str, str]]) -> None:
     wait_until(lambda: firing(api) == expected, lambda: f"alerts {expected}, not {firing(api)}", 60, poll=0.2)
 
 
-def all_are_watched(api: RestClient) -> bool:
+def all_are_scraped(api: RestClient) -> bool:
     try:
-        answer = api.get("/api/v1/query", query="sum(up) + count(qdrantd_cluster_health)")
+        response = api.get("/api/v1/query", query="sum(up) + count(qdrantd_cluster_health)")
     except NotAnswering:
         return False
-    values = answer.json["data"]["result"] if answer.status == 200 else []
-    # Each peer answers, and tells of four verdicts.
+    values = response.json["data"]["result"] if response.status == 200 else []
+    # Each of the three peers is up and exports four health verdicts.
     return bool(values) and values[0]["value"][1] == "15"
 
 
-def test_a_killed_peer_raises_its_alerts_and_a_return_ends_them(new_cluster: Callable[..., PeerGroup], watched: Watch) -> None:
+def test_killed_peer_fires_alerts_and_its_restart_resolves_them(new_cluster: Callable[..., PeerGroup], start_prometheus: StartPrometheus) -> None:
     cluster = new_cluster(3)
     collection = cluster[0].client.collection("docs")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 3, "replication_factor": 2}).status == 200
     assert collection.upsert([{"id": i, "vector": [i, 1]} for i in range(30)]).status == 200
-    api = watched(cluster)
-    wait_until(lambda: all_are_watched(api), "a look at all peers", 60, poll=0.2)
+    api = start_prometheus(cluster)
+    wait_until(lambda: all_are_scraped(api), "Prometheus has scraped all peers", 60, poll=0.2)
     wait_firing(api, set())
 
     lost = cluster.followers()[-1]

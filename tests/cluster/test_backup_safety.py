@@ -86,7 +86,7 @@ def flip_bit(path: Path, offset: int) -> None:
 
 
 def block_writes(target: Path) -> None:
-    """Files in the place of directories stop writes even for the superuser, which permissions do not."""
+    """Replaces directories with files. Unlike permissions, this blocks writes even for root."""
     for name in ("running", "verified"):
         shutil.rmtree(target / name, ignore_errors=True)
         (target / name).touch()
@@ -131,7 +131,7 @@ def test_a_corrupt_part_that_a_new_backup_would_reuse_is_uploaded_again(new_serv
     assert back_up(server)["verified"] is None
     flip_bit(largest(parts(target)), 100)
     second = back_up(server)
-    assert second["verified"]["intact"] is True, "it displaces an older backup, so it was read back"
+    assert second["verified"]["intact"] is True, "a backup that displaces an older one must be verified"
     assert restore(server, second, overwrite=True).status == 200
     assert count(server, "a") == 1500
 

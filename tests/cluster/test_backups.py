@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Backups of a whole cluster: one moment of all collections, into a folder or a bucket, and back into a cluster of any size."""
+"""Cluster backups: a consistent cut of all collections is written to a directory or a bucket and restored into a cluster of any size."""
 
 import itertools
 import random
@@ -36,8 +36,8 @@ def point(number: int) -> dict:
     return {"id": number, "vector": [1, number], "payload": {"n": number}}
 
 
-def end_of(peer, name: str) -> dict:
-    """The backup once the work on it has ended."""
+def wait_finished(peer, name: str) -> dict:
+    """Waits for the running operation on a backup to finish, and returns the backup."""
     def ended():
         backup = peer.client.get(f"/backups/{name}").result
         return backup if backup["work"]["state"] != "running" else None
@@ -45,15 +45,15 @@ def end_of(peer, name: str) -> dict:
 
 
 def back_up(peer) -> dict:
-    return end_of(peer, peer.client.post("/backups").result["name"])
+    return wait_finished(peer, peer.client.post("/backups").result["name"])
 
 
-class Pairs:
-    """Clients that write each number into one collection, and once that is acknowledged into the other: even ones into `a` first."""
+class PairWriters:
+    """Clients that write each id to one collection and, once that is acknowledged, to the other. Even ids go to `a` first."""
 
     def __init__(self, peers) -> None:
-        self._over = threading.Event()
-        self.written: list[int] = []  # into both
+        self._stop_event = threading.Event()
+        self.written: list[int] = []  # ids acknowledged in both collections
         self._failures: list[str] = []
         self._threads = [threading.Thread(target=self._write, args=(peer, place)) for place, peer in zip(range(WRITERS), itertools.cycle(peers))]
         for thread in self._threads:
@@ -62,23 +62,23 @@ class Pairs:
     def _write(self, peer, place: int) -> None:
         for number in itertools.count(place, WRITERS):
             for name in ("a", "b") if number % 2 == 0 else ("b", "a"):
-                answer = peer.client.collection(name).upsert([point(number)])
-                if answer.status != 200:
-                    self._failures.append(str(answer))
+                response = peer.client.collection(name).upsert([point(number)])
+                if response.status != 200:
+                    self._failures.append(str(response))
                     return
             self.written.append(number)
-            if self._over.is_set():
+            if self._stop_event.is_set():
                 return
 
     def end(self) -> None:
-        self._over.set()
+        self._stop_event.set()
         for thread in self._threads:
             thread.join()
         assert not self._failures, self._failures[0]
 
 
-def check_moment(peer, before: set[int]) -> set[int]:
-    """Everything acknowledged before is there, and no second write without its first. Returns the numbers in `a`."""
+def check_consistent_cut(peer, before: set[int]) -> set[int]:
+    """Asserts a consistent cut: it has all earlier acknowledged writes, and no second write without its first. Returns the ids in `a`."""
     a, b = ids(peer, "a"), ids(peer, "b")
     assert before <= a & b
     assert not [number for number in a ^ b if number in (b if number % 2 == 0 else a)]
@@ -87,11 +87,11 @@ def check_moment(peer, before: set[int]) -> set[int]:
 
 def restore(peer, backup: str, **how) -> None:
     assert peer.client.post(f"/backups/{backup}/restore", how).result["work"]["kind"] == "restore"
-    work = end_of(peer, backup)["work"]
+    work = wait_finished(peer, backup)["work"]
     assert work["state"] == "done", work
 
 
-def test_three_peers_into_a_bucket_and_back_into_other_sizes(new_cluster, new_peer, object_store, say) -> None:
+def test_backup_of_three_peers_to_s3_restores_into_other_cluster_sizes(new_cluster, new_peer, object_store, say) -> None:
     settings = object_store.settings("here")
     cluster = new_cluster(3, settings=settings)
     for name in ("a", "b"):
@@ -99,36 +99,36 @@ def test_three_peers_into_a_bucket_and_back_into_other_sizes(new_cluster, new_pe
     assert cluster[0].client.put("/collections/a/index", {"field_name": "n", "field_schema": "integer"}, wait=True).status == 200
     alias = {"actions": [{"create_alias": {"collection_name": "a", "alias_name": "first"}}]}
     assert cluster[0].client.post("/collections/aliases", alias).result is True
-    pairs = Pairs(cluster)
-    made = []
+    writers = PairWriters(cluster)
+    backups = []
     for peer in cluster.peers[1:]:
-        count = len(pairs.written) + 20
-        wait_until(lambda count=count: len(pairs.written) >= count, "clients write")
-        before = set(pairs.written)
-        made.append((peer.client.post("/backups", wait=True).result, before))
-    pairs.end()
-    say(f"writes were held for {[backup['write_pause_ms'] for backup, _ in made]} ms")
-    names = [backup["name"] for backup, _ in made]
-    end_of(cluster[1], names[-1])  # Another peer coordinated it.
+        count = len(writers.written) + 20
+        wait_until(lambda count=count: len(writers.written) >= count, "clients write")
+        before = set(writers.written)
+        backups.append((peer.client.post("/backups", wait=True).result, before))
+    writers.end()
+    say(f"writes were paused for {[backup['write_pause_ms'] for backup, _ in backups]} ms")
+    names = [backup["name"] for backup, _ in backups]
+    wait_finished(cluster[1], names[-1])  # Another peer coordinated it.
     listed = cluster[1].client.get("/backups").result["backups"]
     assert [backup["name"] for backup in listed] == names[::-1]
     assert {backup["state"] for backup in listed} == {"complete"}
 
-    alone = new_peer(kind=ServerProcess, settings=settings).start()
-    for backup, before in made:
-        restore(alone, backup["name"], overwrite=True)
-        numbers = check_moment(alone, before)
-        assert ids(alone, "first") == numbers
-    assert alone.client.get("/collections/a").result["payload_schema"]["n"]["data_type"] == "integer"
-    restore(alone, names[0], collections=["a"], rename={"a": "c"})
-    assert ids(alone, "c") <= numbers
-    alone.client.post(f"/backups/{names[0]}/restore").expect_error(409, "already exists")
-    alone.client.post(f"/backups/{names[0]}/restore", {"collection": ["a"]}).expect_error(400, "unknown field `collection`")
-    alone.client.post("/backups/2026/restore").expect_error(404, "there is no backup 2026")
+    standalone = new_peer(kind=ServerProcess, settings=settings).start()
+    for backup, before in backups:
+        restore(standalone, backup["name"], overwrite=True)
+        numbers = check_consistent_cut(standalone, before)
+        assert ids(standalone, "first") == numbers
+    assert standalone.client.get("/collections/a").result["payload_schema"]["n"]["data_type"] == "integer"
+    restore(standalone, names[0], collections=["a"], rename={"a": "c"})
+    assert ids(standalone, "c") <= numbers
+    standalone.client.post(f"/backups/{names[0]}/restore").expect_error(409, "already exists")
+    standalone.client.post(f"/backups/{names[0]}/restore", {"collection": ["a"]}).expect_error(400, "unknown field `collection`")
+    standalone.client.post("/backups/2026/restore").expect_error(404, "there is no backup 2026")
 
     pair = new_cluster(2, settings=settings)
     restore(pair[1], names[-1])
-    assert check_moment(pair[0], made[-1][1]) == check_moment(pair[1], made[-1][1]) == numbers
+    assert check_consistent_cut(pair[0], backups[-1][1]) == check_consistent_cut(pair[1], backups[-1][1]) == numbers
     pair[0].client.collection("a").upsert([point(10**6)]).result
     assert 10**6 in ids(pair[1], "a")
 
@@ -137,7 +137,7 @@ def parts(target: Path) -> set[Path]:
     return {path for path in (target / "objects").rglob("*") if path.is_file()}
 
 
-def test_a_folder_keeps_what_backups_name_and_shows_damage(new_server, tmp_path: Path) -> None:
+def test_directory_target_keeps_referenced_parts_and_detects_corruption(new_server, tmp_path: Path) -> None:
     target = tmp_path / "target"
     server = new_server(settings={"QDRANT__BACKUPS__FOLDER": str(target), "QDRANT__BACKUPS__KEEP": "2"}).start()
     server.client.get("/backups/2026").expect_error(404, "there is no backup 2026")
@@ -155,19 +155,19 @@ def test_a_folder_keeps_what_backups_name_and_shows_damage(new_server, tmp_path:
     assert server.client.post(f"{path}/verify", wait=True).result["verified"]["intact"] is True
 
     largest = max(parts(target), key=lambda part: part.stat().st_size)
-    whole = largest.read_bytes()
-    largest.write_bytes(bytes([whole[0] ^ 1]) + whole[1:])
+    original = largest.read_bytes()
+    largest.write_bytes(bytes([original[0] ^ 1]) + original[1:])
     verified = server.client.post(f"{path}/verify", wait=True).result["verified"]
     assert verified["intact"] is False and verified["damaged_parts"] == 1
     server.client.post(f"{path}/restore", {"rename": {"a": "b"}}, wait=True).expect_error(500, "damaged")
     assert server.client.get("/collections/b/exists").result["exists"] is False
-    # The next one stores the part anew, and so mends the others.
+    # The next backup uploads the part again, which also repairs the earlier backups.
     third = back_up(server)
-    assert largest.read_bytes() == whole
+    assert largest.read_bytes() == original
     assert server.client.post(f"{path}/verify", wait=True).result["verified"]["intact"] is True
 
     assert [backup["name"] for backup in server.client.get("/backups").result["backups"]] == [third["name"], second["name"]]
-    # Nothing was written since the second: the third names the same parts.
+    # Nothing was written since the second backup, so the third references the same parts.
     left = parts(target)
     assert server.client.delete(f"/backups/{second['name']}").result is True
     assert parts(target) == left
@@ -175,7 +175,7 @@ def test_a_folder_keeps_what_backups_name_and_shows_damage(new_server, tmp_path:
     assert not parts(target)
 
 
-def test_a_peer_killed_in_the_middle_costs_no_backup(new_cluster, tmp_path: Path) -> None:
+def test_backups_survive_a_peer_being_killed(new_cluster, tmp_path: Path) -> None:
     cluster = new_cluster(3, settings={"QDRANT__BACKUPS__FOLDER": str(tmp_path / "target")})
     create(cluster[0], "a", factor=2)
     cluster[0].client.collection("a").upsert([point(number) for number in range(500)]).result
@@ -185,7 +185,7 @@ def test_a_peer_killed_in_the_middle_costs_no_backup(new_cluster, tmp_path: Path
     without_one = back_up(cluster[0])
     killer.join()
     assert without_one["state"] == "complete", without_one
-    # Who leads is killed: another peer sees that, and begins anew.
+    # Kill the coordinator. Another peer notices that and can start a new backup.
     cluster[1].start()
     assert cluster[0].client.post("/backups").result["state"] == "running"
     cluster[0].kill()
@@ -193,5 +193,5 @@ def test_a_peer_killed_in_the_middle_costs_no_backup(new_cluster, tmp_path: Path
     def last():
         response = cluster[2].client.post("/backups", wait=True)
         return response.result["name"] if response.status == 200 else None
-    for name in (earlier, without_one["name"], wait_until(last, "another peer leads a backup", seconds=60)):
+    for name in (earlier, without_one["name"], wait_until(last, "another peer coordinates a backup", seconds=60)):
         assert cluster[2].client.post(f"/backups/{name}/verify", wait=True).result["verified"]["intact"] is True

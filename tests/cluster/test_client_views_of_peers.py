@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What clients notice of being connected to one peer of several: its health, snapshots of its shards, and large batches for the others."""
+"""Behaviour that depends on which peer a client uses: gRPC health, snapshots of the local shards, and forwarding of large batches."""
 
 import grpc
 import pytest
@@ -35,9 +35,9 @@ def test_a_snapshot_of_some_shards_is_reported_until_all_are_restored(new_cluste
     source.upsert([{"id": number, "vector": [number, 1]} for number in range(40)]).result
     archives = []
     for peer in cluster:
-        made = peer.client.post("/collections/source/snapshots")
-        assert "the snapshot lacks shard " in warnings_in(made.json)
-        archives.append(peer.client.get(f"/collections/source/snapshots/{made.result['name']}").body)
+        snapshot = peer.client.post("/collections/source/snapshots")
+        assert "the snapshot lacks shard " in warnings_in(snapshot.json)
+        archives.append(peer.client.get(f"/collections/source/snapshots/{snapshot.result['name']}").body)
     assert "of collection `source`" in warnings_in(cluster[0].client.post("/snapshots").json)
 
     def is_incomplete(server):

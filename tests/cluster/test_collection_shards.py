@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Where the shards of a collection are, and shards that users name (cluster.md 2.5, 2.6, 4.2, 4.3)."""
+"""Shard placement and custom shard keys."""
 
 import pytest
 from qdrant_client import QdrantClient, models
@@ -8,12 +8,12 @@ VECTORS = {"size": 2, "distance": "Dot"}
 
 
 @pytest.fixture
-def alone(new_cluster):
+def single_peer(new_cluster):
     return new_cluster(1)[0]
 
 
 def keyed(peer, *keys):
-    """A collection with custom sharding: its client."""
+    """Creates a collection with custom sharding and the given keys, and returns its client."""
     collection = peer.client.collection("keyed")
     assert collection.create({"vectors": VECTORS, "sharding_method": "custom"}).result is True
     for key in keys:
@@ -21,28 +21,28 @@ def keyed(peer, *keys):
     return collection
 
 
-def ids(answer):
-    return sorted(point["id"] for point in answer.result["points"])
+def ids(response):
+    return sorted(point["id"] for point in response.result["points"])
 
 
-def test_every_peer_tells_the_same_copies(new_cluster):
+def test_every_peer_reports_the_same_replicas(new_cluster):
     cluster = new_cluster(3)
     body = {"vectors": VECTORS, "shard_number": 6, "write_concern_factor": 1}
     assert cluster[0].client.put("/collections/spread", body).result is True
     seen = []
     for peer in cluster:
-        told = peer.client.get("/collections/spread/cluster").result
-        assert told["peer_id"] == peer.id and told["shard_count"] == 6 and told["shard_transfers"] == []
-        assert len(told["local_shards"]) == 2 and len(told["remote_shards"]) == 4
-        assert all(copy["state"] == "Active" for copy in told["local_shards"] + told["remote_shards"])
-        copies = {copy["shard_id"]: peer.id for copy in told["local_shards"]}
-        copies.update({copy["shard_id"]: copy["peer_id"] for copy in told["remote_shards"]})
-        seen.append(copies)
+        info = peer.client.get("/collections/spread/cluster").result
+        assert info["peer_id"] == peer.id and info["shard_count"] == 6 and info["shard_transfers"] == []
+        assert len(info["local_shards"]) == 2 and len(info["remote_shards"]) == 4
+        assert all(replica["state"] == "Active" for replica in info["local_shards"] + info["remote_shards"])
+        replicas = {replica["shard_id"]: peer.id for replica in info["local_shards"]}
+        replicas.update({replica["shard_id"]: replica["peer_id"] for replica in info["remote_shards"]})
+        seen.append(replicas)
     assert seen[0] == seen[1] == seen[2] and sorted(seen[0]) == list(range(6))
 
     path, first, second = "/collections/spread/cluster", cluster[0].id, cluster[1].id
-    refused = cluster[2].client.post(path, {"drop_replica": {"shard_id": 0, "peer_id": seen[0][0]}})
-    refused.expect_error(400, f"Shard 0 must have at least one active replica after removing {seen[0][0]}")
+    rejected = cluster[2].client.post(path, {"drop_replica": {"shard_id": 0, "peer_id": seen[0][0]}})
+    rejected.expect_error(400, f"Shard 0 must have at least one active replica after removing {seen[0][0]}")
     move = {"shard_id": 0, "from_peer_id": first, "to_peer_id": first}
     assert cluster[0].client.post(path, {"move_shard": move}).status == 422
     abort = {"shard_id": 0, "from_peer_id": first, "to_peer_id": second}
@@ -51,18 +51,18 @@ def test_every_peer_tells_the_same_copies(new_cluster):
     cluster[0].client.post(path, {"finish_resharding": {}}).expect_error(400, "resharding is not in progress")
 
 
-def test_keys_are_placed_where_they_are_wanted(new_cluster):
+def test_shard_keys_follow_the_requested_placement(new_cluster):
     cluster = new_cluster(3)
     keyed(cluster[0])
-    wanted = [cluster[1].id, cluster[2].id]
-    create = {"shard_key": "here", "shards_number": 2, "placement": wanted}
+    expected = [cluster[1].id, cluster[2].id]
+    create = {"shard_key": "here", "shards_number": 2, "placement": expected}
     assert cluster[0].client.put("/collections/keyed/shards", create).result is True
     for peer in cluster:
-        told = peer.client.get("/collections/keyed/cluster").result
-        places = [copy["peer_id"] for copy in told["remote_shards"]] + [peer.id] * len(told["local_shards"])
-        assert sorted(places) == sorted(wanted)
-        assert {copy["shard_id"] for copy in told["remote_shards"] + told["local_shards"]} == {1, 2}
-        assert all(copy["shard_key"] == "here" for copy in told["remote_shards"] + told["local_shards"])
+        info = peer.client.get("/collections/keyed/cluster").result
+        holders = [replica["peer_id"] for replica in info["remote_shards"]] + [peer.id] * len(info["local_shards"])
+        assert sorted(holders) == sorted(expected)
+        assert {replica["shard_id"] for replica in info["remote_shards"] + info["local_shards"]} == {1, 2}
+        assert all(replica["shard_key"] == "here" for replica in info["remote_shards"] + info["local_shards"])
         assert peer.client.get("/collections/keyed/shards").result == {"shard_keys": [{"key": "here"}]}
     written = [{"id": i, "vector": [i, 0]} for i in range(1, 21)]
     for peer in cluster:
@@ -73,9 +73,9 @@ def test_keys_are_placed_where_they_are_wanted(new_cluster):
     assert cluster[1].client.get("/collections/keyed/cluster").result["shard_count"] == 0
 
 
-def test_requests_go_to_the_shards_of_their_keys(alone):
-    points = keyed(alone, "a", 1, "1")
-    assert alone.client.get("/collections/keyed").result["config"]["params"]["sharding_method"] == "custom"
+def test_requests_go_to_the_shards_of_their_keys(single_peer):
+    points = keyed(single_peer, "a", 1, "1")
+    assert single_peer.client.get("/collections/keyed").result["config"]["params"]["sharding_method"] == "custom"
     points.upsert([{"id": 1, "vector": [1, 0]}, {"id": 2, "vector": [2, 0]}], shard_key="a").result
     points.upsert([{"id": 3, "vector": [3, 0]}], shard_key=1).result
     points.upsert([{"id": 4, "vector": [4, 0]}], shard_key=["1", "a"]).result
@@ -99,86 +99,86 @@ def test_requests_go_to_the_shards_of_their_keys(alone):
         {"delete": {"points": [3], "shard_key": 1}}]}, wait=True).result
     assert scroll(filter={"must": [{"key": "k", "match": {"value": 1}}]}) == [1]
     assert scroll(shard_key=1) == []
-    # By filter without a key: everywhere.
+    # A deletion by filter without a shard key applies to all shards.
     points.delete(filter={"must": [{"has_id": [4]}]}).result
     assert scroll() == [1, 2]
 
 
-def test_points_tell_their_keys(new_cluster):
+def test_points_report_their_shard_keys(new_cluster):
     cluster = new_cluster(2)
     points = keyed(cluster[0], "a", 1, "1")
     for number, key in enumerate(["a", 1, "1"]):
         points.upsert([{"id": number, "vector": [number, 1]}], shard_key=key).result
-    wanted = {0: "a", 1: 1, 2: "1"}
+    expected = {0: "a", 1: 1, 2: "1"}
     for peer in cluster:
-        def ask(path, body, at=peer.client):
+        def request(path, body, at=peer.client):
             return at.post(f"/collections/keyed/points{path}", body).result
-        def told(found):
+        def keys_of(found):
             return {point["id"]: point["shard_key"] for point in found}
-        assert told(ask("/scroll", {})["points"]) == wanted
-        assert told(ask("", {"ids": [0, 1, 2]})) == wanted
-        assert told(ask("/query", {"query": [1, 1], "limit": 3})["points"]) == wanted
-        assert told(ask("/query", {"query": [1, 1], "limit": 3, "shard_key": 1})["points"]) == {1: 1}
-        assert told(ask("/search", {"vector": [1, 1], "limit": 3})) == wanted
+        assert keys_of(request("/scroll", {})["points"]) == expected
+        assert keys_of(request("", {"ids": [0, 1, 2]})) == expected
+        assert keys_of(request("/query", {"query": [1, 1], "limit": 3})["points"]) == expected
+        assert keys_of(request("/query", {"query": [1, 1], "limit": 3, "shard_key": 1})["points"]) == {1: 1}
+        assert keys_of(request("/search", {"vector": [1, 1], "limit": 3})) == expected
         assert peer.client.get("/collections/keyed/points/2").result["shard_key"] == "1"
     assert cluster[0].client.collection("auto").create({"vectors": VECTORS}).result is True
     cluster[0].client.collection("auto").upsert([{"id": 1, "vector": [1, 0]}]).result
     assert "shard_key" not in cluster[0].client.get("/collections/auto/points/1").result
 
 
-def test_one_copy_is_read_alone(new_cluster):
+def test_shard_endpoints_read_only_the_local_replica(new_cluster):
     cluster = new_cluster(2)
     body = {"vectors": VECTORS, "shard_number": 2}
     assert cluster[0].client.put("/collections/two", body).result is True
     cluster[0].client.collection("two").upsert([{"id": i, "vector": [i, 1]} for i in range(100)]).result
     found = []
     for peer in cluster:
-        [here] = peer.client.get("/collections/two/cluster").result["local_shards"]
-        [there] = peer.client.get("/collections/two/cluster").result["remote_shards"]
-        path = f"/collections/two/shards/{here['shard_id']}"
+        [local] = peer.client.get("/collections/two/cluster").result["local_shards"]
+        [remote] = peer.client.get("/collections/two/cluster").result["remote_shards"]
+        path = f"/collections/two/shards/{local['shard_id']}"
         count = peer.client.post(path + "/points/count", {}).result["count"]
         page = peer.client.post(path + "/points/scroll", {"limit": 1000}).result
-        assert 0 < count == len(page["points"]) == here["points_count"] < 100 and page["next_page_offset"] is None
+        assert 0 < count == len(page["points"]) == local["points_count"] < 100 and page["next_page_offset"] is None
         own = [point["id"] for point in page["points"]]
         assert [point["id"] for point in peer.client.post(path + "/points", {"ids": list(range(100))}).result] == own
         cleaned = peer.client.post(path + "/cleanup", {}, wait="true", timeout=10)
         assert cleaned.result["status"] == "completed"
         assert peer.client.post(path + "/cleanup", {}).result["status"] == "acknowledged"
         for call in ("points/count", "points/scroll", "cleanup"):
-            peer.client.post(f"/collections/two/shards/{there['shard_id']}/{call}", {}, wait="true").expect_error(
-                400, f"Shard {there['shard_id']} is not a local")
+            peer.client.post(f"/collections/two/shards/{remote['shard_id']}/{call}", {}, wait="true").expect_error(
+                400, f"Shard {remote['shard_id']} is not a local")
         found += own
     assert sorted(found) == list(range(100))
     assert cluster[1].client.collection("two").count(exact=True).result["count"] == 100
 
 
-def test_keys_that_are_not_there_are_refused(alone):
-    points = keyed(alone, "a")
+def test_unknown_shard_keys_are_rejected(single_peer):
+    points = keyed(single_peer, "a")
     point = [{"id": 1, "vector": [1, 0]}]
     points.upsert(point).expect_error(400, "Wrong input: Shard key not specified")
     points.upsert(point, shard_key="x").expect_error(400, 'Wrong input: Shard key "x" not found')
     points.client.post(points.path + "/points/scroll", {"shard_key": 7}).expect_error(400, "Bad request: Shard key 7 not found")
     fallback = {"target": "x", "fallback": "y"}
     assert points.client.post(points.path + "/points/scroll", {"shard_key": fallback}).status == 404
-    alone.client.put("/collections/keyed/shards", {"shard_key": "a"}).expect_error(
+    single_peer.client.put("/collections/keyed/shards", {"shard_key": "a"}).expect_error(
         400, 'Sharding key "a" already exists for collection keyed')
-    alone.client.post("/collections/keyed/shards/delete", {"shard_key": 5}).expect_error(
+    single_peer.client.post("/collections/keyed/shards/delete", {"shard_key": 5}).expect_error(
         400, "Sharding key 5 does not exist for collection keyed")
-    assert alone.client.put("/collections/auto", {"vectors": VECTORS}).result is True
-    alone.client.put("/collections/auto/shards", {"shard_key": "a"}).expect_error(
+    assert single_peer.client.put("/collections/auto", {"vectors": VECTORS}).result is True
+    single_peer.client.put("/collections/auto/shards", {"shard_key": "a"}).expect_error(
         400, "Shard Key cannot be created with Auto sharding method")
-    assert alone.client.get("/collections/auto/shards").result == {"shard_keys": None}
+    assert single_peer.client.get("/collections/auto/shards").result == {"shard_keys": None}
 
 
-def test_the_official_client_works_with_keys(alone):
-    client = QdrantClient(host=alone.host, port=alone.http_port, check_compatibility=False)
+def test_the_official_client_works_with_keys(single_peer):
+    client = QdrantClient(host=single_peer.host, port=single_peer.http_port, check_compatibility=False)
     client.create_collection("keyed", vectors_config=models.VectorParams(size=2, distance=models.Distance.DOT),
                              sharding_method=models.ShardingMethod.CUSTOM)
     assert client.create_shard_key("keyed", "user")
     client.upsert("keyed", [models.PointStruct(id=1, vector=[1.0, 0.0])], shard_key_selector="user", wait=True)
     assert [hit.id for hit in client.query_points("keyed", query=[1.0, 0.0], shard_key_selector="user").points] == [1]
     assert client.scroll("keyed")[0][0].shard_key == "user"
-    told = client.http.distributed_api.collection_cluster_info("keyed").result
-    assert told.shard_count == 1 and told.local_shards[0].points_count == 1 and told.local_shards[0].shard_key == "user"
+    info = client.http.distributed_api.collection_cluster_info("keyed").result
+    assert info.shard_count == 1 and info.local_shards[0].points_count == 1 and info.local_shards[0].shard_key == "user"
     assert client.delete_shard_key("keyed", "user")
     assert client.count("keyed").count == 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Copies of shards that are damaged, or differ from the others, are filled anew without anybody's help, and nobody notices."""
+"""Corrupt or diverged replicas are repaired automatically, without clients noticing."""
 
 import shutil
 
@@ -11,7 +11,7 @@ from support.rest_client import NotAnswering
 from support.waiting import wait_until
 
 POINTS = 300
-# The vectors go into files as soon as the server stops.
+# With these settings, vectors are written to files when the server stops.
 BODY = {"vectors": {"size": 4, "distance": "Dot"}, "hnsw_config": {"full_scan_threshold": 10},
         "optimizers_config": {"indexing_threshold": 1}}
 EXPECTED = {number: ({"v": number}, [float(number % 7 + 1), 1.0, 2.0, float(number)]) for number in range(POINTS)}
@@ -35,33 +35,33 @@ def metric(peer, name):
     return float(lines[0][1]) if lines else 0.0
 
 
-def wait_mended(cluster, copies, seconds=60):
-    """All copies are equal again; until then every peer tells what was acknowledged."""
-    why = "not compared yet"
+def wait_repaired(cluster, replicas, seconds=60):
+    """Waits until all replicas are identical again, asserting meanwhile that every peer serves the acknowledged data."""
+    reason = "not compared yet"
 
     def equal():
-        nonlocal why
+        nonlocal reason
         for peer in cluster:
-            assert content(peer) == EXPECTED, f"{peer} tells something else"
+            assert content(peer) == EXPECTED, f"{peer} returns wrong data"
         try:
-            why = compare_copies(cluster, "c")
+            reason = compare_copies(cluster, "c")
         except CopiesDiffer as differ:
-            why = str(differ)
-        return not why
-    wait_until(equal, lambda: f"the copies are mended: {why}", seconds, poll=0.2)
-    wait_copies_equal(cluster, "c", copies=copies)
+            reason = str(differ)
+        return not reason
+    wait_until(equal, lambda: f"the replicas are repaired: {reason}", seconds, poll=0.2)
+    wait_copies_equal(cluster, "c", copies=replicas)
 
 
 @pytest.mark.parametrize("factor", [2, 3])
-def test_a_copy_that_differs_is_found_and_filled_anew(new_cluster, factor, say):
+def test_diverged_replica_is_detected_and_resynced(new_cluster, factor, say):
     cluster = new_cluster(factor)
     create(cluster, factor, shards=1)
     victim = cluster[1]
     victim.stop()
-    wait_until(lambda: content(cluster[0]) == EXPECTED, "another copy reigns", 30)
+    wait_until(lambda: content(cluster[0]) == EXPECTED, "another replica becomes primary", 30)
     alter_payloads(victim.storage / shard_folders(victim.storage)[0])
     victim.start(30)
-    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the copy was mended", 60)
+    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the replica is repaired", 60)
     wait_copies_equal(cluster, "c", copies=factor)
     assert all(content(peer) == EXPECTED for peer in cluster)
     assert sum(metric(peer, "qdrantd_cluster_copies_different_total") for peer in cluster) == 1
@@ -69,114 +69,114 @@ def test_a_copy_that_differs_is_found_and_filled_anew(new_cluster, factor, say):
     def compared():
         local = victim.client.get("/collections/c/cluster", digests="true").result["local_shards"][0]
         return local.get("compared", {}).get("equal") and "damage" not in local
-    wait_until(compared, "the copies were compared again", 60)
+    wait_until(compared, "the anti-entropy check passes", 60)
 
 
-def test_most_copies_count_also_against_the_one_that_reigns(new_cluster):
+def test_majority_of_replicas_overrides_a_diverged_primary(new_cluster):
     cluster = new_cluster(3)
     create(cluster, 3, shards=1)
     for peer in cluster:
         peer.stop()
-    # Of copies that know the same, the one with the least number reigns.
+    # Among equally up-to-date replicas, the one with the lowest peer id becomes primary.
     victim = min(cluster, key=lambda peer: peer.id)
     alter_payloads(victim.storage / shard_folders(victim.storage)[0])
     for peer in cluster:
         peer.launch()
     for peer in cluster:
         peer.wait_ready(30)
-    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the copy was mended", 60)
+    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the replica is repaired", 60)
     wait_copies_equal(cluster, "c", copies=3)
     assert all(content(peer) == EXPECTED for peer in cluster)
 
 
-def flip(path):
+def flip_bit(path):
     data = bytearray(path.read_bytes())
     data[len(data) // 2] ^= 0x10
     path.write_bytes(data)
 
 
-def first(folder, pattern):
-    return max(folder.glob(pattern), key=lambda path: path.stat().st_size)
+def largest_file(directory, pattern):
+    return max(directory.glob(pattern), key=lambda path: path.stat().st_size)
 
 
-def file_in_place(folder):
-    shutil.rmtree(folder)
-    folder.write_text("no folder")
+def replace_with_file(directory):
+    shutil.rmtree(directory)
+    directory.write_text("no folder")
 
 
-def emptied(folder):
-    shutil.rmtree(folder)
-    folder.mkdir()
+def empty_directory(directory):
+    shutil.rmtree(directory)
+    directory.mkdir()
 
 
-DAMAGES = {
-    "vectors": lambda folder: flip(first(folder, "segments/*/vec-*")),
-    "vectors gone": lambda folder: first(folder, "segments/*/vec-*").unlink(),
-    "table": lambda folder: flip(first(folder, "store/*.sst")),
-    "table gone": lambda folder: first(folder, "store/*.sst").unlink(),
-    "manifest": lambda folder: flip(first(folder, "store/MANIFEST-*")),
-    "current": lambda folder: (folder / "store" / "CURRENT").write_text("nothing"),
-    "current gone": lambda folder: (folder / "store" / "CURRENT").unlink(),
-    "mark": lambda folder: (folder / "durable-mark").write_bytes(b"x" * (folder / "durable-mark").stat().st_size),
-    "mark gone": lambda folder: (folder / "durable-mark").unlink(),
-    "empty": emptied,
+CORRUPTIONS = {
+    "vectors": lambda directory: flip_bit(largest_file(directory, "segments/*/vec-*")),
+    "vectors gone": lambda directory: largest_file(directory, "segments/*/vec-*").unlink(),
+    "table": lambda directory: flip_bit(largest_file(directory, "store/*.sst")),
+    "table gone": lambda directory: largest_file(directory, "store/*.sst").unlink(),
+    "manifest": lambda directory: flip_bit(largest_file(directory, "store/MANIFEST-*")),
+    "current": lambda directory: (directory / "store" / "CURRENT").write_text("nothing"),
+    "current gone": lambda directory: (directory / "store" / "CURRENT").unlink(),
+    "mark": lambda directory: (directory / "durable-mark").write_bytes(b"x" * (directory / "durable-mark").stat().st_size),
+    "mark gone": lambda directory: (directory / "durable-mark").unlink(),
+    "empty": empty_directory,
     "gone": shutil.rmtree,
-    "a file": file_in_place,
+    "a file": replace_with_file,
 }
 
 
 @pytest.mark.parametrize("factor", [2, 3])
-def test_damaged_files_of_each_kind_are_replaced(new_cluster, factor, say):
+def test_corrupt_files_of_each_kind_are_replaced(new_cluster, factor, say):
     cluster = new_cluster(factor)
-    create(cluster, factor, shards=len(DAMAGES))
+    create(cluster, factor, shards=len(CORRUPTIONS))
     victim = cluster[1]
-    # What was written goes into tables when the files are opened again.
+    # Reopening the store flushes the writes into tables.
     victim.stop()
     victim.start(30)
     wait_copies_equal(cluster, "c", copies=factor)
     victim.stop()
-    folders = shard_folders(victim.storage)
-    assert len(folders) == len(DAMAGES)
-    for folder, damage in zip(folders, DAMAGES.values()):
-        damage(victim.storage / folder)
-    # Which shards were made is known from the metadata, too.
-    flip(next(victim.storage.glob("collections/*.shards")))
+    directories = shard_folders(victim.storage)
+    assert len(directories) == len(CORRUPTIONS)
+    for directory, corrupt in zip(directories, CORRUPTIONS.values()):
+        corrupt(victim.storage / directory)
+    # The metadata also records which shards were created, so this file can be rebuilt.
+    flip_bit(next(victim.storage.glob("collections/*.shards")))
     victim.start(30)
-    wait_mended(cluster, factor)
-    say(f"factor {factor}: {metric(victim, 'qdrantd_cluster_copies_mended_total'):.0f} of {len(DAMAGES)} copies filled anew")
-    wait_until(lambda: metric(victim, "qdrantd_cluster_damaged_copies") == 0, "no copy is damaged")
-    # They are whole: alone, they tell everything.
+    wait_repaired(cluster, factor)
+    say(f"factor {factor}: {metric(victim, 'qdrantd_cluster_copies_mended_total'):.0f} of {len(CORRUPTIONS)} replicas resynced")
+    wait_until(lambda: metric(victim, "qdrantd_cluster_damaged_copies") == 0, "no replica is corrupt")
+    # The repaired replicas are complete: they serve all data on their own.
     for peer in cluster:
         if peer is not victim:
             peer.stop()
 
-    def alone():
+    def serves_all_data():
         try:
             return victim.client.collection("c").scroll().status == 200 and content(victim) == EXPECTED
         except (NotAnswering, AssertionError):
             return False
-    wait_until(alone, "the mended copies tell everything", 60)
+    wait_until(serves_all_data, "the repaired replicas serve all data", 60)
 
 
-def test_a_copy_without_any_files_is_not_taken_for_an_empty_one(new_cluster):
+def test_replica_without_files_is_not_mistaken_for_an_empty_one(new_cluster):
     cluster = new_cluster(2)
     create(cluster, 2, shards=2)
     victim = cluster[1]
     victim.kill()
     shutil.rmtree(victim.storage / "collections")
     victim.start(30)
-    wait_mended(cluster, 2)
+    wait_repaired(cluster, 2)
 
 
-def test_damage_on_the_disk_of_a_quiet_shard_is_found(new_cluster):
+def test_disk_corruption_in_an_idle_shard_is_detected(new_cluster):
     cluster = new_cluster(2)
     create(cluster, 2, shards=1)
     victim = cluster[1]
     victim.stop()
     victim.start(30)
     wait_copies_equal(cluster, "c", copies=2)
-    flip(first(victim.storage / shard_folders(victim.storage)[0], "segments/*/vec-*"))
-    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the damage is found and mended", 90)
+    flip_bit(largest_file(victim.storage / shard_folders(victim.storage)[0], "segments/*/vec-*"))
+    wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the corruption is detected and repaired", 90)
     wait_copies_equal(cluster, "c", copies=2)
     assert content(victim) == EXPECTED
 
@@ -185,41 +185,41 @@ def test_files_deleted_under_a_running_replica_are_restored(new_cluster):
     cluster = new_cluster(2)
     create(cluster, 2, shards=3)
     victim = cluster[1]
-    folders = [victim.storage / folder for folder in shard_folders(victim.storage)]
-    shutil.rmtree(folders[0] / "store")
-    shutil.rmtree(folders[1])
-    (folders[2] / "durable-mark").unlink()
+    directories = [victim.storage / directory for directory in shard_folders(victim.storage)]
+    shutil.rmtree(directories[0] / "store")
+    shutil.rmtree(directories[1])
+    (directories[2] / "durable-mark").unlink()
     wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 3, "the replicas are repaired", 60, poll=0.1)
-    wait_mended(cluster, 2)
-    assert all((folder / "store" / "CURRENT").exists() and (folder / "durable-mark").exists() for folder in folders)
+    wait_repaired(cluster, 2)
+    assert all((directory / "store" / "CURRENT").exists() and (directory / "durable-mark").exists() for directory in directories)
 
 
-def test_the_last_copy_is_kept_as_it_is(new_cluster):
+def test_corrupt_last_in_sync_replica_is_left_untouched(new_cluster):
     cluster = new_cluster(3)
     create(cluster, 2, shards=1)
     last, other = [peer for peer in cluster if peer.client.get("/collections/c/cluster").result["local_shards"]]
     other.stop()
-    wait_until(lambda: last.client.collection("c").upsert([{"id": 9999, "vector": [1, 2, 3, 4]}]).status == 200, "one copy is left", 60)
+    wait_until(lambda: last.client.collection("c").upsert([{"id": 9999, "vector": [1, 2, 3, 4]}]).status == 200, "the remaining replica accepts writes", 60)
     last.stop()
-    folder = last.storage / shard_folders(last.storage)[0]
-    flip(first(folder, "segments/*/vec-*"))
-    files = sorted(path.relative_to(folder) for path in folder.rglob("vec-*"))
+    directory = last.storage / shard_folders(last.storage)[0]
+    flip_bit(largest_file(directory, "segments/*/vec-*"))
+    files = sorted(path.relative_to(directory) for path in directory.rglob("vec-*"))
     last.start(30)
     # Its replica cannot be recovered, which must not keep it from serving other collections.
     other.start(30)
     info = wait_until(lambda: (now := last.client.get("/collections/c").result)["status"] == "red" and now, "the shard is red", 30)
     assert "damaged" in str(info["optimizer_status"])
 
-    def copies():
-        told = last.client.get("/collections/c/cluster").result
-        return told["local_shards"][0]["state"], told["remote_shards"][0]["state"]
-    wait_until(lambda: copies()[0] == "Active", "the last copy is the member", 10)
-    assert sorted(path.relative_to(folder) for path in folder.rglob("vec-*")) == files
+    def replicas():
+        view = last.client.get("/collections/c/cluster").result
+        return view["local_shards"][0]["state"], view["remote_shards"][0]["state"]
+    wait_until(lambda: replicas()[0] == "Active", "the last replica is Active", 10)
+    assert sorted(path.relative_to(directory) for path in directory.rglob("vec-*")) == files
     advice = f"`force_promote_replica`: shard_id 0, peer_id {other.id}"
     wait_until(lambda: advice in last.client.get("/cluster/health").result["findings"][0]["action"], "health names the healthy replica")
     last.client.collection("c").upsert([{"id": 9998, "vector": [1, 2, 3, 4]}]).expect_error(500, "replica of shard 0 is corrupt")
-    # Who gives it up gets what the other one has, and both are filled.
+    # Accepting data loss promotes the other replica, and both end up with its data.
     promote = {"force_promote_replica": {"shard_id": 0, "peer_id": other.id, "accept_data_loss": True}}
-    wait_until(lambda: last.client.post("/collections/c/cluster", promote).status == 200, "the other copy is promoted", 30)
+    wait_until(lambda: last.client.post("/collections/c/cluster", promote).status == 200, "the other replica is promoted", 30)
     wait_copies_equal(cluster, "c", copies=2)
     assert content(last) == content(other) == EXPECTED

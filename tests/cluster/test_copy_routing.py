@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What requests may ask of a shard's copies, and what they are told when copies are missing."""
+"""Consistency and routing options for replicas, and the errors returned when replicas are unavailable."""
 
 import time
 
@@ -30,13 +30,13 @@ def count(peer, **how):
 
 
 def states(peer):
-    """The states of the copies of shard 0 by peer, as this one tells them."""
+    """Returns {peer id: state} for the replicas of shard 0, as this peer reports them."""
     view = peer.client.get(PATH).result
     return {one.get("peer_id", view["peer_id"]): one["state"]
             for one in [*view["local_shards"], *view["remote_shards"]] if one["shard_id"] == 0}
 
 
-def test_read_options_and_the_first_name_of_the_factor(trio):
+def test_read_options_and_the_legacy_write_concern_factor_are_accepted(trio):
     create(trio[0], shard_number=3, replication_factor=2, write_concern_factor=1)
     patch = {"params": {"write_concern_factor": 2, "read_fan_out_factor": 1, "read_fan_out_delay_ms": 20}}
     assert trio[1].client.patch("/collections/c", patch).result is True
@@ -47,31 +47,31 @@ def test_read_options_and_the_first_name_of_the_factor(trio):
     for peer in trio:
         for consistency in ("", "1", "2", "9", "majority", "quorum", "all"):
             for headers in ({}, {"x-qdrant-route-affinity": "session 7"}):
-                answer = count(peer, consistency=consistency, headers=headers)
-                assert answer.status == 200 and answer.result["count"] == 90, f"{consistency} {headers}: {answer}"
+                response = count(peer, consistency=consistency, headers=headers)
+                assert response.status == 200 and response.result["count"] == 90, f"{consistency} {headers}: {response}"
         for wrong in ("0", "most", "-1"):
             assert count(peer, consistency=wrong).status == 400
 
 
-def test_a_write_that_some_shards_refuse_says_how_many(trio):
+def test_partially_failed_write_reports_how_many_shards_failed(trio):
     create(trio[0], shard_number=6)
     assert put(trio[0], range(60)).status == 200
     body = {"points": [{"id": n, "vector": [1, 2]} for n in [*range(60), 777]]}
-    answer = trio[1].client.put("/collections/c/points/vectors", body, wait="true")
-    answer.expect_error(404, "1 out of 6 shards failed to apply operation. First error captured: ")
-    assert "No point with id 777 found" in answer.error
+    response = trio[1].client.put("/collections/c/points/vectors", body, wait="true")
+    response.expect_error(404, "1 out of 6 shards failed to apply operation. First error captured: ")
+    assert "No point with id 777 found" in response.error
     wrong = {"points": [{"id": 1000 + n, "vector": [1] if n == 59 else [1, 2]} for n in range(60)]}
     trio[1].client.put("/collections/c/points", wrong, wait="true").expect_error(400, "Vector dimension error")
-    assert count(trio[2]).result["count"] == 60, "what the request decides refuses it as a whole"
+    assert count(trio[2]).result["count"] == 60, "an invalid request must be rejected as a whole"
 
 
-def test_a_shard_without_copies_answers_so(trio):
+def test_shard_without_replicas_returns_an_error(trio):
     create(trio[0], shard_number=3)
     assert put(trio[0], range(60)).status == 200
     victim, others = trio[2], [trio[0], trio[1]]
-    gone = victim.id
+    victim_id = victim.id
     victim.kill()
-    wait_until(lambda: others[0].remove_peer(gone, force="true").status == 200, "the peer is removed", 30)
+    wait_until(lambda: others[0].remove_peer(victim_id, force="true").status == 200, "the peer is removed", 30)
     for peer in others:
         wait_until(lambda p=peer: "does not have enough active replicas" in count(p).text,
                    lambda p=peer: f"the shard is known to be lost: {count(p)}")
@@ -79,55 +79,55 @@ def test_a_shard_without_copies_answers_so(trio):
         put(peer, range(60)).expect_error(500, "has no active replica")
 
 
-def test_a_copy_that_does_not_answer_is_dead_until_it_comes_back(trio, say):
+def test_unresponsive_replica_is_dead_until_it_returns(trio, say):
     create(trio[0], shard_number=1, replication_factor=3, write_consistency_factor=3)
     assert put(trio[0], range(50)).status == 200
     victim, others = trio[2], [trio[0], trio[1]]
-    sleeper = victim.id
+    victim_id = victim.id
     victim.pause()
     began = time.monotonic()
     assert put(others[0], range(50, 60)).status == 200
-    say(f"a write with all copies wanted waited {time.monotonic() - began:.1f} s for one that is stopped")
-    wait_until(lambda: all(states(peer)[sleeper] == "Dead" for peer in others), lambda: f"it is dead: {states(others[0])}", 20)
+    say(f"a write that requires all replicas waited {time.monotonic() - began:.1f} s for a suspended one")
+    wait_until(lambda: all(states(peer)[victim_id] == "Dead" for peer in others), lambda: f"the replica is Dead: {states(others[0])}", 20)
     assert all(count(peer).result["count"] == 60 for peer in others)
     victim.resume()
     wait_copies_equal(trio, "c", copies=3)
 
 
-def test_a_forced_promotion_is_asked_for_by_name(trio):
+def test_forced_promotion_requires_accepting_data_loss(trio):
     create(trio[0], shard_number=1, replication_factor=2)
     holders = states(trio[0])
     by_id = {peer.id: peer for peer in trio}
     assert len(holders) == 2
-    kept, lagging = sorted(holders)
+    up_to_date, lagging = sorted(holders)
     third = next(peer for peer in trio if peer.id not in holders)
     assert put(third, range(100)).status == 200
     by_id[lagging].kill()
-    assert put(third, range(100, 200)).status == 200, "goes on with the other copy"
-    wait_until(lambda: states(third)[lagging] == "Dead", lambda: f"it left: {states(third)}", 30)
-    by_id[kept].kill()
+    assert put(third, range(100, 200)).status == 200, "writes must continue on the other replica"
+    wait_until(lambda: states(third)[lagging] == "Dead", lambda: f"the replica leaves the in-sync set: {states(third)}", 30)
+    by_id[up_to_date].kill()
     by_id[lagging].start(30)
     force = {"force_promote_replica": {"shard_id": 0, "peer_id": lagging}}
-    refused = wait_until(lambda: (a := third.client.post(PATH, force)).status == 400 and "is not in sync" in a.error and a,
-                         lambda: f"the loss is named: {third.client.post(PATH, force)}", 30)
-    assert "loses every acknowledged write that it misses" in refused.error and str(kept) in refused.error
+    rejected = wait_until(lambda: (a := third.client.post(PATH, force)).status == 400 and "is not in sync" in a.error and a,
+                         lambda: f"the error describes the data loss: {third.client.post(PATH, force)}", 30)
+    assert "loses every acknowledged write that it misses" in rejected.error and str(up_to_date) in rejected.error
     assert count(third, consistency="all").status == 503
     force["force_promote_replica"]["accept_data_loss"] = True
     assert third.client.post(PATH, force).result is True
-    wait_until(lambda: count(third, consistency="all").status == 200, lambda: f"it reigns: {count(third)}", 30)
-    assert count(third).result["count"] == 100, "what the other copy alone had is lost"
+    wait_until(lambda: count(third, consistency="all").status == 200, lambda: f"the promoted replica is primary: {count(third)}", 30)
+    assert count(third).result["count"] == 100, "the writes that only the other replica had must be lost"
     assert put(third, range(1000, 1010)).status == 200
-    by_id[kept].start(30)
+    by_id[up_to_date].start(30)
     wait_copies_equal(trio, "c", copies=2)
     assert all(count(peer).result["count"] == 110 for peer in trio)
 
 
-def test_large_answers_come_through_every_peer(trio):
+def test_large_responses_pass_through_every_peer(trio):
     create(trio[0], shard_number=1)
     points = [{"id": n, "vector": [1, 1], "payload": {"text": "x" * 1_000_000}} for n in range(80)]
     for first in range(0, 80, 20):
-        answer = trio[0].client.put("/collections/c/points", {"points": points[first:first + 20]}, wait="true")
-        assert answer.status == 200, str(answer)
+        response = trio[0].client.put("/collections/c/points", {"points": points[first:first + 20]}, wait="true")
+        assert response.status == 200, str(response)
     for peer in trio:
-        answer = peer.client.post("/collections/c/points/scroll", {"limit": 100, "with_payload": True})
-        assert answer.status == 200 and len(answer.body) > 80_000_000, str(answer)[:500]
+        response = peer.client.post("/collections/c/points/scroll", {"limit": 100, "with_payload": True})
+        assert response.status == 200 and len(response.body) > 80_000_000, str(response)[:500]

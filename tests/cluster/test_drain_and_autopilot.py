@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A peer is emptied by one call, and a cluster with the autopilot makes up for what it lost."""
+"""One request drains a peer, and the autopilot replaces lost replicas."""
 
 import random
 import threading
@@ -21,7 +21,7 @@ def put(peer, name, number):
 
 
 def holders(peer, name) -> dict[int, dict[int, str]]:
-    """{shard: {peer id: state}} as `peer` tells it."""
+    """Returns {shard: {peer id: state}} as `peer` reports it."""
     view = peer.client.get(f"/collections/{name}/cluster").result
     shards: dict[int, dict[int, str]] = {}
     for one in view["local_shards"]:
@@ -31,43 +31,43 @@ def holders(peer, name) -> dict[int, dict[int, str]]:
     return shards
 
 
-def wait_copies(peer, name, count, on, seconds=40) -> None:
-    """Each shard has `count` copies, all active, on some of the peers `on`."""
+def wait_replicas(peer, name, count, on, seconds=40) -> None:
+    """Waits until each shard has `count` replicas, all Active and all on peers in `on`."""
     allowed = {one.id for one in on}
 
     def placed():
-        return all(len(copies) == count and set(copies) <= allowed and set(copies.values()) == {"Active"}
-                   for copies in holders(peer, name).values())
-    wait_until(placed, lambda: f"{count} copies on {allowed}: {holders(peer, name)}, "
+        return all(len(replicas) == count and set(replicas) <= allowed and set(replicas.values()) == {"Active"}
+                   for replicas in holders(peer, name).values())
+    wait_until(placed, lambda: f"{count} replicas on {allowed}: {holders(peer, name)}, "
                                f"{peer.client.get('/cluster/autopilot').result}", seconds, poll=0.1)
 
 
 class Load(threading.Thread):
-    """Writes points through all peers until it is ended."""
+    """Writes points through all peers until `end` is called."""
 
     def __init__(self, peers, name) -> None:
         super().__init__(daemon=True)
         self.peers, self.name = list(peers), name
         self.acknowledged: set[int] = set()
         self.errors: list[str] = []
-        self._over = threading.Event()
+        self._stop_event = threading.Event()
 
     def run(self) -> None:
         number = 0
-        while not self._over.is_set():
+        while not self._stop_event.is_set():
             number += 1
             try:
-                answer = put(self.peers[number % len(self.peers)], self.name, number)
-            except NotAnswering as cut:
-                self.errors.append(str(cut))
+                response = put(self.peers[number % len(self.peers)], self.name, number)
+            except NotAnswering as error:
+                self.errors.append(str(error))
                 continue
-            if answer.status == 200:
+            if response.status == 200:
                 self.acknowledged.add(number)
             else:
-                self.errors.append(str(answer))
+                self.errors.append(str(response))
 
     def end(self) -> set[int]:
-        self._over.set()
+        self._stop_event.set()
         self.join(60)
         assert not self.is_alive() and not self.errors, self.errors[:5]
         return self.acknowledged
@@ -80,22 +80,22 @@ def test_a_peer_is_drained_under_writes_and_removed(new_cluster, say):
     leaving, first, second = trio[2], trio[0], trio[1]
     load = Load([first, second], "c")
     load.start()
-    wait_until(lambda: len(load.acknowledged) > 50, "writes go")
+    wait_until(lambda: len(load.acknowledged) > 50, "writes succeed")
     path = f"/cluster/peer/{leaving.id}/drain"
     assert second.client.post(path).result is True
-    # It gets nothing new from anybody.
+    # A draining peer receives no new replicas.
     create(first, "later", shard_number=3, replication_factor=3)
-    assert all(leaving.id not in copies for copies in holders(first, "later").values())
+    assert all(leaving.id not in replicas for replicas in holders(first, "later").values())
     moved = first.client.post("/collections/later/cluster", {"replicate_shard": {
         "shard_id": 0, "from_peer_id": first.id, "to_peer_id": leaving.id}})
     moved.expect_error(400, f"Peer {leaving.id} is being drained")
-    # Where there are as many copies as peers, one has to be given up in words.
+    # If the replication factor equals the number of peers, the operator must lower it explicitly.
     def stuck():
-        told = first.client.get(path).result
-        return told if told["replicas_left"] == 1 and told["obstacles"] else None
-    told = wait_until(stuck, lambda: f"one copy is left: {first.client.get(path).result}", 40, poll=0.1)
-    assert told["status"] == "draining" and told["obstacles"][0]["collection"] == "everywhere"
-    assert "wants 3 copies of each shard, and only 2 peers can have one" in told["obstacles"][0]["why"]
+        progress = first.client.get(path).result
+        return progress if progress["replicas_left"] == 1 and progress["obstacles"] else None
+    progress = wait_until(stuck, lambda: f"one replica is left: {first.client.get(path).result}", 40, poll=0.1)
+    assert progress["status"] == "draining" and progress["obstacles"][0]["collection"] == "everywhere"
+    assert "wants 3 copies of each shard, and only 2 peers can have one" in progress["obstacles"][0]["why"]
     first.remove_peer(leaving.id).expect_error(400, f"Cannot remove peer {leaving.id} as there are shards on it")
     assert first.client.patch("/collections/everywhere", {"params": {"replication_factor": 2}}).result is True
     wait_until(lambda: first.client.get(path).result["status"] == "empty", "the peer is empty", 20, poll=0.1)
@@ -103,14 +103,14 @@ def test_a_peer_is_drained_under_writes_and_removed(new_cluster, say):
     written = len(load.acknowledged)
     wait_until(lambda: len(load.acknowledged) > written + 20, "writes go on")
     expected = load.end()
-    say(f"{len(expected)} writes meanwhile")
+    say(f"{len(expected)} writes during the drain")
     for peer in (first, second):
         page = peer.client.post("/collections/c/points/scroll", {"limit": 100_000}).result["points"]
         assert {point["id"] for point in page} == expected
     first.client.get(path).expect_error(404, f"Peer {leaving.id} does not exist")
 
 
-def test_a_cluster_mends_itself(new_cluster):
+def test_autopilot_heals_the_cluster(new_cluster):
     cluster = new_cluster()
 
     def add(zone):
@@ -122,39 +122,39 @@ def test_a_cluster_mends_itself(new_cluster):
 
     def zones():
         return [one["zone"] for one in first.client.get("/cluster/autopilot").result["peers"].values()]
-    wait_until(lambda: sorted(map(str, zones())) == ["a", "a", "b"], lambda: f"zones are told: {zones()}")
+    wait_until(lambda: sorted(map(str, zones())) == ["a", "a", "b"], lambda: f"the zones are reported: {zones()}")
     create(first, "c", shard_number=4, replication_factor=2)
-    # One of two copies is in the other zone.
-    assert all(other.id in copies for copies in holders(first, "c").values())
+    # One of each shard's two replicas is in the other zone.
+    assert all(other.id in replicas for replicas in holders(first, "c").values())
     for number in range(100):
         assert put(first, "c", number).status == 200
-    # Paused, it only says what it would do.
+    # While paused, the autopilot only reports its plan.
     assert other.client.post("/cluster/autopilot", {"paused": True}).result is True
     lost.kill()
 
     def suggested():
         plan = first.client.get("/cluster/autopilot").result["plan"]
         return [one for one in plan if one["reason"] == "peer_lost" and one["wait_sec"] == 0]
-    steps = wait_until(suggested, "the plan makes up for the lost peer", 30, poll=0.1)
+    steps = wait_until(suggested, "the plan replaces the lost peer's replicas", 30, poll=0.1)
     assert {one["status"] for one in steps} == {"suggested"}
-    assert any(lost.id in copies for copies in holders(first, "c").values())
+    assert any(lost.id in replicas for replicas in holders(first, "c").values())
     assert other.client.post("/cluster/autopilot", {"paused": False}).result is True
-    wait_copies(first, "c", 2, [first, other])
+    wait_replicas(first, "c", 2, [first, other])
     assert first.remove_peer(lost.id).result is True
     cluster.forget(lost)
-    # A new peer gets its share.
-    fresh = add("a")
+    # A new peer receives its share of the replicas.
+    new_peer = add("a")
     cluster.wait_formed()
 
     def share():
-        return sum(fresh.id in copies for copies in holders(first, "c").values())
-    wait_until(lambda: share() >= 2, lambda: f"the new peer has {share()} copies", 40, poll=0.1)
-    wait_copies(first, "c", 2, cluster)
-    assert all(other.id in copies for copies in holders(first, "c").values())
-    # More copies are wanted.
+        return sum(new_peer.id in replicas for replicas in holders(first, "c").values())
+    wait_until(lambda: share() >= 2, lambda: f"the new peer has {share()} replicas", 40, poll=0.1)
+    wait_replicas(first, "c", 2, cluster)
+    assert all(other.id in replicas for replicas in holders(first, "c").values())
+    # Raising the replication factor adds replicas.
     assert first.client.patch("/collections/c", {"params": {"replication_factor": 3}}).result is True
-    wait_copies(first, "c", 3, cluster)
-    assert fresh.client.post("/collections/c/points/count", {"exact": True}).result["count"] == 100
+    wait_replicas(first, "c", 3, cluster)
+    assert new_peer.client.post("/collections/c/points/count", {"exact": True}).result["count"] == 100
 
 
 @pytest.mark.deep
@@ -169,7 +169,7 @@ def test_the_autopilot_restores_the_factor_after_a_reinit(new_cluster):
     survivor.reinit = True
     survivor.start()
     cluster.add().start()
-    wait_copies(survivor, "c", 2, cluster)
+    wait_replicas(survivor, "c", 2, cluster)
 
 
 @pytest.mark.deep
@@ -185,5 +185,5 @@ def test_a_peer_that_returns_during_its_replacement_leaves_no_surplus(new_cluste
     lost.kill()
     wait_until(lambda: len(holders(other, "c")[0]) == 3, "the replacement begins")
     lost.start()
-    wait_copies(other, "c", 2, cluster, seconds=90)
+    wait_replicas(other, "c", 2, cluster, seconds=90)
     assert any("a repair has left the shard with 3 replicas" in peer.log_text() for peer in cluster)

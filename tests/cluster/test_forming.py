@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Peers form a cluster, or are refused with the right text and exit status (cluster.md 1)."""
+"""Peers form a cluster, or fail to start with the right message and exit status."""
 
 import socket
 import time
@@ -34,7 +34,7 @@ def test_peers_form_a_cluster(new_cluster, count):
         assert view["consensus_thread_status"]["last_update"].endswith("Z")
     for peer in cluster:
         assert peer.client.get("/readyz").status == 200
-    # What one does, all show when it answers.
+    # Once a change is acknowledged, every peer shows it.
     assert cluster[-1].create("from-the-last").result is True
     for peer in cluster:
         assert peer.collections() == ["from-the-last"]
@@ -47,15 +47,15 @@ def test_the_official_client_sees_the_cluster(new_cluster):
     status = client.cluster_status()
     assert status.status == "enabled" and set(status.peers) == {str(peer.id) for peer in cluster}
     assert status.raft_info.is_voter and status.consensus_thread_status.consensus_thread_status == "working"
-    told = client.cluster_telemetry()
-    assert told.cluster.number_of_peers == 2
-    assert all(peer.responsive and peer.details.term >= 1 for peer in told.cluster.peers.values())
+    reported = client.cluster_telemetry()
+    assert reported.cluster.number_of_peers == 2
+    assert all(peer.responsive and peer.details.term >= 1 for peer in reported.cluster.peers.values())
     assert client.recover_current_peer() is True
     assert client.create_collection("c", vectors_config={"size": 2, "distance": "Dot"}) is True
     assert QdrantClient(url=cluster[0].url).collection_exists("c")
 
 
-def test_metrics_and_telemetry_tell_of_the_cluster(new_cluster):
+def test_metrics_and_telemetry_describe_the_cluster(new_cluster):
     cluster = new_cluster(2)
     for peer in cluster:
         lines = peer.client.get("/metrics").text.splitlines()
@@ -64,9 +64,9 @@ def test_metrics_and_telemetry_tell_of_the_cluster(new_cluster):
         assert f"cluster_term {raft['term']}" in lines
         assert any(line.startswith(f'cluster_commit{{peer_id="{peer.id}"}} ') for line in lines)
         assert 'cluster_working_state{state="working"} 1' in lines
-        told = peer.client.get("/telemetry", details_level=3).result["cluster"]
-        assert told["enabled"] is True and told["status"]["number_of_peers"] == 2
-        assert set(told["peers"]) == set(told["peer_metadata"]) == {str(one.id) for one in cluster}
+        reported = peer.client.get("/telemetry", details_level=3).result["cluster"]
+        assert reported["enabled"] is True and reported["status"]["number_of_peers"] == 2
+        assert set(reported["peers"]) == set(reported["peer_metadata"]) == {str(one.id) for one in cluster}
 
 
 def test_uri_is_derived_from_the_caller(new_cluster):
@@ -82,10 +82,10 @@ def test_first_peer_needs_its_uri(new_peer):
     assert "First peer should specify its uri." in peer.log_text()
 
 
-def test_settings_take_variables(new_peer):
+def test_uri_bootstrap_and_peer_id_can_be_set_by_environment_variables(new_peer):
     peer = new_peer(uri=None)
     peer.settings["QDRANT_URI"] = peer.p2p_uri
-    # A bootstrap that names the peer itself makes it the first one.
+    # A peer that bootstraps from itself becomes the first peer.
     peer.settings["QDRANT_BOOTSTRAP"] = peer.p2p_uri
     peer.settings["QDRANT__CLUSTER__PEER_ID"] = "4711"
     peer.start()
@@ -100,21 +100,21 @@ def test_settings_take_variables(new_peer):
     assert peer.cluster()["peer_id"] == 4711
 
 
-def test_nobody_to_join(new_peer):
+def test_start_fails_if_no_bootstrap_peer_responds(new_peer):
     peer = new_peer(bootstrap=[f"http://127.0.0.1:{lasting_port()}"],
                     settings={"QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": "1"})
     assert peer.launch().wait_exit() == PANIC
     assert NOT_JOINED in peer.log_text()
 
 
-def test_any_of_several_bootstrap_members_will_do(new_cluster):
+def test_one_reachable_bootstrap_peer_is_enough(new_cluster):
     cluster = new_cluster(1)
     dead = f"http://127.0.0.1:{lasting_port()}"
     cluster.add(bootstrap=[dead, cluster[0].p2p_uri]).start()
     cluster.wait_formed()
 
 
-def test_a_peer_keeps_trying_until_a_member_is_there(new_cluster):
+def test_joining_peer_retries_until_a_member_is_up(new_cluster):
     cluster = new_cluster()
     first = cluster.add()
     second = cluster.add().launch()
@@ -124,17 +124,17 @@ def test_a_peer_keeps_trying_until_a_member_is_there(new_cluster):
 
 
 def test_standalone_data_does_not_join(new_cluster, new_server):
-    alone = new_server().start()
-    assert alone.client.collection("mine").create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
-    assert alone.stop() == 0
+    standalone = new_server().start()
+    assert standalone.client.collection("mine").create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
+    assert standalone.stop() == 0
     cluster = new_cluster(1)
-    peer = cluster.add(storage=alone.storage)
+    peer = cluster.add(storage=standalone.storage)
     assert peer.launch().wait_exit() == PANIC
     assert "standalone server, which cannot join a cluster" in peer.log_text()
-    assert alone.start().client.get("/collections").result["collections"] == [{"name": "mine"}]
+    assert standalone.start().client.get("/collections").result["collections"] == [{"name": "mine"}]
 
 
-def test_an_address_in_use_without_shards_passes_to_the_newcomer(new_cluster):
+def test_new_peer_takes_over_the_address_of_a_peer_without_shards(new_cluster):
     cluster = new_cluster(3)
     lost = cluster[2]
     lost.kill()
@@ -147,7 +147,7 @@ def test_an_address_in_use_without_shards_passes_to_the_newcomer(new_cluster):
     assert str(lost.id) not in cluster[0].cluster()["peers"]
 
 
-def test_an_address_in_use_with_shards_is_refused(new_cluster):
+def test_address_of_a_peer_with_shards_is_rejected(new_cluster):
     cluster = new_cluster(3)
     assert cluster[0].create("everywhere").result is True
     lost = cluster[2]
@@ -163,8 +163,8 @@ def test_an_address_in_use_with_shards_is_refused(new_cluster):
     cluster.wait_formed()
 
 
-def test_the_same_id_joins_again(new_cluster):
-    """A peer that lost its disk and comes back under its id and another address takes its own place."""
+def test_peer_rejoins_with_the_same_id(new_cluster):
+    """A peer that lost its disk and returns with its id at a new address replaces its old membership."""
     cluster = new_cluster(2)
     third = cluster.add(peer_id=77).start()
     cluster.wait_formed()
@@ -177,7 +177,7 @@ def test_the_same_id_joins_again(new_cluster):
     cluster.wait_equal()
 
 
-def test_the_id_of_a_living_peer_is_refused(new_cluster):
+def test_id_of_a_running_peer_is_rejected(new_cluster):
     cluster = new_cluster(2)
     before = cluster[0].cluster()["peers"]
     newcomer = cluster.add(peer_id=cluster[1].id)
@@ -190,35 +190,35 @@ def test_the_id_of_a_living_peer_is_refused(new_cluster):
     cluster.wait_equal()
 
 
-def test_standalone_answers(new_server):
-    alone = new_server().start()
-    rest = alone.client
+def test_cluster_endpoints_in_standalone_mode(new_server):
+    standalone = new_server().start()
+    rest = standalone.client
     assert rest.get("/cluster").result == {"status": "disabled"}
     for method, path, body in [("POST", "/cluster/recover", None), ("DELETE", "/cluster/peer/1", None),
                                ("GET", "/cluster/metadata/keys", None), ("PUT", "/cluster/metadata/keys/a", 1)]:
         rest.request(method, path, body).expect_error(405, "Qdrant is running in standalone mode")
     assert rest.get("/cluster/telemetry").status == 500
     assert rest.get("/collections", linearizable=True).result == {"collections": []}
-    assert "Distributed mode disabled" in alone.log_text()
+    assert "Distributed mode disabled" in standalone.log_text()
 
 
-def test_clean_stop_hands_leadership_over(new_cluster):
+def test_graceful_shutdown_transfers_leadership(new_cluster):
     cluster = new_cluster(3)
     leader = cluster.wait_leader()
     others = cluster.followers()
     term = leader.raft()["term"]
     assert leader.stop() == 0
     next_leader = cluster.wait_leader(peers=others, other_than=leader)
-    assert next_leader.raft()["term"] <= term + 2, "an orderly handover needs one term"
+    assert next_leader.raft()["term"] <= term + 2, "a leadership transfer should take one term"
     leader.start()
     cluster.wait_formed()
 
-    def quiet():
+    def no_send_failures():
         return all(peer.cluster()["message_send_failures"] == {} for peer in cluster)
-    wait_until(quiet, "send failures go with the next success")
+    wait_until(no_send_failures, "the next success clears the send failures")
 
 
-def test_p2p_port_in_use_ends_the_start(new_cluster, new_peer):
+def test_start_fails_if_the_p2p_port_is_in_use(new_cluster, new_peer):
     cluster = new_cluster(1)
     second = new_peer(uri=cluster[0].p2p_uri)
     second.settings["QDRANT__CLUSTER__P2P__PORT"] = str(cluster[0].p2p_port)
@@ -229,13 +229,13 @@ def test_p2p_port_in_use_ends_the_start(new_cluster, new_peer):
         second.client.get("/healthz")
 
 
-def stops_quickly(peer):
+def assert_stops_quickly(peer):
     assert peer.stop(seconds=8) == 0
     assert "INFO" in peer.log_text() and "Error: " not in peer.log_text()
 
 
 @pytest.mark.parametrize("silent", [False, True])
-def test_a_signal_ends_the_wait_for_a_member(new_peer, silent):
+def test_sigterm_interrupts_joining(new_peer, silent):
     with socket.socket() as listener:
         port = lasting_port()
         if silent:
@@ -245,11 +245,11 @@ def test_a_signal_ends_the_wait_for_a_member(new_peer, silent):
         peer = new_peer(bootstrap=[f"http://127.0.0.1:{port}"],
                         settings={"QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": "600"})
         peer.launch()
-        wait_until(lambda: "joining" in peer.log_text(), "it asks")
-        stops_quickly(peer)
+        wait_until(lambda: "joining" in peer.log_text(), "the peer tries to join")
+        assert_stops_quickly(peer)
 
 
-def test_a_signal_ends_the_announcement_of_an_address(new_cluster):
+def test_sigterm_interrupts_the_announcement_of_a_new_address(new_cluster):
     cluster = new_cluster(2)
     first, moved = cluster
     assert moved.stop() == 0
@@ -258,12 +258,12 @@ def test_a_signal_ends_the_announcement_of_an_address(new_cluster):
     moved.uri = moved.p2p_uri
     moved.settings["QDRANT__CLUSTER__P2P__PORT"] = str(moved.p2p_port)
     moved.launch()
-    wait_until(lambda: "announcing_address" in moved.log_text(), "it tells")
-    stops_quickly(moved)
+    wait_until(lambda: "announcing_address" in moved.log_text(), "the peer announces its address")
+    assert_stops_quickly(moved)
     first.resume()
 
 
-def test_a_joining_peer_that_nobody_reaches_says_so(new_cluster):
+def test_unreachable_joining_peer_warns_about_its_address(new_cluster):
     cluster = new_cluster(1)
     wrong = f"http://127.0.0.1:{lasting_port()}/"
     peer = cluster.add(uri=wrong)
@@ -275,13 +275,13 @@ def test_a_joining_peer_that_nobody_reaches_says_so(new_cluster):
     updated = datetime.fromisoformat(view["consensus_thread_status"]["last_update"].replace("Z", "+00:00"))
     assert abs(time.time() - updated.timestamp()) < 60
 
-    def told():
+    def reported():
         return any("no member has sent" in line and wrong in line and "WARN" in line
                    for line in peer.log_text().splitlines())
-    wait_until(told, "it warns of its address")
+    wait_until(reported, "the peer warns about its address")
 
 
-def test_a_peer_whose_port_is_taken_does_not_join(new_cluster):
+def test_peer_does_not_join_if_its_http_port_is_in_use(new_cluster):
     cluster = new_cluster(1)
     late = cluster.add(bootstrap=[cluster[0].uri])
     cluster.forget(late)

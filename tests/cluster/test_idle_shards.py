@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Peers with fewer descriptors than their shards would take: only copies rest, and wake when they are used or get another copy."""
+"""With too few file descriptors for all shards, idle unreplicated shards are closed. They reopen when they are used or replicated."""
 
 from support.peer_process import PeerProcess
 from support.waiting import wait_until
 
 DESCRIPTORS = 512
-COLLECTIONS = 100  # with a shard on each of two peers
+COLLECTIONS = 100  # each has one shard on each of two peers
 
 
 class FewDescriptors(PeerProcess):
@@ -18,7 +18,7 @@ def compare(cluster, expected):
             assert peer.client.collection(name).ids() == ids, name
 
 
-def test_only_copies_rest_and_wake(new_cluster, seed, say):
+def test_unreplicated_shards_close_when_idle_and_reopen(new_cluster, seed, say):
     cluster = new_cluster(2, kind=FewDescriptors)
     rng = seed.rng()
     expected = {}
@@ -26,29 +26,29 @@ def test_only_copies_rest_and_wake(new_cluster, seed, say):
         name = f"idle{number}"
         cluster[number % 2].client.collection(name).create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 2}).result
         expected[name] = []
-    for turn in range(2):
+    for round_number in range(2):
         for name in rng.sample(list(expected), COLLECTIONS):
-            new = range(10 * turn, 10 * turn + 8)
+            new = range(10 * round_number, 10 * round_number + 8)
             rng.choice(cluster.peers).client.collection(name).upsert([{"id": i, "vector": [1, i]} for i in new]).result
             expected[name] += new
     compare(cluster, expected)
     held = [peer.open_descriptors() for peer in cluster]
     assert max(held) < DESCRIPTORS * 3 / 4, held
-    # Nobody took those that rest for absent: nothing had to be promoted again.
+    # Closed shards were not mistaken for failed ones, so no primary stepped down.
     text = "".join(peer.log_text() for peer in cluster)
     assert text.count("is_primary_no_more") == 0
     assert "Too many open files" not in text
 
     source, target = cluster[0], cluster[1]
-    for name in ("idle0", "idle1"):  # used longest ago
+    for name in ("idle0", "idle1"):  # the least recently used
         path = f"/collections/{name}/cluster"
         shard = source.client.get(path).result["local_shards"][0]["shard_id"]
         source.client.post(path, {"replicate_shard": {"shard_id": shard, "from_peer_id": source.id, "to_peer_id": target.id}}).result
 
-        def copied():
-            here = target.client.get(path).result["local_shards"]
-            return len(here) == 2 and all(one["state"] == "Active" for one in here)
-        wait_until(copied, f"{name} has a second copy", 30)
+        def replicated():
+            local = target.client.get(path).result["local_shards"]
+            return len(local) == 2 and all(one["state"] == "Active" for one in local)
+        wait_until(replicated, f"{name} has a second replica", 30)
     compare(cluster, expected)
 
     assert source.stop(60) == 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Snapshots of collections whose shards have keys: points come back under the keys they were written with (cluster.md 7.1, 7.2)."""
+"""Snapshots of collections with custom shard keys restore each point under the key that it was written with."""
 
 import shutil
 
@@ -10,7 +10,7 @@ from support.waiting import wait_until
 
 PATH = "/collections/keyed"
 VECTORS = {"size": 2, "distance": "Dot"}
-KEYS = {"a": 2, 7: 1, "7": 1}  # key to number of shards
+KEYS = {"a": 2, 7: 1, "7": 1}  # shard key -> number of shards
 
 
 @pytest.fixture
@@ -30,29 +30,29 @@ def put(peer, numbers, key):
 
 
 def ids(peer, **body):
-    answer = peer.client.post(PATH + "/points/scroll", {"limit": 1000, **body})
-    return sorted(point["id"] for point in answer.result["points"])
+    response = peer.client.post(PATH + "/points/scroll", {"limit": 1000, **body})
+    return sorted(point["id"] for point in response.result["points"])
 
 
 def snapshots(cluster):
-    """Location of a new snapshot on each peer."""
-    made = {peer: peer.client.post(PATH + "/snapshots").result["name"] for peer in cluster}
-    return {peer: f"file://{peer.folder / 'snapshots' / 'keyed' / name}" for peer, name in made.items()}
+    """Takes a snapshot on each peer and returns {peer: location}."""
+    names = {peer: peer.client.post(PATH + "/snapshots").result["name"] for peer in cluster}
+    return {peer: f"file://{peer.folder / 'snapshots' / 'keyed' / name}" for peer, name in names.items()}
 
 
 def recover(peer, location):
     return peer.client.put(PATH + "/snapshots/recover", {"location": location})
 
 
-def test_points_come_back_under_their_keys(pair):
-    # The number of a dropped key's shard is never given again.
+def test_points_are_restored_under_their_shard_keys(pair):
+    # The shard id of a dropped key is never reused.
     create(pair[0], {"gone": 1, **KEYS})
     assert pair[1].client.post(PATH + "/shards/delete", {"shard_key": "gone"}).result is True
     numbers = {"a": range(60), 7: range(50, 80), "7": range(100, 110)}
     for key, part in numbers.items():
         assert put(pair[0], part, key).status == 200
     stored = snapshots(pair)
-    shards = {copy["shard_id"]: copy["shard_key"] for copy in pair[0].client.get(PATH + "/cluster").result["local_shards"]}
+    shards = {replica["shard_id"]: replica["shard_key"] for replica in pair[0].client.get(PATH + "/cluster").result["local_shards"]}
     assert pair[0].client.delete(PATH).result is True
     for peer, location in stored.items():
         assert recover(peer, location).result is True
@@ -60,10 +60,10 @@ def test_points_come_back_under_their_keys(pair):
         for key, part in numbers.items():
             assert ids(peer, shard_key=key) == list(part)
         assert peer.client.get(PATH).result["config"]["params"]["sharding_method"] == "custom"
-    now = {copy["shard_id"]: copy["shard_key"] for peer in pair
-           for copy in peer.client.get(PATH + "/cluster").result["local_shards"]}
+    now = {replica["shard_id"]: replica["shard_key"] for peer in pair
+           for replica in peer.client.get(PATH + "/cluster").result["local_shards"]}
     assert shards.items() <= now.items() and len(now) == 4
-    # What is written again goes where it is.
+    # Writing the same points again updates them in their existing shards.
     for key, part in numbers.items():
         assert put(pair[1], part, key).status == 200
         assert ids(pair[0], shard_key=key) == list(part)
@@ -71,7 +71,7 @@ def test_points_come_back_under_their_keys(pair):
     assert put(pair[0], [1], "new").status == 200 and ids(pair[1], shard_key="new") == [1]
 
 
-def test_a_snapshot_never_lands_under_another_key(pair):
+def test_snapshot_is_never_restored_under_another_key(pair):
     create(pair[0], KEYS)
     for key in KEYS:
         assert put(pair[0], range(20), key).status == 200
@@ -87,17 +87,17 @@ def test_a_snapshot_never_lands_under_another_key(pair):
     assert ids(pair[0]) == []
 
 
-def test_a_lost_key_takes_nothing_from_the_others(new_cluster):
+def test_losing_one_shard_key_does_not_affect_the_others(new_cluster):
     cluster = new_cluster(3)
     create(cluster[0], {})
     for key, holder in (("kept", cluster[0]), ("lost", cluster[2])):
         assert cluster[0].client.put(PATH + "/shards", {"shard_key": key, "placement": [holder.id]}).result is True
         assert put(cluster[0], range(5) if key == "kept" else range(10, 15), key).status == 200
     location = snapshots([cluster[2]])[cluster[2]]
-    gone = cluster[2]
-    gone.kill()
-    assert cluster[0].remove_peer(gone.id, force=True).result is True
-    cluster.forget(gone)
+    failed = cluster[2]
+    failed.kill()
+    assert cluster[0].remove_peer(failed.id, force=True).result is True
+    cluster.forget(failed)
     for peer in cluster:
         wait_until(lambda at=peer: ids(at) == list(range(5)), "the other key serves", 30)
         assert peer.client.post(PATH + "/points/count", {}).result["count"] == 5
@@ -107,14 +107,14 @@ def test_a_lost_key_takes_nothing_from_the_others(new_cluster):
     name = location.rsplit("/", 1)[1]
     target = cluster[1].folder / "snapshots" / "keyed"
     target.mkdir(parents=True, exist_ok=True)
-    shutil.copy(gone.folder / "snapshots" / "keyed" / name, target)
+    shutil.copy(failed.folder / "snapshots" / "keyed" / name, target)
     assert recover(cluster[1], f"file://{target / name}").result is True
     wait_until(lambda: ids(cluster[0], shard_key="lost") == list(range(10, 15)), "the other peer learns of the restored shard")
     assert ids(cluster[0]) == [*range(5), *range(10, 15)]
 
 
-def test_a_peer_that_joins_replaces_nothing(pair):
-    """--snapshot of a new member names a collection that the cluster has, which it learns only as it joins."""
+def test_snapshot_option_of_a_joining_peer_replaces_nothing(pair):
+    """A new member's --snapshot names a collection that exists in the cluster, which the member learns only when it joins."""
     create(pair[0], KEYS)
     assert put(pair[0], range(30), "a").status == 200
     location = snapshots([pair[0]])[pair[0]].removeprefix("file://")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Standalone, a cluster of one, standalone, and back: nothing is lost on the way (cluster.md 1.7)."""
+"""Switching between standalone mode and a single-peer cluster loses no data."""
 
 import pytest
 
@@ -25,9 +25,9 @@ def check(server, last):
 
 
 @pytest.mark.parametrize("clean", [True, False])
-def test_cluster_mode_is_turned_on_and_off_and_on(new_peer, new_server, clean):
-    alone = new_server()
-    peer = new_peer(storage=alone.storage)
+def test_cluster_mode_can_be_enabled_and_disabled_repeatedly(new_peer, new_server, clean):
+    standalone = new_server()
+    peer = new_peer(storage=standalone.storage)
 
     def end(server):
         if clean:
@@ -35,16 +35,16 @@ def test_cluster_mode_is_turned_on_and_off_and_on(new_peer, new_server, clean):
         else:
             server.kill()
 
-    alone.start()
-    assert alone.client.collection("c").create(BODY).result is True
-    alone.client.collection("c").create_index("n", "integer")
+    standalone.start()
+    assert standalone.client.collection("c").create(BODY).result is True
+    standalone.client.collection("c").create_index("n", "integer")
     actions = {"actions": [{"create_alias": {"collection_name": "c", "alias_name": "a"}}]}
-    assert alone.client.post("/collections/aliases", actions).result is True
-    put(alone, range(1, 11))
+    assert standalone.client.post("/collections/aliases", actions).result is True
+    put(standalone, range(1, 11))
     last = 10
     peer_id = None
     for _ in range(2):
-        end(alone)
+        end(standalone)
         peer.start()
         assert peer_id in (None, peer.id)
         peer_id = peer.id
@@ -53,45 +53,45 @@ def test_cluster_mode_is_turned_on_and_off_and_on(new_peer, new_server, clean):
         last += 10
         assert peer.set_key("k", last).result is True
         end(peer)
-        alone.start()
-        assert alone.client.get("/cluster").result == {"status": "disabled"}
-        check(alone, last)
-        put(alone, range(last + 1, last + 11))
+        standalone.start()
+        assert standalone.client.get("/cluster").result == {"status": "disabled"}
+        check(standalone, last)
+        put(standalone, range(last + 1, last + 11))
         last += 10
-        # A change that only this mode saw.
-        assert alone.client.collection(f"d{last}").create(BODY).result is True
-    end(alone)
+        # This change is made only in standalone mode.
+        assert standalone.client.collection(f"d{last}").create(BODY).result is True
+    end(standalone)
     peer.start()
     check(peer, last)
     assert peer.collections() == ["c", "d30", "d50"] and peer.key("k") == 40
-    # It takes others in, as any cluster.
+    # The cluster accepts new peers as usual.
     other = new_peer(kind=PeerProcess, bootstrap=[peer.p2p_uri]).start()
     shard = {"shard_id": 0, "from_peer_id": peer.id, "to_peer_id": other.id}
     assert peer.client.post("/collections/c/cluster", {"replicate_shard": shard}).result is True
 
-    def copied():
-        here = other.client.get("/collections/c/cluster").result["local_shards"]
-        return [one["state"] for one in here] == ["Active"]
-    wait_until(copied, "a copy on the other peer", 30)
+    def replicated():
+        local = other.client.get("/collections/c/cluster").result["local_shards"]
+        return [one["state"] for one in local] == ["Active"]
+    wait_until(replicated, "the other peer has a replica", 30)
     check(other, last)
 
 
-def test_a_member_among_others_does_not_leave(new_cluster, new_server):
+def test_member_of_a_larger_cluster_cannot_start_standalone(new_cluster, new_server):
     cluster = new_cluster(2)
-    # With replicas of one shard each, both have a part.
+    # With two unreplicated shards, each peer holds part of the data.
     assert cluster[0].client.put("/collections/c", BODY).result is True
     cluster[0].client.collection("c").upsert([{"id": i, "vector": [i, 1]} for i in range(20)]).result
     first, second = cluster
-    alone = new_server(storage=first.storage)
+    standalone = new_server(storage=first.storage)
     assert first.stop() == 0
-    assert alone.launch().wait_exit() == 1
-    assert f"it is not the only member (others: {second.id})" in alone.log_text()
-    assert "DELETE /cluster/peer/ID" in alone.log_text()
-    # Nothing was changed by that.
+    assert standalone.launch().wait_exit() == 1
+    assert f"it is not the only member (others: {second.id})" in standalone.log_text()
+    assert "DELETE /cluster/peer/ID" in standalone.log_text()
+    # The failed start changed nothing.
     first.start()
     cluster.wait_formed()
     assert first.client.collection("c").count(exact=True).result["count"] == 20
-    # A shard that the removed one had alone is lost, which leaving would hide.
+    # The removed peer had the only replica of a shard. Starting standalone would hide that loss.
     second.kill()
     cluster.forget(second)
     survivor = new_server(storage=first.storage)

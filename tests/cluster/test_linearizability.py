@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Changes of metadata from all peers and reads with `linearizable=true`, under faults, are explained by one order.
+"""Under faults, metadata changes through all peers and reads with `linearizable=true` form a linearizable history.
 
-QDRANTD_HISTORY_SECONDS sets how long the faults go on (default 12).
+QDRANTD_HISTORY_SECONDS sets how long faults are injected (default 12).
 """
 
 import itertools
@@ -30,7 +30,7 @@ def op(began, ended, kind, argument=None, outcome="done"):
     ([op(0, 1, "write", 1), op(2, 3, "write", 2), op(4, 5, "read", outcome=1)], register, False),
     # A read saw the new value, so a later one may not see the old one.
     ([op(0, 1, "write", 1), op(2, 9, "write", 2), op(3, 4, "read", outcome=2), op(5, 6, "read", outcome=1)], register, False),
-    # A write without an answer may happen late, or never, but not twice.
+    # A write without a response may take effect late or never, but not twice.
     ([op(0, 1, "write", 1), Operation(2, "write", 2), op(3, 4, "read", outcome=1), op(5, 6, "read", outcome=2)], register, True),
     ([Operation(0, "write", 2), op(1, 2, "read", outcome=2), op(3, 4, "write", 3), op(5, 6, "read", outcome=2)], register, False),
     ([op(0, 1, "create", outcome=200), op(2, 3, "create", outcome=409), op(4, 5, "drop", outcome=True)], existence, True),
@@ -38,12 +38,12 @@ def op(began, ended, kind, argument=None, outcome="done"):
     ([op(0, 1, "create", outcome=200), op(2, 3, "exists", outcome=False)], existence, False),
     ([op(0, 1, "create", outcome=200), Operation(1, "drop"), op(2, 3, "create", outcome=200)], existence, True),
 ])
-def test_the_checker_tells_good_from_bad(history, model, good):
+def test_checker_distinguishes_valid_from_invalid_histories(history, model, good):
     assert (explain(history, model) is not None) == good
 
 
 class Faults:
-    """One fault at a time, always healed, by a schedule of a seed."""
+    """Injects one fault at a time on a seeded schedule, and heals each."""
 
     def __init__(self, net, cluster, rng):
         self._net, self._cluster, self._rng = net, cluster, rng
@@ -109,18 +109,18 @@ def test_metadata_is_linearizable_under_faults(new_networked_cluster, seed, say)
     assert not [client.failure for client in clients if client.failure], [client.failure for client in clients]
     cluster.wait_equal()
     total = unknown = 0
-    for thing in [*KEYS, *NAMES]:
-        history = forget_unseen_writes(merged(clients, thing))
-        # What is there at the end is part of the history, too.
+    for name in [*KEYS, *NAMES]:
+        history = forget_unseen_writes(merged(clients, name))
+        # Add the final state to the history.
         peer, now = cluster[0], 1e9
-        if thing in KEYS:
-            history.append(op(now, now + 1, "read", outcome=peer.key(thing, linearizable=True)))
+        if name in KEYS:
+            history.append(op(now, now + 1, "read", outcome=peer.key(name, linearizable=True)))
         else:
-            history.append(op(now, now + 1, "exists", outcome=thing in peer.collections(linearizable=True)))
-        assert explain(history, register if thing in KEYS else existence, None if thing in KEYS else False) is not None, \
-            f"no order explains the history of {thing}\n{shown(history)}\n{seed.replay()}"
+            history.append(op(now, now + 1, "exists", outcome=name in peer.collections(linearizable=True)))
+        assert explain(history, register if name in KEYS else existence, None if name in KEYS else False) is not None, \
+            f"no order explains the history of {name}\n{shown(history)}\n{seed.replay()}"
         total += len(history)
         unknown += sum(one.open for one in history)
     say(f"{total} operations ({unknown} of unknown outcome) on {len(KEYS)} keys and {len(NAMES)} collections, faults {faults.counts}: "
-        "one order explains them")
-    assert total > 5 * SECONDS, f"only {total} operations: the test shows nothing"
+        "the history is linearizable")
+    assert total > 5 * SECONDS, f"only {total} operations: the test is inconclusive"

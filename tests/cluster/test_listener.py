@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""storage.node_type Listener: copies that take every update and hold up nobody (cluster.md 3.7)."""
+"""`storage.node_type: Listener`: replicas that receive every update but never delay a write."""
 
 import pytest
 
@@ -19,16 +19,16 @@ def count(peer):
 
 
 def states(peer):
-    """Peer to the states of its copies."""
+    """Returns {peer id: states of its replicas}."""
     view = peer.client.get("/collections/c/cluster").result
-    found = {view["peer_id"]: {copy["state"] for copy in view["local_shards"]}}
-    for copy in view["remote_shards"]:
-        found.setdefault(copy["peer_id"], set()).add(copy["state"])
+    found = {view["peer_id"]: {transfer["state"] for transfer in view["local_shards"]}}
+    for transfer in view["remote_shards"]:
+        found.setdefault(transfer["peer_id"], set()).add(transfer["state"])
     return found
 
 
-def points_here(peer):
-    return sum(copy["points_count"] for copy in peer.client.get("/collections/c/cluster").result["local_shards"])
+def local_points(peer):
+    return sum(transfer["points_count"] for transfer in peer.client.get("/collections/c/cluster").result["local_shards"])
 
 
 @pytest.fixture
@@ -45,16 +45,16 @@ def restart(peer, node_type):
     peer.start()
 
 
-def test_a_listener_is_fed_and_holds_up_nobody(trio):
+def test_listener_receives_updates_and_delays_no_write(trio):
     *others, listener = trio
     put(trio[0], range(50))
     restart(listener, "Listener")
-    wait_until(lambda: states(others[0])[listener.id] == {"Listener"}, lambda: f"it listens: {states(others[0])}", 30)
+    wait_until(lambda: states(others[0])[listener.id] == {"Listener"}, lambda: f"the replicas are listeners: {states(others[0])}", 30)
     assert put(listener, range(50, 100)).status == 200
     assert count(listener) == 100
-    # It has every update in its own copies.
-    wait_until(lambda: points_here(listener) == 100, lambda: f"{points_here(listener)} points there", 10)
-    # Stopped, killed and back: no write waits for it, and it stays what it is.
+    # The listener's local replicas have every update.
+    wait_until(lambda: local_points(listener) == 100, lambda: f"{local_points(listener)} local points", 10)
+    # No write waits for a suspended or killed listener, and it stays a listener after a restart.
     listener.pause()
     try:
         for number in range(100, 200):
@@ -65,14 +65,14 @@ def test_a_listener_is_fed_and_holds_up_nobody(trio):
     assert put(others[0], range(200, 300)).status == 200
     assert states(others[0])[listener.id] == {"Listener"}
     listener.start()
-    wait_until(lambda: points_here(listener) == 300, lambda: f"{points_here(listener)} points there", 30)
+    wait_until(lambda: local_points(listener) == 300, lambda: f"{local_points(listener)} local points", 30)
     assert states(others[1]) == {others[0].id: {"Active"}, others[1].id: {"Active"}, listener.id: {"Listener"}}
     restart(listener, "Normal")
-    wait_until(lambda: states(others[0])[listener.id] == {"Active"}, lambda: f"it serves: {states(others[0])}", 30)
+    wait_until(lambda: states(others[0])[listener.id] == {"Active"}, lambda: f"the replicas are Active: {states(others[0])}", 30)
     wait_copies_equal(trio, "c", copies=3)
 
 
-def test_the_last_active_copy_stays(new_cluster):
+def test_last_active_replica_does_not_become_a_listener(new_cluster):
     cluster = new_cluster(2)
     cluster[1].settings[VARIABLE] = "Listener"
     assert cluster[1].stop() == 0
@@ -83,10 +83,10 @@ def test_the_last_active_copy_stays(new_cluster):
     assert put(cluster[0], range(50)).status == 200
     assert states(cluster[0]) == {peer.id: {"Active"} for peer in cluster}
     assert count(cluster[1]) == 50
-    # A copy on the other peer makes it listen.
+    # Once the other peer has a replica, this one becomes a listener.
     view = cluster[1].client.get("/collections/c/cluster").result
     shard = view["local_shards"][0]["shard_id"]
-    copy = {"shard_id": shard, "from_peer_id": cluster[1].id, "to_peer_id": cluster[0].id}
-    assert cluster[0].client.post("/collections/c/cluster", {"replicate_shard": copy}).result is True
+    transfer = {"shard_id": shard, "from_peer_id": cluster[1].id, "to_peer_id": cluster[0].id}
+    assert cluster[0].client.post("/collections/c/cluster", {"replicate_shard": transfer}).result is True
     wait_until(lambda: states(cluster[0])[cluster[1].id] == {"Listener"}, lambda: f"{states(cluster[0])}", 30)
     assert count(cluster[0]) == 50 and count(cluster[1]) == 50

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Copies that are left when those in sync are lost, or silent: none reigns, and none is given up, without being asked."""
+"""When the in-sync replicas are lost or unresponsive, no stale replica becomes primary and none is dropped without an explicit request."""
 
 import shutil
 
@@ -27,20 +27,20 @@ def states(peer):
 
 
 def split(cluster):
-    """The peers that have a copy, and the others."""
+    """Returns the peers that have a replica, and the other peers."""
     holders = states(cluster[0])
     return [peer for peer in cluster if peer.id in holders], [peer for peer in cluster if peer.id not in holders]
 
 
 def wait_lost(peers):
-    """Reads and writes say that no copy counts."""
+    """Waits until reads and writes report that the shard has no active replica."""
     for peer in peers:
         wait_until(lambda p=peer: "does not have enough active replicas" in count(p).text,
                    lambda p=peer: f"the shard is known to be lost: {count(p)}")
         put(peer, [1]).expect_error(500, "has no active replica")
 
 
-def test_an_old_copy_does_not_reign_when_the_last_member_is_removed(new_cluster):
+def test_stale_replica_is_not_promoted_when_the_last_in_sync_peer_is_removed(new_cluster):
     cluster = new_cluster(5)
     create(cluster[0], replication_factor=3)
     (short, long, last), others = split(cluster)
@@ -48,7 +48,7 @@ def test_an_old_copy_does_not_reign_when_the_last_member_is_removed(new_cluster)
     for victim, more in ((short, range(100, 1000)), (long, range(1000, 1010))):
         victim.kill()
         assert put(others[0], more).status == 200
-        wait_until(lambda v=victim: states(others[0])[v.id] == "Dead", lambda: f"it left: {states(others[0])}", 30)
+        wait_until(lambda v=victim: states(others[0])[v.id] == "Dead", lambda: f"the replica leaves the in-sync set: {states(others[0])}", 30)
     last.kill()
     short.start(30)
     long.start(30)
@@ -60,39 +60,39 @@ def test_an_old_copy_does_not_reign_when_the_last_member_is_removed(new_cluster)
 
     def force(peer):
         return others[1].client.post(PATH, {"force_promote_replica": {"shard_id": 0, "peer_id": peer.id, "accept_data_loss": True}})
-    refused = force(short)
-    refused.expect_error(400, f"has less than the one on peer {long.id}")
+    rejected = force(short)
+    rejected.expect_error(400, f"has less than the one on peer {long.id}")
     assert force(long).result is True
     wait_copies_equal(cluster, "c", copies=2)
     assert count(others[0]).result["count"] == 1000
 
 
-def test_a_collection_is_red_while_only_an_old_copy_is_there(new_cluster):
+def test_collection_is_red_while_only_a_stale_replica_is_up(new_cluster):
     cluster = new_cluster(3)
     create(cluster[0], replication_factor=2)
-    (old, newest), (other,) = split(cluster)
+    (stale, newest), (other,) = split(cluster)
     assert put(other, range(100)).status == 200
-    old.kill()
+    stale.kill()
     assert put(other, range(100, 110)).status == 200
-    wait_until(lambda: states(other)[old.id] == "Dead", "it left", 30)
+    wait_until(lambda: states(other)[stale.id] == "Dead", "the replica leaves the in-sync set", 30)
     newest.kill()
-    old.start(30)
-    cluster.wait_formed([other, old])
-    for peer in (other, old):
-        wait_until(lambda p=peer: p.client.get("/collections/c").result["status"] == "red", "nobody serves the shard", 30)
+    stale.start(30)
+    cluster.wait_formed([other, stale])
+    for peer in (other, stale):
+        wait_until(lambda p=peer: p.client.get("/collections/c").result["status"] == "red", "the collection is red", 30)
         assert str(newest.id) in str(peer.client.get("/collections/c").result["optimizer_status"])
         assert count(peer).status != 200
     newest.start(30)
-    wait_until(lambda: other.client.get("/collections/c").result["status"] == "green", "it is served again", 30)
+    wait_until(lambda: other.client.get("/collections/c").result["status"] == "green", "the collection is green again", 30)
     assert count(other).result["count"] == 110
 
 
-def test_a_copy_that_was_never_filled_does_not_reign(new_cluster):
+def test_replica_that_was_never_synced_is_not_promoted(new_cluster):
     cluster = new_cluster(4)
     create(cluster[0])
     (source,), (target, *others) = split(cluster)
     assert put(others[0], range(300)).status == 200
-    made = source.client.post("/collections/c/snapshots").result["name"]
+    snapshot = source.client.post("/collections/c/snapshots").result["name"]
     target.pause()
     transfer = {"shard_id": 0, "from_peer_id": source.id, "to_peer_id": target.id}
     assert others[0].client.post(PATH, {"replicate_shard": transfer}, timeout=30).result is True
@@ -103,25 +103,25 @@ def test_a_copy_that_was_never_filled_does_not_reign(new_cluster):
     cluster.forget(source)
     assert "Active" not in states(others[0]).values()
     wait_lost(others)
-    # A snapshot brings it back, here on a peer that had no copy; the one that was left follows.
-    heir = others[1]
-    folder = heir.folder / "snapshots" / "c"
-    folder.mkdir(parents=True, exist_ok=True)
-    shutil.copy(source.folder / "snapshots" / "c" / made, folder)
-    assert heir.client.put("/collections/c/snapshots/recover", {"location": f"file://{folder / made}"}).result is True
+    # Recover the shard from a snapshot on a peer that had no replica. The leftover replica then syncs from it.
+    successor = others[1]
+    directory = successor.folder / "snapshots" / "c"
+    directory.mkdir(parents=True, exist_ok=True)
+    shutil.copy(source.folder / "snapshots" / "c" / snapshot, directory)
+    assert successor.client.put("/collections/c/snapshots/recover", {"location": f"file://{directory / snapshot}"}).result is True
     wait_copies_equal(cluster, "c", copies=2)
     assert count(target).result["count"] == 300
 
 
-def test_the_only_copy_that_answers_is_not_dropped(new_cluster):
+def test_only_responsive_replica_is_not_dropped(new_cluster):
     cluster = new_cluster(3)
     create(cluster[0], replication_factor=2)
-    (live, silent), (third,) = split(cluster)
+    (live, unresponsive), (third,) = split(cluster)
     assert put(third, range(50)).status == 200
-    silent.pause()
+    unresponsive.pause()
     dropped = third.client.post(PATH, {"drop_replica": {"shard_id": 0, "peer_id": live.id}}, timeout=30)
     dropped.expect_error(400, f"Shard 0 must have at least one active replica after removing {live.id}")
     assert put(third, range(50, 60)).status == 200
-    silent.resume()
+    unresponsive.resume()
     wait_copies_equal(cluster, "c", copies=2)
     assert count(third).result["count"] == 60

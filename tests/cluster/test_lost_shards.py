@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shards whose only copy is lost come back from a snapshot on another peer (mission: recover from snapshot)."""
+"""A shard whose only replica is lost can be recovered from a snapshot on another peer."""
 
 import shutil
 import tarfile
@@ -8,7 +8,7 @@ from support.waiting import wait_until
 
 
 def snapshot_of(peer, name):
-    """The stored file of a new snapshot of what this peer holds, and the shards in it."""
+    """Takes a snapshot of the peer's local shards. Returns its path and the shards in it."""
     snapshot = peer.client.post(f"/collections/{name}/snapshots").result
     path = peer.folder / "snapshots" / name / snapshot["name"]
     with tarfile.open(path) as archive:
@@ -28,36 +28,36 @@ def points(peer, name):
     return sorted(r["id"] for r in peer.client.collection(name).scroll_all())
 
 
-def test_a_lost_shard_comes_back_on_another_peer(new_cluster):
+def test_lost_shard_is_recovered_on_another_peer(new_cluster):
     cluster = new_cluster(3)
-    maker = cluster.followers()[0]
-    assert maker.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1}).result is True
+    creator = cluster.followers()[0]
+    assert creator.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1}).result is True
     snapshots = {peer: snapshot_of(peer, "c") for peer in cluster}
     owner = next(peer for peer, (_, shards) in snapshots.items() if shards)
     assert sum(len(shards) for _, shards in snapshots.values()) == 1
     owner.client.collection("c").upsert([{"id": i, "vector": [i, 1]} for i in range(50)]).result
     path, _ = snapshot_of(owner, "c")
-    heir = next(peer for peer in reversed(list(cluster)) if peer is not owner)
+    successor = next(peer for peer in reversed(list(cluster)) if peer is not owner)
     owner.kill()
-    assert heir.remove_peer(owner.id, force=True).result is True
+    assert successor.remove_peer(owner.id, force=True).result is True
     cluster.forget(owner)
     cluster.wait_formed()
-    wait_until(lambda: heir.client.collection("c").scroll().status >= 500, "the shard is lost")
-    cut = path.with_name("cut.snapshot")
-    cut.write_bytes(path.read_bytes()[:20_000])
-    assert recover(heir, "c", cut).status == 400
-    assert heir.client.collection("c").scroll().status >= 500
-    assert recover(heir, "c", path).result is True
-    assert points(heir, "c") == list(range(50))
-    heir.client.collection("c").upsert([{"id": 1000, "vector": [0, 1]}]).result
+    wait_until(lambda: successor.client.collection("c").scroll().status >= 500, "the shard is lost")
+    truncated = path.with_name("cut.snapshot")
+    truncated.write_bytes(path.read_bytes()[:20_000])
+    assert recover(successor, "c", truncated).status == 400
+    assert successor.client.collection("c").scroll().status >= 500
+    assert recover(successor, "c", path).result is True
+    assert points(successor, "c") == list(range(50))
+    successor.client.collection("c").upsert([{"id": 1000, "vector": [0, 1]}]).result
     cluster.wait_equal()
-    # It is there for good.
-    heir.kill()
-    heir.launch().wait_ready()
-    assert points(heir, "c") == [*range(50), 1000]
-    # And may be restored again where it is now.
-    assert recover(heir, "c", path).result is True
-    assert points(heir, "c") == list(range(50))
+    # The recovered shard survives a restart.
+    successor.kill()
+    successor.launch().wait_ready()
+    assert points(successor, "c") == [*range(50), 1000]
+    # It can be restored again on its new peer.
+    assert recover(successor, "c", path).result is True
+    assert points(successor, "c") == list(range(50))
 
 
 def test_each_peer_restores_its_own_shards(new_cluster):
@@ -65,26 +65,26 @@ def test_each_peer_restores_its_own_shards(new_cluster):
     peer = cluster.followers()[0]
     assert peer.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}}).result is True
     for one in cluster:
-        # Parts of a collection whose shards are on several peers stay where they are.
+        # Restoring a peer's snapshot of a distributed collection leaves the shards where they are.
         path, shards = snapshot_of(one, "c")
         assert len(shards) == 1
         assert recover(one, "c", path).result is True
 
 
-def test_a_spread_collection_is_whole_again(new_cluster):
+def test_distributed_collection_is_complete_again_after_recovery(new_cluster):
     cluster = new_cluster(3)
-    gone, heir = cluster.followers()
-    assert heir.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 6}).result is True
-    heir.client.collection("c").upsert([{"id": i, "vector": [i, 1]} for i in range(100)]).result
-    path, shards = snapshot_of(gone, "c")
+    failed, successor = cluster.followers()
+    assert successor.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 6}).result is True
+    successor.client.collection("c").upsert([{"id": i, "vector": [i, 1]} for i in range(100)]).result
+    path, shards = snapshot_of(failed, "c")
     assert len(shards) == 2
-    gone.kill()
-    assert heir.remove_peer(gone.id, force=True).result is True
-    cluster.forget(gone)
+    failed.kill()
+    assert successor.remove_peer(failed.id, force=True).result is True
+    cluster.forget(failed)
     cluster.wait_formed()
-    wait_until(lambda: heir.client.collection("c").scroll().status >= 500, "two shards are lost")
-    assert recover(heir, "c", path).result is True
-    heir.client.collection("c").upsert([{"id": i, "vector": [i, 1]} for i in range(100, 150)]).result
+    wait_until(lambda: successor.client.collection("c").scroll().status >= 500, "two shards are lost")
+    assert recover(successor, "c", path).result is True
+    successor.client.collection("c").upsert([{"id": i, "vector": [i, 1]} for i in range(100, 150)]).result
     for peer in cluster:
         wait_until(lambda peer=peer: peer.client.collection("c").scroll().status == 200, "the shards are known")
         assert points(peer, "c") == list(range(150))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Collections, aliases, indexes and metadata keys through consensus, from any peer (cluster.md 2.3, 2.7, 3.2)."""
+"""Changes to collections, aliases, indexes and metadata keys go through consensus, from any peer."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,17 +14,17 @@ BODY = {"vectors": {"size": 2, "distance": "Dot"}}
 
 @pytest.fixture(scope="module")
 def trio(tmp_path_factory):
-    """Three peers for tests that use names of their own."""
-    with folder_in_memory(tmp_path_factory.mktemp("trio")) as folder:
-        made = []
+    """Three peers shared by the tests of this module, which each use different names."""
+    with folder_in_memory(tmp_path_factory.mktemp("trio")) as directory:
+        peers = []
 
         def make(kind, **options):
-            made.append(kind(folder / f"peer{len(made)}", **options))
-            return made[-1]
+            peers.append(kind(directory / f"peer{len(peers)}", **options))
+            return peers[-1]
         try:
             yield PeerGroup(make, 3)
         finally:
-            for peer in made:
+            for peer in peers:
                 peer.kill()
 
 
@@ -32,14 +32,14 @@ def test_concurrent_creates_have_one_winner(trio):
     with ThreadPoolExecutor(3) as pool:
         for round_number in range(8):
             name = f"contested{round_number}"
-            asked = [pool.submit(peer.create, name) for peer in trio]
-            statuses = sorted(one.result().status for one in asked)
+            futures = [pool.submit(peer.create, name) for peer in trio]
+            statuses = sorted(one.result().status for one in futures)
             assert statuses == [200, 409, 409], statuses
             assert all(name in peer.collections() for peer in trio)
     trio.wait_equal()
 
 
-def test_changes_from_any_peer_show_on_all(trio):
+def test_changes_through_any_peer_are_visible_on_all(trio):
     one, two, three = trio
     assert one.create("shown").result is True
     assert three.client.put("/collections/shown", BODY).status == 409
@@ -84,7 +84,7 @@ def test_metadata_keys(trio):
     assert three.client.delete("/cluster/metadata/keys/v1", wait=True).result is True
     assert three.client.delete("/cluster/metadata/keys/never-there", wait=True).result is True
     assert one.key("v0", linearizable=True) is None and one.key("v1", linearizable=True) is None
-    # Without `wait` it is on its way.
+    # Without `wait`, the change is applied asynchronously.
     assert one.client.put("/cluster/metadata/keys/soon", 1).result is True
     wait_until(lambda: [peer.key("soon") for peer in trio] == [1] * 3, "a change without wait arrives")
     assert one.client.put("/cluster/metadata/keys/bad", raw="{").status == 400
@@ -94,12 +94,12 @@ def test_metadata_keys(trio):
 
 def test_same_change_from_all_peers_at_once(trio):
     with ThreadPoolExecutor(9) as pool:
-        asked = [pool.submit(peer.set_key, "same", "value") for peer in trio for _ in range(3)]
-        assert all(one.result().result is True for one in asked)
+        futures = [pool.submit(peer.set_key, "same", "value") for peer in trio for _ in range(3)]
+        assert all(one.result().result is True for one in futures)
     assert [peer.key("same", linearizable=True) for peer in trio] == ["value"] * 3
 
 
-def test_points_are_whole_through_every_peer(trio):
+def test_all_points_are_visible_through_every_peer(trio):
     assert trio[0].create("points").result is True
     for number, peer in enumerate(trio):
         points = [{"id": i, "vector": [i, 1]} for i in range(number * 10 + 1, number * 10 + 11)]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`GET /metrics` as Prometheus reads it, and what is made of it: the dashboard and the alerts of `docker/`."""
+"""`GET /metrics` as Prometheus parses it, and the dashboard and alerts in `docker/` that depend on it."""
 
 import json
 import re
@@ -20,10 +20,10 @@ RULES = REPOSITORY / "docker" / "prometheus" / "alerts.yml"
 RULES_TESTS = [str(RULES.with_name(name)) for name in ("alerts_test.yml", "alerts_long_outage_test.yml")]
 DASHBOARD = REPOSITORY / "docker" / "grafana" / "qdrantd.json"
 KEY = "a key that nobody guesses, of 32 bytes"
-# Made by Prometheus itself.
-OF_PROMETHEUS = {"up"}
+# Prometheus generates these metrics itself.
+PROMETHEUS_METRICS = {"up"}
 LINT_FOUND = 3
-# A name that JSON would write with an escape that Prometheus does not know.
+# JSON would escape this name in a way that Prometheus does not accept.
 NAME = "a\tb"
 
 
@@ -32,11 +32,11 @@ def promtool(*arguments: str, text: str | None = None) -> subprocess.CompletedPr
 
 
 def names_in(expression: str) -> set[str]:
-    """The metrics that a query reads."""
-    left = re.sub(r'"[^"]*"', "", expression)  # braces stand in them, too
-    left = re.sub(r"\{[^}]*\}|\[[^\]]*\]", " ", left)
-    left = re.sub(r"\b(by|without|on|ignoring)\s*\([^)]*\)", " ", left)
-    return set(re.findall(r"\b[a-z][a-z0-9_]*\b(?!\s*\()", left)) - {"and", "or", "unless"}
+    """Returns the metric names that a query uses."""
+    stripped = re.sub(r'"[^"]*"', "", expression)  # strings can contain braces
+    stripped = re.sub(r"\{[^}]*\}|\[[^\]]*\]", " ", stripped)
+    stripped = re.sub(r"\b(by|without|on|ignoring)\s*\([^)]*\)", " ", stripped)
+    return set(re.findall(r"\b[a-z][a-z0-9_]*\b(?!\s*\()", stripped)) - {"and", "or", "unless"}
 
 
 def test_names_are_found_in_queries() -> None:
@@ -45,7 +45,7 @@ def test_names_are_found_in_queries() -> None:
 
 @pytest.fixture(scope="module")
 def page(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """Of a peer that has served points over both doors."""
+    """The metrics page of a peer that has served point requests over REST and gRPC."""
     port = free_port()
     settings = {"QDRANT__SERVICE__API_KEY": KEY, "QDRANT__SERVICE__METRICS_PORT": str(port),
                 "QDRANT__STORAGE__QUOTAS__ENABLED": "true", "QDRANT__STORAGE__QUOTAS__MAX_DISK_USAGE_PERCENT": "100"}
@@ -65,20 +65,20 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
                             check_compatibility=False)
         assert grpc.count(NAME).count == 1
         grpc.close()
-        alone = RestClient(peer.host, port)
+        metrics_client = RestClient(peer.host, port)
         assert RestClient(peer.host, peer.http_port).get("/metrics").status == 401
-        assert alone.get("/collections").status == 404
-        # The cluster is looked at every two seconds.
-        wait_until(lambda: "qdrantd_cluster_health" in alone.get("/metrics").text, "a first look at the cluster", 20)
-        yield alone.get("/metrics").text
+        assert metrics_client.get("/collections").status == 404
+        # Cluster health is evaluated every two seconds.
+        wait_until(lambda: "qdrantd_cluster_health" in metrics_client.get("/metrics").text, "the first health evaluation", 20)
+        yield metrics_client.get("/metrics").text
         assert peer.stop() == 0
     finally:
         peer.kill()
 
 
-def test_prometheus_reads_the_page(page: str) -> None:
+def test_prometheus_parses_the_metrics_page(page: str) -> None:
     checked = promtool("check", "metrics", text=page)
-    # Names of the public API are as they are; ours follow the rules.
+    # Metric names inherited from Qdrant are fixed. Our own names must follow Prometheus's conventions.
     assert checked.returncode in (0, LINT_FOUND), checked.stderr
     ours = [line for line in checked.stderr.splitlines() if line.startswith("qdrantd_")]
     assert not ours
@@ -87,14 +87,14 @@ def test_prometheus_reads_the_page(page: str) -> None:
     assert 'grpc_responses_total{endpoint="/qdrant.Points/Count",status="0"} 1' in page.splitlines()
 
 
-def test_dashboard_and_alerts_ask_for_what_there_is(page: str) -> None:
-    there = set(re.findall(r"^([a-z_0-9]+)[ {]", page, re.MULTILINE)) | OF_PROMETHEUS
+def test_dashboard_and_alerts_use_only_existing_metrics(page: str) -> None:
+    available = set(re.findall(r"^([a-z_0-9]+)[ {]", page, re.MULTILINE)) | PROMETHEUS_METRICS
     rules = [rule["expr"] for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"]]
     panels = json.loads(DASHBOARD.read_text())["panels"]
     queries = [target["expr"] for panel in panels for target in panel.get("targets", [])]
     assert len(rules) > 5 and len(queries) > 20
     for query in rules + queries:
-        assert names_in(query) <= there, query
+        assert names_in(query) <= available, query
 
 
 def test_alerts_fire_when_they_should() -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Peers in network namespaces, cut from each other by nft rules; and peers behind slow connections."""
+"""Network partitions between peers, made with namespaces and nftables rules, and slow links."""
 
 import time
 
@@ -12,8 +12,8 @@ def places(peers):
     return [peer.place for peer in peers]
 
 
-def test_halves(new_networked_cluster):
-    """Two of five are cut off: three go on, two change nothing and catch up afterwards."""
+def test_minority_partition_catches_up_after_healing(new_networked_cluster):
+    """Two of five peers are partitioned. The majority continues, while the minority accepts no change and catches up afterwards."""
     net, cluster = new_networked_cluster(5)
     leader = cluster.wait_leader()
     minority = [leader, cluster.followers()[0]]
@@ -26,7 +26,7 @@ def test_halves(new_networked_cluster):
     for peer in minority:
         assert peer.client.put("/cluster/metadata/keys/never", 1, wait=True, timeout=1).status == 500
         assert peer.key("before") == 1 and peer.key("during") is None
-    wait_until(lambda: not leader.raft()["leader"], "the leader without a majority steps back")
+    wait_until(lambda: not leader.raft()["leader"], "the leader without a majority steps down")
     net.heal()
     cluster.wait_formed()
     for peer in cluster:
@@ -35,7 +35,7 @@ def test_halves(new_networked_cluster):
     cluster.wait_equal()
 
 
-def test_isolated_leader(new_networked_cluster, say):
+def test_isolated_leader_is_replaced(new_networked_cluster, say):
     net, cluster = new_networked_cluster(3)
     leader = cluster.wait_leader()
     others = cluster.followers()
@@ -43,21 +43,21 @@ def test_isolated_leader(new_networked_cluster, say):
     began = time.monotonic()
     net.split([leader.place], places(others))
     next_leader = cluster.wait_leader(peers=others, other_than=leader)
-    say(f"a leader cut off was replaced after {time.monotonic() - began:.2f} s")
+    say(f"an isolated leader was replaced after {time.monotonic() - began:.2f} s")
     assert next_leader.set_key("a", 1).result is True
-    # The old leader must not answer for the cluster.
+    # The old leader must not serve linearizable reads.
     stale = leader.client.get("/cluster/metadata/keys/a", linearizable=True, timeout=1)
-    assert stale.status in (408, 500, 503), f"a linearizable read from a leader that is none any more: {stale}"
+    assert stale.status in (408, 500, 503), f"a deposed leader served a linearizable read: {stale}"
     net.heal()
     cluster.wait_formed()
     assert leader.key("a", linearizable=True) == 1
-    # A peer that was away asks before it campaigns, so it forces no election when it returns.
+    # Thanks to pre-vote, the returning peer forces no election.
     assert cluster.wait_leader().raft()["term"] <= term + 3
     cluster.wait_equal()
 
 
-def test_one_way(new_networked_cluster):
-    """A follower that hears nothing but is heard forces no elections; one that is not heard is no voter for anything."""
+def test_one_way_partition_does_not_disrupt_the_cluster(new_networked_cluster):
+    """A follower that can send but not receive forces no election. One that can receive but not send blocks no change."""
     net, cluster = new_networked_cluster(3)
     leader = cluster.wait_leader()
     deaf, other = cluster.followers()
@@ -68,7 +68,7 @@ def test_one_way(new_networked_cluster):
         assert leader.set_key(f"k{number}", number).result is True
     wait_until(lambda: not deaf.raft()["leader"], "the deaf peer knows no leader")
     assert other.set_key("again", 1).result is True
-    assert cluster.wait_leader(peers=[leader, other]).raft()["term"] <= term + 1, "a deaf peer forced elections"
+    assert cluster.wait_leader(peers=[leader, other]).raft()["term"] <= term + 1, "a peer that receives nothing forced elections"
     net.heal()
     cluster.wait_formed()
     cluster.wait_equal()
@@ -82,8 +82,8 @@ def test_one_way(new_networked_cluster):
     cluster.wait_equal()
 
 
-def test_slow_connections(new_cluster):
-    """Every peer is reached by a proxy that adds 40 ms each way: slower, and nothing else."""
+def test_slow_connections_force_no_elections(new_cluster):
+    """Every peer is behind a proxy that adds 40 ms in each direction."""
     cluster = new_cluster()
     proxies = []
     try:
@@ -97,12 +97,12 @@ def test_slow_connections(new_cluster):
         follower = cluster.followers()[0]
         began = time.monotonic()
         assert follower.set_key("a", 1).result is True
-        assert time.monotonic() - began > 0.08, "the delay is not there"
+        assert time.monotonic() - began > 0.08, "the proxy added no delay"
         term = leader.raft()["term"]
         for number in range(10):
             assert cluster[number % 3].set_key(f"k{number}", number).result is True
         assert follower.create("c").result is True
-        assert cluster.wait_leader().raft()["term"] <= term + 1, "slowness alone forced elections"
+        assert cluster.wait_leader().raft()["term"] <= term + 1, "latency alone forced elections"
         cluster.wait_equal()
     finally:
         for peer in cluster:

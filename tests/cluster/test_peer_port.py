@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The port for other peers: where it listens, TLS, and whom it refuses."""
+"""The peer-to-peer port: its listen address, TLS and authentication."""
 
 from pathlib import Path
 from typing import Any
@@ -12,28 +12,28 @@ from support.peer_process import PeerProcess
 from support.server_process import StartFailed
 from support.waiting import wait_until
 
-HASTY = {"QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": "2"}
+SHORT_BOOTSTRAP_TIMEOUT = {"QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": "2"}
 TLS = "QDRANT__CLUSTER__P2P__ENABLE_TLS"
 
 
 def listening(table: str, port: int) -> list[str]:
-    """The addresses at which somebody listens on the port, as the kernel writes them."""
+    """Returns the addresses that listen on the port, in the format of /proc/net."""
     lines = [line.split() for line in Path(f"/proc/net/{table}").read_text().splitlines()[1:]]
-    places = [line[1].split(":") for line in lines if line[3] == "0A"]
-    return [address for address, found in places if int(found, 16) == port]
+    endpoints = [line[1].split(":") for line in lines if line[3] == "0A"]
+    return [address for address, found in endpoints if int(found, 16) == port]
 
 
-def test_each_port_listens_where_it_should(new_peer: Any) -> None:
+def test_each_port_listens_on_its_configured_address(new_peer: Any) -> None:
     settings = {"QDRANT__SERVICE__HOST": "0.0.0.0", "QDRANT__CLUSTER__P2P__HOST": "127.0.0.1"}
     for peer, p2p in ((new_peer(settings={"QDRANT__SERVICE__HOST": "0.0.0.0"}), "00000000"), (new_peer(settings=settings), "0100007F")):
         peer.start()
         for port, address in ((peer.http_port, "00000000"), (peer.grpc_port, "00000000"), (peer.p2p_port, p2p)):
             assert listening("tcp", port) == [address]
-            assert listening("tcp6", port) == [], "0.0.0.0 means IPv4 alone"
+            assert listening("tcp6", port) == [], "0.0.0.0 must mean IPv4 only"
         peer.stop()
 
 
-def test_peers_prove_to_each_other_who_they_are(new_cluster: Any, new_peer: Any, tmp_path: Path) -> None:
+def test_peers_authenticate_each_other_with_mutual_tls(new_cluster: Any, new_peer: Any, tmp_path: Path) -> None:
     authority = Authority(tmp_path)
     cluster = new_cluster(2, settings=authority.settings(authority.issue("peer"), **{TLS: "true"}))
     body = {"vectors": {"size": 2, "distance": "Dot"}, "replication_factor": 2}
@@ -42,7 +42,7 @@ def test_peers_prove_to_each_other_who_they_are(new_cluster: Any, new_peer: Any,
         assert peer.client.put("/collections/c/points", {"points": [{"id": i, "vector": [1, 1]}]}, wait=True).status == 200
     for peer in cluster:
         assert peer.client.post("/collections/c/points/count", {"exact": True}).result == {"count": 2}
-    # An address may name the scheme, and need not.
+    # A peer's URI may use either the http or the https scheme.
     third = cluster.add()
     third.uri = third.uri.replace("http:", "https:")
     third.start()
@@ -50,10 +50,10 @@ def test_peers_prove_to_each_other_who_they_are(new_cluster: Any, new_peer: Any,
     assert third.uri in {peer["uri"] for peer in cluster[0].cluster()["peers"].values()}
     another = Authority(tmp_path, "another")
     for settings in ({}, another.settings(another.issue("stranger"), **{TLS: "true"})):
-        stranger = new_peer(PeerProcess, bootstrap=[cluster[0].uri], settings={**settings, **HASTY})
-        with pytest.raises(StartFailed) as refused:
+        stranger = new_peer(PeerProcess, bootstrap=[cluster[0].uri], settings={**settings, **SHORT_BOOTSTRAP_TIMEOUT})
+        with pytest.raises(StartFailed) as rejected:
             stranger.start(30)
-        assert refused.value.exit_code == 101
+        assert rejected.value.exit_code == 101
 
 
 def test_a_peer_checks_its_own_certificate(new_peer: Any, tmp_path: Path) -> None:
@@ -63,9 +63,9 @@ def test_a_peer_checks_its_own_certificate(new_peer: Any, tmp_path: Path) -> Non
     first = new_peer(settings=authority.settings(authority.issue("peer"), **{TLS: "true"})).start()
     assert "peer_certificate_unsuitable" not in first.log_text()
     for settings, problem in ((misnamed, "but other peers connect to 127.0.0.1"), (server_only, "does not permit clientAuth")):
-        with pytest.raises(StartFailed, match=problem) as refused:
+        with pytest.raises(StartFailed, match=problem) as rejected:
             new_peer(bootstrap=[first.uri], settings=settings).start()
-        assert refused.value.exit_code == 101
+        assert rejected.value.exit_code == 101
     assert len(first.cluster()["peers"]) == 1
 
     # An existing member still starts.
@@ -97,25 +97,25 @@ def test_links_between_followers_use_a_renewed_certificate(new_cluster: Any, tmp
 
 
 def peak_bytes(peer: PeerProcess) -> int:
-    """The most memory that the process ever had."""
+    """Returns the peak resident memory of the process."""
     status = Path(f"/proc/{peer.process.pid}/status").read_text()
     return int(next(line.split()[1] for line in status.splitlines() if line.startswith("VmHWM"))) * 1024
 
 
-def test_strangers_are_refused_before_their_message_is_read(new_peer: Any) -> None:
+def test_unauthenticated_calls_are_rejected_before_their_message_is_read(new_peer: Any) -> None:
     peer = new_peer(settings={"QDRANT__SERVICE__API_KEY": "a-key"})
     peer.start()
     message = b"\x1a" + b"\x80\x80\x80\x0f" + bytes(15 * 2097152)  # the field `uri`, with 30 MiB
-    as_it_is = {"request_serializer": bytes, "response_deserializer": bytes}
+    raw_bytes = {"request_serializer": bytes, "response_deserializer": bytes}
     with grpc.insecure_channel(f"{peer.host}:{peer.p2p_port}", options=[("grpc.max_send_message_length", -1)]) as channel:
         grpc.channel_ready_future(channel).result(30)
         before = peak_bytes(peer)
         for name in ("Join", "Announce", "Report", "WaitApplied", "Unknown"):
-            call = channel.unary_unary(f"/qdrantd.internal.Peers/{name}", **as_it_is)
-            refusals = [call.future(message, timeout=60).exception() for _ in range(3)]
+            call = channel.unary_unary(f"/qdrantd.internal.Peers/{name}", **raw_bytes)
+            rejections = [call.future(message, timeout=60).exception() for _ in range(3)]
             expected = grpc.StatusCode.UNIMPLEMENTED if name == "Unknown" else grpc.StatusCode.UNAUTHENTICATED
-            assert {refusal.code() for refusal in refusals} == {expected}, refusals
+            assert {rejection.code() for rejection in rejections} == {expected}, rejections
         for path in ("Peers/Messages", "Calls/Exchange"):
-            refusal = channel.stream_stream(f"/qdrantd.internal.{path}", **as_it_is)(iter([message]), timeout=60).exception()
-            assert refusal.code() == grpc.StatusCode.UNAUTHENTICATED, refusal
-        assert peak_bytes(peer) - before < len(message), "not one of them was held"
+            rejection = channel.stream_stream(f"/qdrantd.internal.{path}", **raw_bytes)(iter([message]), timeout=60).exception()
+            assert rejection.code() == grpc.StatusCode.UNAUTHENTICATED, rejection
+        assert peak_bytes(peer) - before < len(message), "the server must not buffer any of the messages"

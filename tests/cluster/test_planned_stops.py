@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""SIGTERM to one peer: the others have taken over before it goes, so clients notice nothing."""
+"""Graceful shutdown: on SIGTERM a peer transfers its leadership before it exits, so clients notice nothing."""
 
 import time
 
@@ -7,9 +7,9 @@ from support.copy_digests import wait_copies_equal
 from support.steady_writer import start_writers
 from support.waiting import SLOWDOWN, let_run, wait_until
 
-# The bar is 0.3 s on a machine of its own (tests/bench/replication_bench.py --only stops). Where others wait for a peer that is gone it
-# takes longer than that of every lease.
-LONGEST_PAUSE = 1.0
+# The target on a dedicated machine is 0.3 s (tests/bench/replication_bench.py --only stops). Without a leadership transfer, the other peers
+# would wait for a lease to expire, which takes longer than this limit.
+PAUSE_SECONDS_MAX = 1.0
 
 
 def create(peer, name="c", **params):
@@ -20,11 +20,11 @@ def last_log(peer):
     return peer.log_text().rsplit("Version: ", 1)[-1]
 
 
-def test_a_rolling_restart_costs_nothing(new_cluster, say):
+def test_rolling_restart_fails_no_write_and_barely_pauses(new_cluster, say):
     trio = new_cluster(3)
     create(trio[0], shard_number=3, replication_factor=2)
     pauses = []
-    # The last one leads the consensus, whoever that is by then.
+    # The last peer to restart is the current Raft leader.
     for number in range(3):
         wait_copies_equal(trio, "c", copies=2)
         leader = trio.wait_leader()
@@ -36,17 +36,17 @@ def test_a_rolling_restart_costs_nothing(new_cluster, say):
         let_run(0.5)
         for writer in writers:
             writer.end()
-        failed = [why for writer in writers for why in writer.failed]
+        failed = [error for writer in writers for error in writer.failed]
         assert not failed, failed[:3]
         pauses.append(max(writer.longest_pause(began, ended + 0.5) for writer in writers))
         assert "not_handed_over" not in last_log(victim)
         victim.start()
     wait_copies_equal(trio, "c", copies=2)
     say(f"longest pause of writes while a peer stops: {', '.join(f'{one:.2f}' for one in pauses)} s")
-    assert sorted(pauses)[1] < LONGEST_PAUSE * SLOWDOWN, pauses
+    assert sorted(pauses)[1] < PAUSE_SECONDS_MAX * SLOWDOWN, pauses
 
 
-def test_a_peer_whose_copies_nobody_can_take_over_stops_in_time_and_says_so(new_cluster):
+def test_peer_that_cannot_transfer_its_shards_stops_in_time_and_logs_it(new_cluster):
     pair = new_cluster(2)
     create(pair[0], "alone", shard_number=2, replication_factor=1)
     create(pair[0], "both", shard_number=1, replication_factor=2)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Power cuts of a whole cluster, also during elections: all peers keep their Raft storage on one ext4 image, which is copied
-after SIGKILL with nothing but what was synchronised. No committed change is forgotten, no term goes back or has two leaders.
+"""Power loss of a whole cluster, also during elections. No committed change may be lost, and no term may repeat or have two leaders.
 
-QDRANTD_POWER_CUTS sets the number of cuts.
+All peers keep their Raft storage on one ext4 image, which is copied after SIGKILL so that only fsynced data survives. QDRANTD_POWER_CUTS
+sets the number of power losses.
 """
 
 import os
@@ -20,7 +20,7 @@ LEADER = re.compile(r"raft (\d+) became leader term=(\d+)")
 
 
 class Counter:
-    """Counts up under a key of its own through one peer; remembers what was acknowledged and what was tried."""
+    """Increments its own metadata key through one peer, and records the last acknowledged and attempted values."""
 
     def __init__(self, number):
         self.key = f"counter{number}"
@@ -43,27 +43,27 @@ class Counter:
             self.tried += 1
             value = self.tried
             try:
-                answer = self._rest.put(f"/cluster/metadata/keys/{self.key}", value, wait=True, timeout=1)
+                response = self._rest.put(f"/cluster/metadata/keys/{self.key}", value, wait=True, timeout=1)
             except NotAnswering:
                 self._stop_event.wait(0.01)
                 continue
-            if answer.status == 200:
+            if response.status == 200:
                 self.acknowledged = value
                 self.changes += 1
             else:
-                assert answer.status == 500, str(answer)
+                assert response.status == 500, str(response)
 
 
 def leaders_by_term(cluster):
-    """From the logs, which are not on the image."""
+    """Returns the leaders of each term according to the server logs, which are not on the image."""
     found = {}
     for peer in cluster:
-        for who, term in LEADER.findall(peer.log_text()):
-            found.setdefault(int(term), set()).add(who)
+        for leader, term in LEADER.findall(peer.log_text()):
+            found.setdefault(int(term), set()).add(leader)
     return found
 
 
-def test_no_vote_and_no_change_is_forgotten(new_cluster, seed, tmp_path, say):
+def test_no_vote_and_no_committed_change_is_lost(new_cluster, seed, tmp_path, say):
     rng = seed.rng("schedule")
     disk, after, mounted = tmp_path / "disk.img", tmp_path / "after.img", tmp_path / "disk"
     make_ext4_image(disk, IMAGE_MIB)
@@ -74,7 +74,7 @@ def test_no_vote_and_no_change_is_forgotten(new_cluster, seed, tmp_path, say):
     cut_while_electing = control_lost = 0
     with no_periodic_write_back():
         for cut in range(CUTS):
-            with ext4(mounted, disk) as folder:
+            with ext4(mounted, disk) as directory:
                 if cut == 0:
                     cluster[0].start()
                 for peer in cluster.peers[1 if cut == 0 else 0:]:
@@ -90,15 +90,15 @@ def test_no_vote_and_no_change_is_forgotten(new_cluster, seed, tmp_path, say):
                 else:
                     cut_while_electing += 1
                     let_run(rng.uniform(0.3, 2.0))
-                (folder / f"control-{cut}").write_bytes(b"x" * 100_000)
+                (directory / f"control-{cut}").write_bytes(b"x" * 100_000)
                 for peer in cluster:
                     peer.kill()
                 copy_image(disk, after)
                 for counter in counters:
                     counter.stop()
             disk, after = after, disk
-            with ext4(mounted, disk) as folder:
-                control = folder / f"control-{cut}"
+            with ext4(mounted, disk) as directory:
+                control = directory / f"control-{cut}"
                 control_lost += not control.exists() or control.read_bytes() != b"x" * 100_000
                 terms_before = leaders_by_term(cluster)
                 for peer in cluster:
@@ -110,14 +110,14 @@ def test_no_vote_and_no_change_is_forgotten(new_cluster, seed, tmp_path, say):
                     value = cluster[cut % 3].key(counter.key, linearizable=True) or 0
                     assert counter.acknowledged <= value <= counter.tried, \
                         f"cut {cut}: {counter.key} is {value}, acknowledged {counter.acknowledged}\n{seed.replay()}"
-                assert cluster[0].raft()["term"] > max(terms_before), f"cut {cut}: a term came again\n{seed.replay()}"
+                assert cluster[0].raft()["term"] > max(terms_before), f"cut {cut}: a term was reused\n{seed.replay()}"
                 cluster.wait_equal()
                 for peer in cluster:
                     peer.kill()
-    two = {term: leaders for term, leaders in leaders_by_term(cluster).items() if len(leaders) > 1}
-    assert not two, f"terms with two leaders: {two}\n{seed.replay()}"
-    assert control_lost == CUTS, f"only {control_lost} of {CUTS} unsynchronised files were lost: the cuts cut nothing"
+    contested = {term: leaders for term, leaders in leaders_by_term(cluster).items() if len(leaders) > 1}
+    assert not contested, f"terms with two leaders: {contested}\n{seed.replay()}"
+    assert control_lost == CUTS, f"only {control_lost} of {CUTS} unsynced control files were lost: the simulation does not work"
     changes = sum(one.changes for one in counters)
-    assert changes > 10 * CUTS // 2, f"only {changes} changes: the test shows nothing"
+    assert changes > 10 * CUTS // 2, f"only {changes} changes: the test is inconclusive"
     say(f"{CUTS} power cuts of all peers ({cut_while_electing} soon after their start): {changes} changes acknowledged, 0 lost, "
         f"{len(leaders_by_term(cluster))} terms with one leader each; replay: {seed.replay()}")

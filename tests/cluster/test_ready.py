@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`/readyz` of peers that come back (cluster.md 2.4): with their copies, alone, and after they were removed."""
+"""`/readyz` of restarted peers: while their replicas catch up, without other peers, and after their removal."""
 
 import time
 
@@ -27,7 +27,7 @@ def states(peer):
 
 
 def readiness(peer):
-    """The status of /readyz, or None where nobody answers yet."""
+    """Returns the status of /readyz, or None if the peer does not respond yet."""
     peer.assert_running()
     try:
         return peer.client.get("/readyz").status
@@ -35,32 +35,32 @@ def readiness(peer):
         return None
 
 
-def test_a_returning_peer_is_ready_with_its_copies(new_cluster, say):
+def test_restarted_peer_is_ready_once_its_replicas_are_active(new_cluster, say):
     cluster = new_cluster(3)
     create(cluster[0])
     fill(cluster[0], 100)
-    away = cluster.followers()[0]
-    away.kill()
+    restarted = cluster.followers()[0]
+    restarted.kill()
     other = cluster.running()[0]
     fill(other)
     began = time.monotonic()
-    away.launch()
-    wait_until(lambda: readiness(away) == 200, "the peer is ready", 60, poll=0.01)
-    assert states(away) == ["Active", "Active"]
+    restarted.launch()
+    wait_until(lambda: readiness(restarted) == 200, "the peer is ready", 60, poll=0.01)
+    assert states(restarted) == ["Active", "Active"]
     say(f"ready {time.monotonic() - began:.2f} s after its start")
 
     def points():
-        return sum(one["points_count"] for one in away.client.get("/collections/c/cluster").result["local_shards"])
+        return sum(one["points_count"] for one in restarted.client.get("/collections/c/cluster").result["local_shards"])
     wait_until(lambda: points() == POINTS, lambda: f"{points()} of {POINTS} points", 10)
-    # What comes later does not count.
+    # Later failures do not affect readiness.
     for peer in cluster.running():
-        if peer is not away:
+        if peer is not restarted:
             peer.kill()
-    assert readiness(away) == 200
+    assert readiness(restarted) == 200
 
 
-def test_peers_that_are_started_one_after_the_other_all_get_ready(new_cluster, say):
-    """As an ordered rollout does it: the next one is started when the one before is ready."""
+def test_peers_started_one_at_a_time_all_become_ready(new_cluster, say):
+    """As in an ordered rollout, each peer starts only when the previous one is ready."""
     cluster = new_cluster(3)
     create(cluster[0], factor=2, shards=3)
     fill(cluster[0], 100)
@@ -71,36 +71,36 @@ def test_peers_that_are_started_one_after_the_other_all_get_ready(new_cluster, s
         peer.start(60)
         say(f"ready after {time.monotonic() - began:.2f} s")
     cluster.wait_formed()
-    wait_until(lambda: all(set(states(peer)) == {"Active"} for peer in cluster), "all copies are active", 30)
+    wait_until(lambda: all(set(states(peer)) == {"Active"} for peer in cluster), "all replicas are Active", 30)
 
 
-def test_a_peer_removed_while_it_was_away_is_not_ready(new_cluster):
+def test_peer_removed_while_down_is_not_ready(new_cluster):
     cluster = new_cluster(3)
-    gone = cluster.followers()[0]
-    gone.kill()
+    removed = cluster.followers()[0]
+    removed.kill()
     remover = cluster.running()[0]
-    assert remover.remove_peer(gone.id).result is True
-    cluster.forget(gone)
+    assert remover.remove_peer(removed.id).result is True
+    cluster.forget(removed)
     cluster.wait_formed()
-    gone.launch().wait_answering()
+    removed.launch().wait_answering()
 
-    def told():
-        assert readiness(gone) == 503
-        return "was removed from the cluster while it was away" in gone.log_text()
-    wait_until(told, "its log tells that it was removed", 20)
-    assert "--reinit and --bootstrap" in gone.log_text()
-    view = gone.cluster()
-    assert set(view["peers"]) == {str(gone.id)}
+    def reported():
+        assert readiness(removed) == 503
+        return "was removed from the cluster while it was away" in removed.log_text()
+    wait_until(reported, "the peer logs its removal", 20)
+    assert "--reinit and --bootstrap" in removed.log_text()
+    view = removed.cluster()
+    assert set(view["peers"]) == {str(removed.id)}
     raft = view["raft_info"]
     assert raft["is_voter"] is False and not raft["leader"] and raft["role"] is None
     thread = view["consensus_thread_status"]
     assert thread["consensus_thread_status"] == "stopped_with_err" and "was removed from the cluster" in thread["err"]
-    refused = gone.client.put("/cluster/metadata/keys/late", raw="1", wait=False)
-    refused.expect_error(500, "this peer was removed from the cluster")
-    # The remedy that it names.
-    assert gone.stop() == 0
-    gone.reinit, gone.bootstrap = True, [remover.p2p_uri]
-    gone.start()
-    cluster.peers.append(gone)
+    rejected = removed.client.put("/cluster/metadata/keys/late", raw="1", wait=False)
+    rejected.expect_error(500, "this peer was removed from the cluster")
+    # Apply the remedy that the log suggests.
+    assert removed.stop() == 0
+    removed.reinit, removed.bootstrap = True, [remover.p2p_uri]
+    removed.start()
+    cluster.peers.append(removed)
     cluster.wait_formed()
-    assert readiness(gone) == 200
+    assert readiness(removed) == 200

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""storage.recovery_mode: shards stay closed, metadata can be changed, and copies elsewhere go on (operations.md 5.7)."""
+"""With `storage.recovery_mode`, shards stay closed, metadata can still be changed, and replicas on other peers keep serving."""
 
 import pytest
 
@@ -23,30 +23,30 @@ def count(peer, name="c"):
 
 
 def states(peer, name="c"):
-    """Peer to the states of its copies, by shard."""
+    """Returns {peer id: {shard: state}}."""
     view = peer.client.get(f"/collections/{name}/cluster").result
     found = {}
-    for copy in view["local_shards"]:
-        found.setdefault(view["peer_id"], {})[copy["shard_id"]] = copy["state"]
-    for copy in view["remote_shards"]:
-        found.setdefault(copy["peer_id"], {})[copy["shard_id"]] = copy["state"]
+    for replica in view["local_shards"]:
+        found.setdefault(view["peer_id"], {})[replica["shard_id"]] = replica["state"]
+    for replica in view["remote_shards"]:
+        found.setdefault(replica["peer_id"], {})[replica["shard_id"]] = replica["state"]
     return found
 
 
 def check_closed(peer, name="c"):
-    """Each request for points tells the text of the operator."""
+    """Asserts that every point request fails with the operator's message."""
     path = f"/collections/{name}/points"
-    for action, answer in {
+    for action, response in {
         "Update Points": fill(peer, name, range(1)),
         "query": peer.client.post(f"{path}/query", {"query": [1, 1], "limit": 1}),
         "Scroll": peer.client.post(f"{path}/scroll", {"limit": 1}),
         "count": count(peer, name),
         "retrieve": peer.client.post(path, {"ids": [1]}),
     }.items():
-        answer.expect_error(500, f"Service internal error: Failed to {action},  {TEXT}")
+        response.expect_error(500, f"Service internal error: Failed to {action},  {TEXT}")
 
 
-def test_alone(new_server):
+def test_standalone_server_in_recovery_mode(new_server):
     server = new_server().start()
     fill(server, "kept", shard_number=1)
     fill(server, "large", shard_number=2)
@@ -56,12 +56,12 @@ def test_alone(new_server):
     assert f"Qdrant is loaded in recovery mode: {TEXT}" in server.log_text()
     assert "app_status_recovery_mode 1" in server.client.get("/metrics").text
     check_closed(server, "kept")
-    # A backup without the points would look like one.
+    # Snapshots fail, because one without the points would look like a valid backup.
     for path in ("/collections/kept/snapshots", "/collections/kept/shards/0/snapshots", "/snapshots"):
         server.client.post(path).expect_error(500, TEXT)
     info = server.client.get("/collections/kept").result
     assert info["status"] == "red" and info["points_count"] == 0 and TEXT in str(info["optimizer_status"])
-    # What needs no points works.
+    # Operations that need no points still work.
     assert server.client.delete("/collections/large").result is True
     assert [one["name"] for one in server.client.get("/collections").result["collections"]] == ["kept"]
     assert server.client.put("/collections/kept/index", {"field_name": "n", "field_schema": "integer"}, wait=True).status == 200
@@ -82,12 +82,12 @@ def trio(new_cluster):
     return new_cluster(3)
 
 
-def test_copies_keep_their_state_until_the_first_write(trio):
+def test_replicas_keep_their_state_until_the_first_write(trio):
     fill(trio[0], shard_number=3, replication_factor=3)
     victim, *others = reversed(trio.peers)
 
     def restart(text):
-        """Its copies leave the sets where it is stopped in order, or refuses connections for a moment: nobody sees how long it takes."""
+        """Restarts the victim unobserved: a graceful stop or a refused connection would remove its replicas from the in-sync sets."""
         for peer in others:
             peer.pause()
         try:
@@ -101,32 +101,32 @@ def test_copies_keep_their_state_until_the_first_write(trio):
         trio.wait_formed()
     for attempt in range(5):
         if attempt > 0:
-            # On a busy machine the others missed it all the same.
+            # On a busy machine, the other peers may have noticed the restart anyway.
             restart("")
             wait_copies_equal(trio, "c", copies=3)
         restart(TEXT)
-        # Longer than a silent copy stays. Where another one took its reign over, that began with an entry, which counts as a write.
+        # Wait longer than an unresponsive replica stays in sync. A failover appends a log entry, which counts as a write.
         let_run(7)
         if "Active" in states(others[0])[victim.id].values():
             break
     assert "Active" in states(others[0])[victim.id].values()
     fill(others[0], numbers=range(50))
-    wait_until(lambda: set(states(others[0])[victim.id].values()) == {"Dead"}, "its copies leave at the first write", 20)
-    # Requests to it are answered by the others.
+    wait_until(lambda: set(states(others[0])[victim.id].values()) == {"Dead"}, "the first write marks the victim's replicas Dead", 20)
+    # The other peers' replicas serve the requests sent to the victim.
     assert count(victim).result["count"] == 50
     assert fill(victim, numbers=range(50, 60)).status == 200
     wait_until(lambda: victim.client.get("/collections/c").result["status"] == "green", "the collection is green")
-    # No recovery begins.
+    # No shard transfer starts.
     assert all(not peer.client.get("/collections/c/cluster").result["shard_transfers"] for peer in others)
     assert victim.stop() == 0
     victim.settings.pop(VARIABLE)
     victim.start()
-    wait_until(lambda: set(states(others[0])[victim.id].values()) == {"Active"}, "it catches up by itself", 30)
+    wait_until(lambda: set(states(others[0])[victim.id].values()) == {"Active"}, "the victim catches up automatically", 30)
     wait_copies_equal(trio, "c", copies=3)
     assert count(victim).result["count"] == 60
 
 
-def test_only_copies_tell_the_text_through_every_peer(new_cluster):
+def test_unreplicated_shards_report_the_message_through_every_peer(new_cluster):
     cluster = new_cluster(2)
     fill(cluster[0], shard_number=2, replication_factor=1)
     assert cluster[1].stop() == 0

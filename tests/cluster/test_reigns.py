@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which peer reigns over a shard: the reign moves without holding writes up, and every peer takes its share."""
+"""Placement of primaries: the primary role moves without stalling writes, and is balanced across peers."""
 
 import re
 import threading
@@ -11,8 +11,8 @@ from support.copy_digests import wait_copies_equal
 from support.waiting import SLOWDOWN, let_run, wait_until
 
 PATH = "/collections/c/cluster"
-# Leases of copies that are silent run for two seconds; nobody waits for those that answer.
-LONGEST_PAUSE = 1.5
+# An unresponsive replica's lease lasts two seconds. A transfer between responsive replicas must not wait for it.
+PAUSE_SECONDS_MAX = 1.5
 
 
 @pytest.fixture
@@ -28,73 +28,73 @@ def put(peer, number):
     return peer.client.put("/collections/c/points", {"points": [{"id": number, "vector": [number % 7 + 1, 1]}]}, wait=True)
 
 
-def reigns(peer):
-    """The shards over which this peer reigns, by the log of its last start."""
+def primary_shards(peer):
+    """Returns the shards for which this peer is primary, according to its log since the last start."""
     now = set()
     for event, shard in re.findall(r"\b(is_primary|is_primary_no_more)\b.*? folder=\S*/(\d+) ", peer.log_text().rsplit("Version: ", 1)[-1]):
         (now.add if event == "is_primary" else now.discard)(int(shard))
     return now
 
 
-def reigning(peers, shard=0):
-    return wait_until(lambda: next((peer for peer in peers if peer.running() and shard in reigns(peer)), None), "one reigns")
+def primary_of(peers, shard=0):
+    return wait_until(lambda: next((peer for peer in peers if peer.running() and shard in primary_shards(peer)), None), "the shard has a primary")
 
 
 class Writer(threading.Thread):
-    """Writes one point after the other and notes how long each took."""
+    """Writes points one at a time and records the latency of each."""
 
     def __init__(self, peer):
         super().__init__(daemon=True)
         self.peer, self.seconds, self.errors = peer, [], []
-        self._over = threading.Event()
+        self._stop_event = threading.Event()
 
     def run(self):
-        while not self._over.is_set():
+        while not self._stop_event.is_set():
             began = time.monotonic()
-            answer = put(self.peer, len(self.seconds))
+            response = put(self.peer, len(self.seconds))
             self.seconds.append(time.monotonic() - began)
-            if answer.status != 200:
-                self.errors.append(str(answer))
+            if response.status != 200:
+                self.errors.append(str(response))
 
     def end(self):
-        self._over.set()
+        self._stop_event.set()
         self.join(60)
         assert not self.is_alive() and not self.errors, self.errors[:3]
         return max(self.seconds)
 
 
-def test_a_reigning_copy_is_moved_and_dropped_without_a_pause(trio, say):
+def test_primary_is_moved_and_dropped_without_stalling_writes(trio, say):
     create(trio[0], shard_number=1, replication_factor=2)
     assert put(trio[0], 0).status == 200
     pauses = []
     for _ in range(3):
-        source = reigning(trio)
+        source = primary_of(trio)
         target = next(peer for peer in trio if not any((peer.storage / "collections").glob("*-*/0")))
         writer = Writer(target)
         writer.start()
         move = {"shard_id": 0, "from_peer_id": source.id, "to_peer_id": target.id}
         assert target.client.post(PATH, {"move_shard": move}).result is True
-        wait_until(lambda s=source: not any((s.storage / "collections").glob("*-*/0")), "the source is gone", 60)
+        wait_until(lambda s=source: not any((s.storage / "collections").glob("*-*/0")), "the source replica is deleted", 60)
         before = len(writer.seconds)
         wait_until(lambda w=writer, n=before: len(w.seconds) > n + 20, "writes go on", 20)
         pauses.append(writer.end())
     writer = Writer(trio[0])
     writer.start()
-    dropped = reigning(trio)
+    dropped = primary_of(trio)
     assert trio[0].client.post(PATH, {"drop_replica": {"shard_id": 0, "peer_id": dropped.id}}).result is True
     before = len(writer.seconds)
     wait_until(lambda: len(writer.seconds) > before + 20, "writes go on", 20)
     pauses.append(writer.end())
-    say(f"longest writes over three moves and a drop of the reigning copy: {', '.join(f'{one:.2f}' for one in pauses)} s")
-    assert sorted(pauses)[len(pauses) // 2] < LONGEST_PAUSE * SLOWDOWN
+    say(f"longest writes over three moves and a drop of the primary: {', '.join(f'{one:.2f}' for one in pauses)} s")
+    assert sorted(pauses)[len(pauses) // 2] < PAUSE_SECONDS_MAX * SLOWDOWN
 
 
-def test_reigns_are_spread_again_after_restarts(trio, say):
+def test_primaries_are_rebalanced_after_restarts(trio, say):
     create(trio[0], shard_number=12, replication_factor=2)
     assert put(trio[0], 1).status == 200
 
     def spread():
-        return [len(reigns(peer)) for peer in trio]
+        return [len(primary_shards(peer)) for peer in trio]
     wait_until(lambda: sum(spread()) == 12, lambda: f"every shard has its primary: {spread()}", 20)
     say(f"a new collection: {spread()}")
     for peer in trio:
@@ -102,8 +102,8 @@ def test_reigns_are_spread_again_after_restarts(trio, say):
         peer.start(30)
         wait_copies_equal(trio, "c", copies=2)
     say(f"after a rolling restart: {spread()}")
-    wait_until(lambda: sorted(spread()) == [4, 4, 4], lambda: f"each reigns over its share: {spread()}", 90, poll=0.2)
-    # And stays there.
-    before = [reigns(peer) for peer in trio]
+    wait_until(lambda: sorted(spread()) == [4, 4, 4], lambda: f"the primaries are balanced: {spread()}", 90, poll=0.2)
+    # The balance is stable.
+    before = [primary_shards(peer) for peer in trio]
     let_run(5)
-    assert [reigns(peer) for peer in trio] == before
+    assert [primary_shards(peer) for peer in trio] == before

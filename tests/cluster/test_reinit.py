@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""--reinit in both forms, and standalone data that becomes a cluster (cluster.md 1.6, 1.7)."""
+"""`--reinit` with and without `--bootstrap`, and standalone data that becomes a cluster."""
 
 import shutil
 
@@ -8,24 +8,24 @@ from support.waiting import wait_until
 
 
 def fill_one_for_each(cluster):
-    """A collection of one shard on each of two peers, with ten points: {name: peer}."""
-    places = {}
+    """Creates a single-shard collection with ten points on each of two peers. Returns {name: peer}."""
+    owners = {}
     for name in ("one", "two"):
         body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1}
         assert cluster[0].client.put(f"/collections/{name}", body).result is True
         cluster.wait_equal()
         points = [{"id": i, "vector": [i, 1]} for i in range(1, 11)]
         assert cluster[0].client.collection(name).upsert(points).status == 200
-        # Each peer has the folders of the collections whose shards it has.
+        # A peer has directories only for the collections whose shards it holds.
         holders = [peer for peer in cluster if len(list((peer.storage / "collections").glob("*/0"))) > len(
-            [one for one in places.values() if one is peer])]
+            [one for one in owners.values() if one is peer])]
         assert len(holders) == 1
-        places[name] = holders[0]
-    assert set(places.values()) == set(cluster), places
-    return places
+        owners[name] = holders[0]
+    assert set(owners.values()) == set(cluster), owners
+    return owners
 
 
-def test_a_survivor_becomes_a_cluster_of_its_own(new_cluster):
+def test_survivor_becomes_a_single_peer_cluster(new_cluster):
     cluster = new_cluster(3)
     assert cluster[0].create("kept").result is True
     assert cluster[0].set_key("a", 1).result is True
@@ -42,18 +42,18 @@ def test_a_survivor_becomes_a_cluster_of_its_own(new_cluster):
     assert survivor.cluster()["peer_id"] == survivor_id
     assert survivor.collections() == ["kept"] and survivor.key("a") == 1
     assert survivor.create("new").result is True
-    # The next start is an ordinary one.
+    # The next start needs no --reinit.
     survivor.reinit = False
     assert survivor.stop() == 0
     survivor.start()
-    # A new peer gets a snapshot, since the log was cut.
+    # A new peer receives a Raft snapshot, because the log was truncated.
     joined = cluster.add().start()
     cluster.wait_formed()
     cluster.wait_equal()
     assert joined.collections() == ["kept", "new"]
 
 
-def test_those_left_behind_do_not_disturb_a_reinitialised_cluster(new_cluster):
+def test_former_members_do_not_disturb_a_reinitialised_cluster(new_cluster):
     cluster = new_cluster(2)
     survivor, left = cluster
     assert survivor.set_key("a", 1).result is True
@@ -69,14 +69,14 @@ def test_those_left_behind_do_not_disturb_a_reinitialised_cluster(new_cluster):
     assert survivor.raft()["term"] == term
 
 
-def test_a_peer_joins_anew_with_its_id(new_cluster):
+def test_removed_peer_rejoins_with_its_id(new_cluster):
     cluster = new_cluster(3)
-    removed, asked = cluster.followers()
+    removed, member = cluster.followers()
     removed_id = removed.id
     removed.kill()
-    assert asked.remove_peer(removed_id).result is True
-    assert asked.set_key("meanwhile", 1).result is True
-    removed.bootstrap = [asked.p2p_uri]
+    assert member.remove_peer(removed_id).result is True
+    assert member.set_key("meanwhile", 1).result is True
+    removed.bootstrap = [member.p2p_uri]
     removed.reinit = True
     removed.start()
     cluster.wait_formed()
@@ -86,34 +86,34 @@ def test_a_peer_joins_anew_with_its_id(new_cluster):
     cluster.wait_equal()
 
 
-def test_who_comes_to_the_survivor_keeps_the_data_that_is_its(new_cluster):
+def test_peer_that_rejoins_the_survivor_keeps_its_data(new_cluster):
     cluster = new_cluster(2)
-    places = fill_one_for_each(cluster)
+    owners = fill_one_for_each(cluster)
     survivor, other = cluster
-    other_name = next(name for name, peer in places.items() if peer is other)
+    other_name = next(name for name, peer in owners.items() if peer is other)
     for peer in (survivor, other):
         peer.kill()
     survivor.reinit = True
     cluster.forget(other)
     survivor.start()
     cluster.wait_formed()
-    # A new life of a name takes nothing over from the old one.
+    # A collection created after the reinitialisation must not inherit data from before it.
     assert survivor.client.put("/collections/new", {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1}).result is True
     other.bootstrap, other.reinit = [survivor.p2p_uri], True
     other.start()
-    wait_until(lambda: other.collections() == ["new", "one", "two"], "the collections to come", 20)
+    wait_until(lambda: other.collections() == ["new", "one", "two"], "the collections arrive", 20)
     assert other.client.collection(other_name).count(exact=True).result["count"] == 10
     other.reinit = False
     assert other.stop() == 0
-    # What it should have and has not is an error, not nothing.
+    # A missing shard must be an error, not an empty result.
     shutil.rmtree(other.storage / "collections")
     other.start()
-    answer = other.client.collection(other_name).count(exact=True)
-    assert answer.status == 500, str(answer)
+    response = other.client.collection(other_name).count(exact=True)
+    assert response.status == 500, str(response)
     assert other.client.collection(other_name).info().result["status"] == "red"
 
 
-def test_data_without_its_metadata_is_refused_at_every_start(new_cluster):
+def test_data_without_metadata_is_rejected_at_every_start(new_cluster):
     cluster = new_cluster(1)
     peer = cluster[0]
     assert peer.create("c").result is True
@@ -135,17 +135,17 @@ def test_reinit_needs_an_address(new_cluster):
 
 
 def test_standalone_data_becomes_a_cluster(new_cluster, new_server):
-    alone = new_server().start()
-    collection = alone.client.collection("mine")
+    standalone = new_server().start()
+    collection = standalone.client.collection("mine")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
     points = [{"id": i, "vector": [i, 1], "payload": {"n": i}} for i in range(1, 21)]
     assert collection.upsert(points).result["status"] == "completed"
     assert collection.create_index("n", "integer").result["status"] == "completed"
-    assert alone.client.post("/collections/aliases", {"actions": [
+    assert standalone.client.post("/collections/aliases", {"actions": [
         {"create_alias": {"collection_name": "mine", "alias_name": "also-mine"}}]}).result is True
-    assert alone.stop() == 0
+    assert standalone.stop() == 0
     cluster = new_cluster()
-    first = cluster.add(storage=alone.storage).start()
+    first = cluster.add(storage=standalone.storage).start()
     cluster.wait_formed()
     mine = first.client.collection("mine")
     assert mine.count(exact=True).result["count"] == 20
@@ -160,8 +160,8 @@ def test_standalone_data_becomes_a_cluster(new_cluster, new_server):
     assert first.client.collection("mine").count(exact=True).result["count"] == 20
 
 
-def test_logs_of_both_sides_of_a_lost_majority_are_told_apart(new_cluster):
-    """The survivor and those it left behind write different points under equal numbers, over as many reigns."""
+def test_divergent_logs_after_a_reinit_are_distinguished(new_cluster):
+    """The survivor and the other peers write different points at the same sequence numbers, across equally many primary terms."""
     cluster = new_cluster(3)
     survivor, *others = cluster
     body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": 3}
@@ -203,13 +203,15 @@ def test_logs_of_both_sides_of_a_lost_majority_are_told_apart(new_cluster):
         assert [one["payload"]["side"] for one in page] == ["both"] * 5 + ["kept"] * 20
 
 
-def test_a_peer_that_had_a_cluster_of_its_own_follows_another(new_cluster):
-    """Each of three peers begins a cluster anew, and has points of its own; then two of them join the first. Whose epochs are
-    higher is up to their ids."""
+def test_reinitialised_peer_can_join_another_cluster(new_cluster):
+    """Each of three peers reinitialises as its own cluster and writes different points. Two of them then join the first.
+
+    Which peer has the higher epochs depends on their ids.
+    """
     cluster = new_cluster(3)
     body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": 3}
     assert cluster[0].client.put("/collections/c", body).result is True
-    wait_copies_equal(cluster, "c", copies=3)  # each has its files
+    wait_copies_equal(cluster, "c", copies=3)  # every peer has its files
     peers = list(cluster)
     for peer in peers:
         peer.kill()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shards with copies on several peers: acknowledged writes outlive any peer, and the copies stay equal."""
+"""Replicated shards: acknowledged writes survive the loss of any peer, and the replicas stay identical."""
 
 import threading
 import time
@@ -28,7 +28,7 @@ def put(peer, numbers, value=0, **query):
 
 
 def content(peer):
-    """Every point as this peer tells it."""
+    """Returns all points as read through this peer."""
     points, offset = {}, None
     while True:
         body = {"limit": 1000, "with_vector": True}
@@ -45,7 +45,7 @@ def count(peer):
     return peer.client.post("/collections/c/points/count", {"exact": True}).result["count"]
 
 
-def test_any_peer_writes_and_every_peer_reads_it_at_once(trio):
+def test_write_through_any_peer_is_immediately_readable_on_another(trio):
     create(trio[0], 2)
     for number in range(60):
         assert put(trio[number % 3], [number]).status == 200
@@ -55,14 +55,16 @@ def test_any_peer_writes_and_every_peer_reads_it_at_once(trio):
 
 
 class Writer(threading.Thread):
-    """Writes one point after the other through peers that run, and notes what was acknowledged, and when. `cut` are requests whose
-    connection ended without an answer, which a client cannot tell from a write that was done."""
+    """Writes points one at a time through the running peers, and records the acknowledgements and the longest gap between them.
+
+    `disconnects` lists requests whose connection closed without a response, so that their outcome is unknown.
+    """
 
     def __init__(self, peers, first):
         super().__init__(daemon=True)
         self.peers, self.next = list(peers), first
         self.acknowledged, self.longest = [], 0.0
-        self.errors, self.cut = [], []
+        self.errors, self.disconnects = [], []
         self._stop_now = threading.Event()
 
     def run(self):
@@ -71,19 +73,19 @@ class Writer(threading.Thread):
             peer = self.peers[self.next % len(self.peers)]
             number, self.next = self.next, self.next + 1
             try:
-                answer = self.ask(peer, number)
-            except NotAnswering as silent:
-                if not isinstance(silent.__cause__, ConnectionRefusedError):
-                    self.cut.append(str(silent))
+                response = self.send(peer, number)
+            except NotAnswering as error:
+                if not isinstance(error.__cause__, ConnectionRefusedError):
+                    self.disconnects.append(str(error))
                 continue
-            if answer.status != 200:
-                self.errors.append(answer.text)
+            if response.status != 200:
+                self.errors.append(response.text)
                 continue
             now = time.monotonic()
             self.longest, last = max(self.longest, now - last), now
             self.acknowledged.append(number)
 
-    def ask(self, peer, number):
+    def send(self, peer, number):
         return put(peer, [number], number)
 
     def end(self):
@@ -93,96 +95,96 @@ class Writer(threading.Thread):
 
 
 @pytest.mark.parametrize("factor", [2, 3])
-def test_nothing_acknowledged_is_lost_when_a_peer_is_killed(trio, say, factor):
+def test_no_acknowledged_write_is_lost_when_a_peer_is_killed(trio, say, factor):
     create(trio[0], factor)
     put(trio[0], range(200))
     victim = trio[1]
     others = [peer for peer in trio if peer is not victim]
     writer = Writer(others, 1000)
     writer.start()
-    wait_until(lambda: len(writer.acknowledged) > 50, "writes run", 20)
+    wait_until(lambda: len(writer.acknowledged) > 50, "writes succeed", 20)
     victim.kill()
     before = len(writer.acknowledged)
-    wait_until(lambda: len(writer.acknowledged) > before + 50, lambda: f"writes run again: {writer.errors[-3:]}", 30)
+    wait_until(lambda: len(writer.acknowledged) > before + 50, lambda: f"writes succeed again: {writer.errors[-3:]}", 30)
     writer.end()
     say(f"factor {factor}: longest pause of writes after a kill: {writer.longest:.2f} s, errors {writer.errors[:3]}")
     expected = set(range(200)) | set(writer.acknowledged)
     for peer in others:
         assert expected <= set(content(peer))
-    # Searches and new collections do not mind.
+    # Searches are unaffected.
     assert others[0].client.post("/collections/c/points/search", {"vector": [1, 1], "limit": 5}).status == 200
     victim.start(30)
     put(others[0], range(5000, 5010))
     expected |= set(range(5000, 5010))
-    wait_until(lambda: expected <= set(content(victim)), "the returned peer tells all", 20)
+    wait_until(lambda: expected <= set(content(victim)), "the restarted peer serves all points", 20)
     assert content(victim) == content(others[0])
     wait_copies_equal(trio, "c", copies=factor)
 
 
-def test_a_stopped_primary_is_passed_over_and_comes_back(trio):
+def test_suspended_primary_fails_over_and_rejoins(trio):
     create(trio[0], 2)
     put(trio[0], range(100))
     victim = trio[2]
     others = [peer for peer in trio if peer is not victim]
     victim.pause()
     try:
-        # Nobody refuses connections, so that it is missed only after its silence.
+        # A suspended peer does not refuse connections, so only a heartbeat timeout detects it.
         assert put(others[0], range(100, 200)).status == 200
         assert count(others[1]) == 200
     finally:
         victim.resume()
     expected = content(others[0])
     assert len(expected) == 200
-    wait_until(lambda: content(victim) == expected, "the resumed peer tells all", 20)
+    wait_until(lambda: content(victim) == expected, "the resumed peer serves all points", 20)
     wait_copies_equal(trio, "c", copies=2)
 
 
-def test_the_end_of_the_clients_own_time_is_no_failure(trio):
+def test_expired_client_timeout_is_not_a_failure(trio):
     create(trio[0], 2, shards=1)
     assert put(trio[0], range(10)).result["status"] == "completed"
-    holders = {copy["peer_id"] for peer in trio for copy in peer.client.get("/collections/c/cluster").result["remote_shards"]}
+    holders = {replica["peer_id"] for peer in trio for replica in peer.client.get("/collections/c/cluster").result["remote_shards"]}
     victim = next(peer for peer in trio if peer.id in holders)
     others = [peer for peer in trio if peer is not victim]
     victim.pause()
     try:
-        # Whichever copy it has, a second is not enough to do without it.
+        # Whether the victim is primary or not, one second is too short to remove it from the in-sync set.
         assert put(others[0], [10], timeout=1).result["status"] == "wait_timeout"
-        # Who does not wait for the application names no time for it.
-        answer = others[1].client.put("/collections/c/points", {"points": [{"id": 11, "vector": [1, 1]}]}, timeout=0)
-        assert answer.result["status"] == "acknowledged"
+        # The timeout does not apply to a request that does not wait for the write to be applied.
+        response = others[1].client.put("/collections/c/points", {"points": [{"id": 11, "vector": [1, 1]}]}, timeout=0)
+        assert response.result["status"] == "acknowledged"
     finally:
         victim.resume()
-    wait_until(lambda: 11 in content(others[0]), "the acknowledged one was done", 20)
+    wait_until(lambda: 11 in content(others[0]), "the acknowledged write is applied", 20)
 
 
 class Reader(Writer):
-    """Searches instead; `acknowledged` are answers that were whole."""
+    """Searches instead of writing. `acknowledged` lists the successful searches."""
 
-    def ask(self, peer, number):
+    def send(self, peer, number):
         return peer.client.post("/collections/c/points/search", {"vector": [1, 1], "limit": 50})
 
 
-def test_a_rolling_restart_under_load_shows_no_error(trio, say):
+def test_rolling_restart_under_load_causes_no_errors(trio, say):
     create(trio[0], 2)
     put(trio[0], range(100))
-    # No connection is tried twice, so that nothing stays unseen.
-    doors = [SimpleNamespace(client=RestClient(peer.host, peer.lasting_http_port, retry=False)) for peer in trio]
-    writers = [Writer([door], 100_000 * (place + 1)) for place, door in enumerate(doors)]
-    busy = [*writers, *(Reader([door], 0) for door in doors)]
+    # Disable retries, so that every dropped connection is noticed.
+    endpoints = [SimpleNamespace(client=RestClient(peer.host, peer.lasting_http_port, retry=False)) for peer in trio]
+    writers = [Writer([endpoint], 100_000 * (place + 1)) for place, endpoint in enumerate(endpoints)]
+    busy = [*writers, *(Reader([endpoint], 0) for endpoint in endpoints)]
     for one in busy:
         one.start()
     for peer in trio:
         before = [len(one.acknowledged) for one in busy]
-        wait_until(lambda before=before: all(len(one.acknowledged) > number + 20 for one, number in zip(busy, before)), "all work", 20)
+        wait_until(lambda before=before: all(len(one.acknowledged) > number + 20 for one, number in zip(busy, before)), "all clients make progress", 20)
         assert peer.stop() == 0
         peer.start(30)
     for one in busy:
         one.end()
-    say(f"rolling restart: longest pause {max(one.longest for one in busy):.2f} s, {sum(len(one.acknowledged) for one in busy)} answers, "
-        f"{sum(len(one.cut) for one in busy)} connections cut")
+    say(f"rolling restart: longest pause {max(one.longest for one in busy):.2f} s, {sum(len(one.acknowledged) for one in busy)} responses, "
+        f"{sum(len(one.disconnects) for one in busy)} connections dropped")
     assert [one.errors for one in busy] == [[]] * len(busy)
-    assert [one.cut for one in busy] == [[]] * len(busy)
+    assert [one.disconnects for one in busy] == [[]] * len(busy)
     expected = set(range(100)).union(*(writer.acknowledged for writer in writers))
     for peer in trio:
-        wait_until(lambda peer=peer: expected <= set(content(peer)), "every peer tells all", 20)
+        wait_until(lambda peer=peer: expected <= set(content(peer)), "every peer serves all points", 20)
     wait_copies_equal(trio, "c", copies=2)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Peers are killed, come back, and know everything that was acknowledged (cluster.md 1.4, 3.5-3.8)."""
+"""Peers that are killed and restarted keep every acknowledged metadata change."""
 
 import shutil
 import time
@@ -9,7 +9,7 @@ import pytest
 from support.peer_process import lasting_port
 from support.waiting import wait_until
 
-SNAPSHOT_ENTRIES = 140  # more than the 128 that are kept
+SNAPSHOT_ENTRIES = 140  # more than the 128 entries that the Raft log retains
 
 
 def fill_keys(peer, count, prefix="k"):
@@ -35,28 +35,28 @@ def test_killed_leader_is_replaced_and_returns(new_cluster, say):
     assert leader.collections() == ["before", "while-away"] and leader.key("after") == 1
 
 
-def test_killed_minority_is_not_missed(new_cluster):
+def test_cluster_works_without_a_killed_minority(new_cluster):
     cluster = new_cluster(5)
-    gone = cluster.followers()[:2]
-    for peer in gone:
+    killed = cluster.followers()[:2]
+    for peer in killed:
         peer.kill()
     for peer in cluster.running():
         assert peer.set_key(f"by{peer.id}", peer.id).result is True
     leader = cluster.wait_leader()
-    failures = wait_until(lambda: leader.cluster()["message_send_failures"], "failures of sending show")
-    assert set(failures) <= {peer.p2p_uri for peer in gone}
+    failures = wait_until(lambda: leader.cluster()["message_send_failures"], "send failures are reported")
+    assert set(failures) <= {peer.p2p_uri for peer in killed}
     for failure in failures.values():
         assert failure["count"] >= 1 and failure["latest_error"] and failure["latest_error_timestamp"].endswith("Z")
-    for peer in gone:
+    for peer in killed:
         peer.launch()
-    for peer in gone:
+    for peer in killed:
         peer.wait_ready()
     cluster.wait_formed()
     cluster.wait_equal()
-    wait_until(lambda: all(peer.cluster()["message_send_failures"] == {} for peer in cluster), "failures go")
+    wait_until(lambda: all(peer.cluster()["message_send_failures"] == {} for peer in cluster), "the send failures are cleared")
 
 
-def test_all_killed_at_once_remember(new_cluster):
+def test_metadata_survives_killing_all_peers_at_once(new_cluster):
     cluster = new_cluster(3)
     assert cluster[1].create("kept").result is True
     assert cluster[2].set_key("a", {"x": [1, 2]}).result is True
@@ -74,16 +74,16 @@ def test_all_killed_at_once_remember(new_cluster):
         assert peer.collections() == ["kept"] and peer.key("a") == {"x": [1, 2]}
 
 
-def test_two_of_three_down_and_back(new_cluster):
+def test_cluster_recovers_after_two_of_three_peers_were_down(new_cluster):
     cluster = new_cluster(3)
     assert cluster[0].set_key("a", 1).result is True
-    survivor, *gone = cluster
-    for peer in gone:
+    survivor, *killed = cluster
+    for peer in killed:
         peer.kill()
     assert survivor.client.put("/cluster/metadata/keys/b", 2, wait=True, timeout=1).status == 500
-    for peer in gone:
+    for peer in killed:
         peer.launch()
-    for peer in gone:
+    for peer in killed:
         peer.wait_ready()
     cluster.wait_formed()
     assert survivor.set_key("c", 3).result is True
@@ -92,7 +92,7 @@ def test_two_of_three_down_and_back(new_cluster):
         assert peer.key("a") == 1 and peer.key("c") == 3
 
 
-def test_a_peer_that_was_away_for_long_gets_a_snapshot(new_cluster):
+def test_peer_behind_the_compacted_log_gets_a_raft_snapshot(new_cluster):
     cluster = new_cluster(3)
     away = cluster.followers()[0]
     away.kill()
@@ -105,7 +105,7 @@ def test_a_peer_that_was_away_for_long_gets_a_snapshot(new_cluster):
     cluster.wait_equal()
     assert away.key(f"k{SNAPSHOT_ENTRIES - 1}") == SNAPSHOT_ENTRIES - 1
     assert away.collections() == ["made-meanwhile"]
-    # It also remembers it by itself.
+    # The peer has persisted the snapshot.
     away.kill()
     away.start()
     cluster.wait_equal()
@@ -123,7 +123,7 @@ def test_a_new_peer_joins_a_compacted_cluster(new_cluster):
     assert cluster[0].key("mine", linearizable=True) == 1
 
 
-def test_recover_asks_for_a_snapshot_and_harms_nothing(new_cluster):
+def test_recover_endpoint_is_harmless_on_a_healthy_cluster(new_cluster):
     cluster = new_cluster(3)
     assert cluster[0].set_key("a", 1).result is True
     for peer in cluster:
@@ -134,7 +134,7 @@ def test_recover_asks_for_a_snapshot_and_harms_nothing(new_cluster):
     assert [peer.key("b", linearizable=True) for peer in cluster] == [2, 2, 2]
 
 
-def test_a_changed_address_is_told(new_cluster):
+def test_changed_address_is_announced(new_cluster):
     cluster = new_cluster(3)
     moved = cluster.followers()[0]
     assert moved.stop() == 0
@@ -149,8 +149,8 @@ def test_a_changed_address_is_told(new_cluster):
     cluster.wait_equal()
 
 
-def test_a_changed_address_of_one_of_two_is_told(new_cluster):
-    """The peer that moved is needed for the majority that takes note of it."""
+def test_changed_address_is_announced_in_a_two_peer_cluster(new_cluster):
+    """The peer whose address changed is needed for the majority that commits the change."""
     cluster = new_cluster(2)
     moved = cluster.followers()[0]
     assert moved.stop() == 0
@@ -163,7 +163,7 @@ def test_a_changed_address_of_one_of_two_is_told(new_cluster):
     cluster.wait_equal()
 
 
-def test_an_address_that_was_never_given_is_followed(new_cluster):
+def test_derived_address_is_updated_when_it_changes(new_cluster):
     cluster = new_cluster(2)
     moved = cluster.add(uri=None).start()
     cluster.wait_formed()
@@ -171,8 +171,8 @@ def test_an_address_that_was_never_given_is_followed(new_cluster):
     moved.p2p_port = lasting_port()
     moved.settings["QDRANT__CLUSTER__P2P__PORT"] = str(moved.p2p_port)
     moved.start()
-    assert moved.raft()["leader"], "it is ready, and the leader has not found it"
-    # The members follow it once the old address is silent, and agree on the old one until then.
+    assert moved.raft()["leader"], "the peer is ready although the leader has not reached it"
+    # The members switch to the new address once the old one is unresponsive, and agree on the old one until then.
     wait_until(lambda: all(peer.cluster()["peers"][str(moved.id)] == {"uri": moved.p2p_uri} for peer in cluster),
                lambda: f"all know {moved.p2p_uri}: {[peer.cluster()['peers'] for peer in cluster]}")
     cluster.wait_formed()
@@ -202,20 +202,20 @@ def test_the_cluster_forms_again_when_all_addresses_change(new_cluster, hints):
     assert [peer.key("before", linearizable=True) for peer in cluster] == [1, 1, 1]
 
 
-def test_a_copy_of_a_running_peer_is_refused(new_cluster):
+def test_clone_of_a_running_peer_is_rejected(new_cluster):
     cluster = new_cluster(2)
     original = cluster[1]
     assert original.stop() == 0
-    copy = cluster.add()
-    shutil.copytree(original.storage, copy.storage)
+    clone = cluster.add()
+    shutil.copytree(original.storage, clone.storage)
     original.start()
-    assert copy.launch().wait_exit() == 101
-    assert f"Peer {original.id} is running already, at {original.p2p_uri}" in copy.log_text()
-    cluster.forget(copy)
+    assert clone.launch().wait_exit() == 101
+    assert f"Peer {original.id} is running already, at {original.p2p_uri}" in clone.log_text()
+    cluster.forget(clone)
     cluster.wait_formed()
 
 
-def test_a_changed_address_that_nobody_hears_ends_the_start(new_cluster):
+def test_start_fails_if_no_peer_receives_the_changed_address(new_cluster):
     cluster = new_cluster(2)
     moved = cluster[1]
     for peer in cluster:
@@ -226,7 +226,7 @@ def test_a_changed_address_that_nobody_hears_ends_the_start(new_cluster):
     assert "Failed to recover from any known peers" in moved.log_text()
 
 
-def test_a_paused_leader_steps_back(new_cluster):
+def test_paused_leader_steps_down(new_cluster):
     cluster = new_cluster(3)
     leader = cluster.wait_leader()
     others = cluster.followers()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Snapshots of shards that are on other peers by now: the peer that restores one gets a copy (mission: recover from snapshot)."""
+"""Restoring a snapshot of a shard that is now placed on another peer gives the restoring peer a replica."""
 
 import io
 import tarfile
@@ -21,79 +21,79 @@ def points(peer):
     return sorted(record["id"] for record in peer.client.collection("c").scroll_all())
 
 
-def copies(peer):
-    """(shard, peer, state) of every copy, as this peer tells it."""
-    told = peer.client.get("/collections/c/cluster").result
-    here = [(shard["shard_id"], told["peer_id"], shard["state"]) for shard in told["local_shards"]]
-    return sorted(here + [(shard["shard_id"], shard["peer_id"], shard["state"]) for shard in told["remote_shards"]])
+def replicas(peer):
+    """Returns (shard, peer, state) of every replica, as this peer reports it."""
+    info = peer.client.get("/collections/c/cluster").result
+    local = [(shard["shard_id"], info["peer_id"], shard["state"]) for shard in info["local_shards"]]
+    return sorted(local + [(shard["shard_id"], shard["peer_id"], shard["state"]) for shard in info["remote_shards"]])
 
 
-def places(peer):
-    return {(shard, where) for shard, where, _ in copies(peer)}
+def placement(peer):
+    return {(shard, where) for shard, where, _ in replicas(peer)}
 
 
-def wait_whole(cluster, count):
-    wait_until(lambda: all(len(copies(peer)) == count and all(state == "Active" for *_, state in copies(peer)) for peer in cluster),
-               "every copy is in sync", seconds=60)
+def wait_all_active(cluster, count):
+    wait_until(lambda: all(len(replicas(peer)) == count and all(state == "Active" for *_, state in replicas(peer)) for peer in cluster),
+               "every replica is in sync", seconds=60)
 
 
 def with_config_of(other, archive):
-    """The files of one archive under the description of another."""
-    made = io.BytesIO()
+    """Returns `archive` with its config.json replaced by that of `other`."""
+    result = io.BytesIO()
     with (tarfile.open(fileobj=io.BytesIO(archive)) as files, tarfile.open(fileobj=io.BytesIO(other)) as described,
-          tarfile.open(fileobj=made, mode="w", format=tarfile.PAX_FORMAT) as out):
+          tarfile.open(fileobj=result, mode="w", format=tarfile.PAX_FORMAT) as out):
         for name in files.getnames():
             source = described if name == "config.json" else files
             out.addfile(source.getmember(name), source.extractfile(name))
-    return made.getvalue()
+    return result.getvalue()
 
 
 @pytest.mark.parametrize("factor", [1, 2])
-def test_a_removed_collection_comes_back_peer_by_peer(new_cluster, factor):
+def test_deleted_collection_is_restored_peer_by_peer(new_cluster, factor):
     cluster = new_cluster(3)
     first = next(iter(cluster))
     create(first, "c", factor, shards=3)
     put(first, range(300))
-    wait_whole(cluster, 3 * factor)
-    before = places(first)
+    wait_all_active(cluster, 3 * factor)
+    before = placement(first)
     stored = {peer: peer.client.post("/collections/c/snapshots").result["name"] for peer in cluster}
     assert first.client.delete("/collections/c").result is True
-    # Others change which peers have least, and with that where shards go.
+    # Other collections change which peers are least loaded, and therefore where shards are placed.
     create(first, "one", factor=1, shards=1)
     create(first, "two", factor=1, shards=1)
     create(first, "c", factor, shards=3)
-    assert places(first) != before
+    assert placement(first) != before
     assert first.client.delete("/collections/c").result is True
     for peer, name in stored.items():
         path = peer.folder / "snapshots" / "c" / name
         assert peer.client.put("/collections/c/snapshots/recover", {"location": f"file://{path}"}).result is True
-    wait_whole(cluster, 3 * factor)
+    wait_all_active(cluster, 3 * factor)
     for peer in cluster:
         assert points(peer) == list(range(300))
     if factor == 1:
-        assert places(first) == before
+        assert placement(first) == before
     put(first, [1000])
     for peer in cluster:
         peer.kill()
         peer.launch()
     for peer in cluster:
         peer.wait_ready()
-    wait_until(lambda: all(points(peer) == [*range(300), 1000] for peer in cluster), "all is there for good", seconds=60)
+    wait_until(lambda: all(points(peer) == [*range(300), 1000] for peer in cluster), "all points survive the restart", seconds=60)
 
 
-def test_a_shard_is_restored_where_it_was_not(new_cluster):
+def test_shard_is_restored_on_a_peer_that_did_not_have_it(new_cluster):
     cluster = new_cluster(3)
     first = next(iter(cluster))
     create(first, "c", factor=1, shards=2)
     put(first, range(100))
-    owner = next(peer for peer in cluster if (0, peer.id) in places(first))
-    heir = next(peer for peer in cluster if peer.id not in {where for _, where in places(first)})
+    owner = next(peer for peer in cluster if (0, peer.id) in placement(first))
+    successor = next(peer for peer in cluster if peer.id not in {where for _, where in placement(first)})
     name = owner.client.post("/collections/c/shards/0/snapshots").result["name"]
     archive = (owner.folder / "snapshots" / "c" / "shards" / "0" / name).read_bytes()
     put(first, range(200, 300))
-    before = places(first)
+    before = placement(first)
     now = [*range(100), *range(200, 300)]
-    target = heir.folder / "snapshots" / "c" / "shards" / "0"
+    target = successor.folder / "snapshots" / "c" / "shards" / "0"
     target.mkdir(parents=True)
     (target / "cut.snapshot").write_bytes(archive[: len(archive) // 2])
     (target / name).write_bytes(archive)
@@ -103,27 +103,27 @@ def test_a_shard_is_restored_where_it_was_not(new_cluster):
     wide = holder.client.get("/collections/wide/shards/0/snapshot").body
     (target / "wide.snapshot").write_bytes(with_config_of(archive, wide))
     recover = "/collections/c/shards/0/snapshots/recover"
-    # What fails leaves all as it was.
-    assert heir.client.put(recover, {"location": "cut.snapshot"}).status == 400
-    # This shows only when the copy here is there already.
-    heir.client.put(recover, {"location": "wide.snapshot"}).expect_error(400, "other vectors")
-    assert places(first) == before
-    assert points(heir) == now
-    # The data of the others counts: there is one copy more, and nothing else changes.
-    assert heir.client.put(recover, {"location": name, "priority": "replica"}).result is True
-    wait_whole(cluster, 3)
-    assert places(first) == before | {(0, heir.id)}
-    assert points(heir) == now
-    assert heir.client.post("/collections/c/cluster", {"drop_replica": {"shard_id": 0, "peer_id": heir.id}}).result is True
-    # The snapshot counts; the other shard keeps what it acknowledged.
-    assert heir.client.put(recover, {"location": name}).result is True
-    wait_whole(cluster, 2)
-    assert places(first) == before - {(0, owner.id)} | {(0, heir.id)}
+    # A failed restore changes nothing.
+    assert successor.client.put(recover, {"location": "cut.snapshot"}).status == 400
+    # This mismatch is detected only after the local replica has been created.
+    successor.client.put(recover, {"location": "wide.snapshot"}).expect_error(400, "other vectors")
+    assert placement(first) == before
+    assert points(successor) == now
+    # With priority `replica`, the existing data wins: a replica is added and nothing else changes.
+    assert successor.client.put(recover, {"location": name, "priority": "replica"}).result is True
+    wait_all_active(cluster, 3)
+    assert placement(first) == before | {(0, successor.id)}
+    assert points(successor) == now
+    assert successor.client.post("/collections/c/cluster", {"drop_replica": {"shard_id": 0, "peer_id": successor.id}}).result is True
+    # By default the snapshot wins. The other shard keeps its acknowledged writes.
+    assert successor.client.put(recover, {"location": name}).result is True
+    wait_all_active(cluster, 2)
+    assert placement(first) == before - {(0, owner.id)} | {(0, successor.id)}
     for peer in cluster:
         left = points(peer)
         assert set(range(100)) <= set(left) < set(now)
     put(owner, [1000])
-    assert 1000 in points(heir)
+    assert 1000 in points(successor)
 
 
 def test_a_snapshot_without_shards_restores_nothing(new_cluster):

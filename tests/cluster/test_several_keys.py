@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Changes of named points under several shard keys at once (data.md 3.13, cluster.md 4.3)."""
+"""Updates of points by id across several shard keys in one request."""
 
 from typing import Any
 
@@ -10,15 +10,15 @@ Json = Any
 
 @pytest.fixture
 def points(new_cluster: Any) -> Any:
-    """Even ids under "even", odd ones under 7, in a collection that also has the key 0."""
+    """A collection with even ids under the key "even", odd ids under the key 7, and an empty key 0."""
     client = new_cluster(1)[0].client
-    made = client.collection("keyed")
-    assert made.create({"vectors": {"size": 2, "distance": "Dot"}, "sharding_method": "custom"}).result is True
+    collection = client.collection("keyed")
+    assert collection.create({"vectors": {"size": 2, "distance": "Dot"}, "sharding_method": "custom"}).result is True
     for key in ("even", 7, 0):
         assert client.put("/collections/keyed/shards", {"shard_key": key}).result is True
     for first, key in ((0, "even"), (1, 7)):
-        made.upsert([{"id": i, "vector": [1, 1], "payload": {"old": 1}} for i in range(first, 100, 2)], shard_key=key).result
-    return made
+        collection.upsert([{"id": i, "vector": [1, 1], "payload": {"old": 1}} for i in range(first, 100, 2)], shard_key=key).result
+    return collection
 
 
 KEYS = ["even", 7]
@@ -30,12 +30,12 @@ def with_payload(collection: Any, key: str) -> int:
 
 
 @pytest.mark.parametrize("wait", [True, False])
-def test_points_need_to_be_under_one_key_only(points: Any, wait: bool) -> None:
+def test_point_needs_to_exist_under_only_one_of_the_keys(points: Any, wait: bool) -> None:
     results = [points.set_payload({"a": 1}, points=ALL, shard_key=KEYS, wait=wait).result,
                points.delete_payload(["old"], points=ALL, shard_key=KEYS, wait=wait).result,
                points.update_vectors([{"id": i, "vector": [i, 5]} for i in ALL], shard_key=KEYS, wait=wait).result]
     assert [r["status"] for r in results] == ["completed" if wait else "acknowledged"] * 3
-    # A later call that waits comes behind the earlier ones of both keys.
+    # A later request with wait=true is ordered after the earlier ones of both keys.
     points.set_payload({"last": 1}, points=ALL, shard_key=KEYS).result
     assert (with_payload(points, "a"), with_payload(points, "old"), with_payload(points, "last")) == (100, 0, 100)
     records = points.scroll(limit=100, with_vector=True).result["points"]

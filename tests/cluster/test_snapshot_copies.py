@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Snapshots of shards that have copies on several peers: what is restored on one reaches the others."""
+"""Snapshots of replicated shards: a restore on one peer reaches the other replicas."""
 
 import shutil
 import threading
@@ -28,28 +28,28 @@ def points(peer):
     return sorted(record["id"] for record in peer.client.collection("c").scroll_all())
 
 
-def copies(peer):
-    """(shard, peer, state) of every copy, as this peer tells it."""
-    told = peer.client.get("/collections/c/cluster").result
-    here = [(shard["shard_id"], told["peer_id"], shard["state"]) for shard in told["local_shards"]]
-    return sorted(here + [(shard["shard_id"], shard["peer_id"], shard["state"]) for shard in told["remote_shards"]])
+def replicas(peer):
+    """Returns (shard, peer, state) of every replica, as this peer reports it."""
+    info = peer.client.get("/collections/c/cluster").result
+    local = [(shard["shard_id"], info["peer_id"], shard["state"]) for shard in info["local_shards"]]
+    return sorted(local + [(shard["shard_id"], shard["peer_id"], shard["state"]) for shard in info["remote_shards"]])
 
 
-def wait_whole(cluster, count):
-    wait_until(lambda: all(len(copies(peer)) == count and all(state == "Active" for *_, state in copies(peer)) for peer in cluster),
-               "every copy is in sync", seconds=60)
+def wait_all_active(cluster, count):
+    wait_until(lambda: all(len(replicas(peer)) == count and all(state == "Active" for *_, state in replicas(peer)) for peer in cluster),
+               "every replica is in sync", seconds=60)
 
 
 def filled_pair(new_cluster, shards):
-    """Two peers, each with a copy of a hundred points."""
+    """Returns two peers that each have a replica of 100 points."""
     cluster = new_cluster(2)
     create(cluster[0], factor=2, shards=shards)
     put(cluster[0], range(100))
-    wait_whole(cluster, 2 * shards)
+    wait_all_active(cluster, 2 * shards)
     return cluster
 
 
-def test_what_is_restored_on_one_peer_reaches_the_copies(new_cluster):
+def test_restore_on_one_peer_reaches_the_other_replicas(new_cluster):
     cluster = filled_pair(new_cluster, shards=2)
     one, other = cluster
     snapshot = one.client.post("/collections/c/snapshots").result
@@ -57,48 +57,48 @@ def test_what_is_restored_on_one_peer_reaches_the_copies(new_cluster):
     one.client.collection("c").delete(points=list(range(60))).result
     put(one, range(200, 250))
     now = [*range(60, 100), *range(200, 250)]
-    # The copies elsewhere count more, and have all of this.
+    # With priority `replica`, the other replicas' data wins.
     assert recover(one, path, priority="replica").result is True
     assert points(one) == points(other) == now
-    # The snapshot counts more.
+    # With priority `snapshot`, the snapshot wins.
     assert recover(one, path, priority="snapshot").result is True
     assert points(one) == list(range(100))
-    wait_whole(cluster, 4)
+    wait_all_active(cluster, 4)
     put(other, [1000])
     assert points(one) == points(other) == [*range(100), 1000]
-    # On the other peer, and without a word on what counts; neither is left unequal.
+    # With priority `no_sync` on the other peer, the replicas still end up identical.
     assert recover(other, path, priority="no_sync").result is True
     assert points(other) == list(range(100))
-    wait_whole(cluster, 4)
+    wait_all_active(cluster, 4)
     put(one, [2000])
     one.kill()
-    wait_until(lambda: other.client.collection("c").scroll().status == 200, "the other peer reigns", seconds=30)
+    wait_until(lambda: other.client.collection("c").scroll().status == 200, "the other peer becomes primary", seconds=30)
     assert points(other) == [*range(100), 2000]
 
 
-def test_a_restored_snapshot_shows_readers_no_error(new_cluster):
+def test_readers_see_no_errors_during_a_restore(new_cluster):
     cluster = filled_pair(new_cluster, shards=2)
     snapshot = cluster[0].client.post("/collections/c/snapshots").result
-    over, answers = threading.Event(), {peer: [] for peer in cluster}
+    stop, responses = threading.Event(), {peer: [] for peer in cluster}
 
     def read(peer):
-        while not over.is_set():
-            answers[peer].append(peer.client.post("/collections/c/points/query", {"query": [1, 1], "limit": 3}))
+        while not stop.is_set():
+            responses[peer].append(peer.client.post("/collections/c/points/query", {"query": [1, 1], "limit": 3}))
     readers = [threading.Thread(target=read, args=(peer,)) for peer in cluster]
     for reader in readers:
         reader.start()
     for _ in range(3):
         assert recover(cluster[0], cluster[0].folder / "snapshots" / "c" / snapshot["name"], priority="snapshot").result is True
-        wait_whole(cluster, 4)
-    over.set()
+        wait_all_active(cluster, 4)
+    stop.set()
     for reader in readers:
         reader.join(60)
-    assert all(len(of_peer) > 10 for of_peer in answers.values())
-    assert [str(answer) for of_peer in answers.values() for answer in of_peer if answer.status != 200] == []
+    assert all(len(of_peer) > 10 for of_peer in responses.values())
+    assert [str(response) for of_peer in responses.values() for response in of_peer if response.status != 200] == []
 
 
-def test_a_copy_pulls_nothing_from_another_one(new_cluster):
-    """Replication brings it all; an older state would take the place of what was acknowledged meanwhile."""
+def test_partial_snapshot_between_replicas_transfers_nothing(new_cluster):
+    """Replication already delivers everything, and an older state would overwrite writes acknowledged in the meantime."""
     one, other = filled_pair(new_cluster, shards=1)
     path = "/collections/c/shards/0/snapshot/partial"
     manifest = other.client.get(f"{path}/manifest").result

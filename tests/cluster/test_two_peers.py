@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fewer peers are lost than there are copies, and the rest is no majority: the copy that is left takes writes alone, and nothing of
-them is lost when the others are back."""
+"""Writes without quorum: if the lost peers are a majority but fewer than the replication factor, a degraded primary accepts writes.
+
+None of those writes is lost when the other peers return.
+"""
 
 import time
 from typing import Any
@@ -11,7 +13,7 @@ from support.copy_digests import wait_copies_equal
 from support.peer_process import PeerProcess
 from support.waiting import SLOWDOWN, wait_until
 
-GOES_ON_SECONDS = 4.0
+FAILOVER_SECONDS = 4.0
 
 
 def create(peer: PeerProcess, factor: int, shards: int = 2, **params: Any) -> None:
@@ -25,71 +27,71 @@ def put(peer: PeerProcess, numbers: Any, value: Any = 0, **query: Any) -> Any:
 
 
 def content(peer: PeerProcess) -> dict[int, Any]:
-    """Every point's value, as this peer tells it."""
+    """Returns each point's value as read through this peer."""
     page = peer.client.post("/collections/c/points/scroll", {"limit": 10_000}).result
     assert page["next_page_offset"] is None
     return {one["id"]: one["payload"]["v"] for one in page["points"]}
 
 
 def write_until_done(peer: PeerProcess, numbers: Any, value: Any = 0, seconds: float = 30) -> float:
-    """How long it took until the write was acknowledged."""
+    """Retries a write until it is acknowledged, and returns the elapsed time."""
     began = time.monotonic()
     wait_until(lambda: put(peer, numbers, value).status == 200, "a write is acknowledged", seconds)
     return time.monotonic() - began
 
 
-def wait_same(cluster: Any, expected: dict[int, Any], copies: int) -> None:
+def wait_converged(cluster: Any, expected: dict[int, Any], replicas: int) -> None:
     for peer in cluster:
-        wait_until(lambda peer=peer: content(peer) == expected, lambda peer=peer: f"{peer.id} tells all", 30)
-    wait_copies_equal(cluster, "c", copies=copies)
+        wait_until(lambda peer=peer: content(peer) == expected, lambda peer=peer: f"{peer.id} serves all points", 30)
+    wait_copies_equal(cluster, "c", copies=replicas)
 
 
-def check_what_is_shown(left: PeerProcess) -> None:
-    view = left.client.get("/collections/c/cluster").result
-    alone = [copy for copy in view["local_shards"] if "stand_in" in copy]
-    assert alone and all(copy["stand_in"]["peer_id"] == left.id and copy["stand_in"]["operations"] > 0 for copy in alone), view
-    assert {copy["state"] for copy in view["remote_shards"] if copy["shard_id"] in {one["shard_id"] for one in alone}} == {"Dead"}, view
-    wait_until(lambda: any("alone" in warning["message"] for warning in left.client.get("/collections/c").result.get("warnings", [])),
-               lambda: f"a warning: {left.client.get('/collections/c').result}", 20)
+def assert_degraded_mode_is_reported(survivor: PeerProcess) -> None:
+    view = survivor.client.get("/collections/c/cluster").result
+    degraded = [replica for replica in view["local_shards"] if "stand_in" in replica]
+    assert degraded and all(replica["stand_in"]["peer_id"] == survivor.id and replica["stand_in"]["operations"] > 0 for replica in degraded), view
+    assert {replica["state"] for replica in view["remote_shards"] if replica["shard_id"] in {one["shard_id"] for one in degraded}} == {"Dead"}, view
+    wait_until(lambda: any("alone" in warning["message"] for warning in survivor.client.get("/collections/c").result.get("warnings", [])),
+               lambda: f"a warning: {survivor.client.get('/collections/c').result}", 20)
 
 
-def test_the_peer_that_is_left_takes_writes_and_loses_nothing(new_cluster: Any, say: Any) -> None:
+def test_survivor_accepts_writes_and_loses_nothing(new_cluster: Any, say: Any) -> None:
     cluster = new_cluster(2)
     create(cluster[0], 2)
     expected = {}
     for round_number in range(2):
-        left, lost = cluster[round_number], cluster[1 - round_number]
+        survivor, lost = cluster[round_number], cluster[1 - round_number]
         before = range(round_number * 1000, round_number * 1000 + 100)
         for number in before:
             assert put(cluster[number % 2], [number]).status == 200
         expected.update(dict.fromkeys(before, 0))
         lost.kill()
-        pause = write_until_done(left, [round_number * 1000 + 200])
+        pause = write_until_done(survivor, [round_number * 1000 + 200])
         expected[round_number * 1000 + 200] = 0
-        assert content(left) == expected, "what was acknowledged before and after the loss"
-        say(f"one of two peers killed: writes went on after {pause:.2f} s")
-        assert pause < GOES_ON_SECONDS * 2 * SLOWDOWN, "the median of many rounds is measured elsewhere"
+        assert content(survivor) == expected, "writes acknowledged before and after the failure must be present"
+        say(f"one of two peers killed: writes resumed after {pause:.2f} s")
+        assert pause < FAILOVER_SECONDS * 2 * SLOWDOWN, "failover took too long"
         if round_number == 0:
-            check_what_is_shown(left)
+            assert_degraded_mode_is_reported(survivor)
         lost.start(30)
-        wait_same(cluster, expected, 2)
-    # It is killed while it is alone, and goes on where it was.
-    left, lost = cluster[0], cluster[1]
+        wait_converged(cluster, expected, 2)
+    # Kill the degraded primary too. After a restart it continues where it left off.
+    survivor, lost = cluster[0], cluster[1]
     lost.kill()
-    write_until_done(left, [7], 1)
-    assert put(left, range(3000, 3050)).status == 200
+    write_until_done(survivor, [7], 1)
+    assert put(survivor, range(3000, 3050)).status == 200
     expected.update({7: 1, **dict.fromkeys(range(3000, 3050), 0)})
-    left.kill()
-    left.launch()
-    left.wait_answering()
-    write_until_done(left, [3050])
+    survivor.kill()
+    survivor.launch()
+    survivor.wait_answering()
+    write_until_done(survivor, [3050])
     expected[3050] = 0
-    assert content(left) == expected
+    assert content(survivor) == expected
     lost.start(30)
-    wait_same(cluster, expected, 2)
+    wait_converged(cluster, expected, 2)
 
 
-def test_what_both_sides_of_a_cut_link_wrote_is_merged(new_networked_cluster: Any, say: Any) -> None:
+def test_writes_on_both_sides_of_a_partition_are_merged(new_networked_cluster: Any, say: Any) -> None:
     net, cluster = new_networked_cluster(2)
     one, other = cluster
     create(one, 2)
@@ -105,39 +107,39 @@ def test_what_both_sides_of_a_cut_link_wrote_is_merged(new_networked_cluster: An
     del expected[4]
     began = time.monotonic()
     net.heal()
-    wait_same(cluster, expected, 2)
+    wait_converged(cluster, expected, 2)
 
     def warnings() -> list[str]:
         return [str(peer.client.get("/collections/c").result.get("warnings")) for peer in cluster]
     wait_until(lambda: all("were merged" in text for text in warnings()), lambda: f"both peers report the merge: {warnings()}")
-    say(f"both sides were merged {time.monotonic() - began:.2f} s after the link was back")
+    say(f"both sides were merged {time.monotonic() - began:.2f} s after the partition healed")
 
 
 @pytest.mark.parametrize("setting", ["factor", "refuse"])
-def test_where_nobody_may_take_writes_the_error_says_why(new_cluster: Any, setting: str) -> None:
-    peers, options, why = {
+def test_error_explains_why_writes_without_quorum_are_rejected(new_cluster: Any, setting: str) -> None:
+    peers, options, reason = {
         "factor": (3, {}, "2 of 3 peers cannot be reached, as many as there are copies or more"),
         "refuse": (2, {"settings": {"QDRANT__CLUSTER__REPLICATION__WITHOUT_MAJORITY": "refuse"}}, "`refuse`"),
     }[setting]
     cluster = new_cluster(peers, **options)
     create(cluster[0], 2, shards=3)
     assert put(cluster[0], range(30)).status == 200
-    left, *lost = cluster
-    # At once: two that are left would take the first one's copies out of their sets.
+    survivor, *lost = cluster
+    # Kill both at once. Otherwise the two remaining peers would remove the first one's replicas from the in-sync sets.
     for peer in lost:
         peer.process.kill()
     for peer in lost:
         peer.kill()
-    mine = [copy["shard_id"] for copy in left.client.get("/collections/c/cluster").result["local_shards"]]
-    assert mine
+    local_shards = [replica["shard_id"] for replica in survivor.client.get("/collections/c/cluster").result["local_shards"]]
+    assert local_shards
 
-    def refused() -> bool:
-        answers = [put(left, [number]) for number in range(30, 40)]
-        assert all(answer.status == 503 for answer in answers), [str(answer) for answer in answers]
-        return any(why in answer.error for answer in answers)
-    wait_until(refused, "the reason", 60)
+    def rejected() -> bool:
+        responses = [put(survivor, [number]) for number in range(30, 40)]
+        assert all(response.status == 503 for response in responses), [str(response) for response in responses]
+        return any(reason in response.error for response in responses)
+    wait_until(rejected, "the error gives the reason", 60)
     for peer in lost:
         peer.launch()
     for peer in lost:
         peer.wait_ready()
-    write_until_done(left, range(30, 40))
+    write_until_done(survivor, range(30, 40))

@@ -36,8 +36,8 @@ def delete(peer, name, ids):
 
 
 def operate(peer, name, **operation):
-    answer = peer.client.post(f"/collections/{name}/cluster", operation, timeout=60)
-    assert answer.status == 200, str(answer)
+    response = peer.client.post(f"/collections/{name}/cluster", operation, timeout=60)
+    assert response.status == 200, str(response)
 
 
 def view(peer, name):
@@ -86,16 +86,16 @@ def diverge(cluster, shards_by_name):
     return isolated, majority[0]
 
 
-def overrule_some(peer, name):
+def write_conflicting_updates(peer, name):
     put(peer, name, range(5), "later")
     delete(peer, name, range(5, 10))
 
 
-def merged_content(overruled):
+def merged_content(with_conflicts):
     content = {**dict.fromkeys(BEFORE, "before"), **dict.fromkeys([*ISOLATED, *range(20)], "isolated"),
                **dict.fromkeys(range(30, 40), "patched"), **dict.fromkeys(range(200, 220), "majority")}
     deleted = set(range(20, 30))
-    if overruled:
+    if with_conflicts:
         content.update(dict.fromkeys(range(5), "later"))
         deleted.update(range(5, 10))
     return {number: value for number, value in content.items() if number not in deleted}
@@ -112,7 +112,7 @@ def test_resharding_and_dropping_a_replica_lose_nothing(new_cluster):
     shards = {"up": 2, "down": 2, "dropped": 1, "overtaken": 2}
     isolated, peer = diverge(new_cluster(3), shards)
     for name in ("up", "down", "dropped"):
-        overrule_some(peer, name)
+        write_conflicting_updates(peer, name)
     operate(peer, "dropped", drop_replica={"shard_id": 0, "peer_id": isolated.id})
     for direction in ("up", "down"):
         operate(peer, direction, start_resharding={"direction": direction})
@@ -129,10 +129,10 @@ def test_resharding_and_dropping_a_replica_lose_nothing(new_cluster):
     isolated.start()
     wait_until(lambda: health(peer)["verdict"] == "ok", lambda: f"a healthy cluster: {health(peer)}", 90, poll=0.2)
     for name in shards:
-        assert_content(peer, name, merged_content(overruled=name != "overtaken"))
+        assert_content(peer, name, merged_content(with_conflicts=name != "overtaken"))
     wait_until(lambda: not any(view(peer, name).get("resharding_operations") for name in shards), "resharding ends", 60, poll=0.1)
     for name in shards:
-        assert_content(peer, name, merged_content(overruled=name != "overtaken"))
+        assert_content(peer, name, merged_content(with_conflicts=name != "overtaken"))
     assert quarantined(isolated) == []
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clusters of the released versions are upgraded peer by peer while clients write and read, and their peers' storage opens."""
+"""Rolling upgrades from the released versions under client traffic, and opening the storage of their peers."""
 
 import itertools
 import random
@@ -23,12 +23,12 @@ NEW_KINDS: list[dict[str, Any]] = [
 
 
 class Clients:
-    """Threads that write points of their own through any peer, and read them back through another."""
+    """Threads that write unique points through any peer and read them back through any peer."""
 
     def __init__(self, peers: list[PeerProcess], count: int = 3) -> None:
         self.peers = peers
         self.acknowledged: set[int] = set()
-        self.mistakes: list[str] = []
+        self.errors: list[str] = []
         self._stop = threading.Event()
         self._numbers = itertools.count(1)
         self._threads = [threading.Thread(target=self._run, args=(seed,)) for seed in range(count)]
@@ -36,20 +36,20 @@ class Clients:
             thread.start()
 
     def _run(self, seed: int) -> None:
-        chance = random.Random(seed)
+        rng = random.Random(seed)
         while not self._stop.is_set():
             point = next(self._numbers)
             body = {"points": [{"id": point, "vector": [point % 100, 1], "payload": {"number": point}}]}
             try:
-                answer = chance.choice(self.peers).client.put("/collections/busy/points?wait=true&timeout=20", body)
-                if answer.status != 200 or answer.result["status"] != "completed":
-                    continue  # never promised
+                response = rng.choice(self.peers).client.put("/collections/busy/points?wait=true&timeout=20", body)
+                if response.status != 200 or response.result["status"] != "completed":
+                    continue  # not acknowledged
                 self.acknowledged.add(point)
-                found = chance.choice(self.peers).client.post("/collections/busy/points", {"ids": [point]})
+                found = rng.choice(self.peers).client.post("/collections/busy/points", {"ids": [point]})
             except NotAnswering:
                 continue
             if found.status == 200 and [one["id"] for one in found.result] != [point]:
-                self.mistakes.append(f"point {point} was acknowledged and is not read: {found}")
+                self.errors.append(f"point {point} was acknowledged but not found: {found}")
 
     def stop(self) -> None:
         self._stop.set()
@@ -58,13 +58,13 @@ class Clients:
 
 
 def assert_rejects_what_the_first_release_cannot_read(peer: PeerProcess) -> None:
-    answer = peer.client.post("/collections/busy/cluster", {"start_resharding": {"direction": "up"}})
-    assert answer.status >= 400 and "all of them have been upgraded" in answer.error, str(answer)
+    response = peer.client.post("/collections/busy/cluster", {"start_resharding": {"direction": "up"}})
+    assert response.status >= 400 and "all of them have been upgraded" in response.error, str(response)
     for body in NEW_KINDS:
-        answer = peer.client.put("/collections/newer", body)
-        assert answer.status >= 400 and "all of them have been upgraded" in answer.error, str(answer)
-    answer = peer.client.put("/collections/busy/vectors/words", {"sparse": {}})
-    assert answer.status >= 400 and "all of them have been upgraded" in answer.error, str(answer)
+        response = peer.client.put("/collections/newer", body)
+        assert response.status >= 400 and "all of them have been upgraded" in response.error, str(response)
+    response = peer.client.put("/collections/busy/vectors/words", {"sparse": {}})
+    assert response.status >= 400 and "all of them have been upgraded" in response.error, str(response)
 
 
 @pytest.mark.deep
@@ -85,30 +85,30 @@ def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any, re
             peer.binary = None
             peer.start()
             cluster.wait_formed()
-            wait_until(lambda: len(clients.acknowledged) > written + 50, "writes to go on", 60)
+            wait_until(lambda: len(clients.acknowledged) > written + 50, "writes continue", 60)
             if number + 1 < len(cluster) and release == RELEASES[0]:
                 assert_rejects_what_the_first_release_cannot_read(peer)
-            # Both builds take part in what both know.
-            for maker, name in ((peer, f"by-new-{number}"), (cluster[-1], f"by-last-{number}")):
-                assert maker.create(name).result is True
+            # Both versions can make the changes that both support.
+            for creator, name in ((peer, f"by-new-{number}"), (cluster[-1], f"by-last-{number}")):
+                assert creator.create(name).result is True
             cluster.wait_equal()
     finally:
         clients.stop()
-    assert not clients.mistakes, clients.mistakes[:3]
+    assert not clients.errors, clients.errors[:3]
 
-    def takes_new_kinds() -> bool:
+    def accepts_new_kinds() -> bool:
         return all(cluster[0].client.put(f"/collections/newer-{i}", body).status in (200, 409) for i, body in enumerate(NEW_KINDS))
-    wait_until(takes_new_kinds, "the cluster to take what is new", 30)
+    wait_until(accepts_new_kinds, "the cluster accepts the new features", 30)
     cluster.wait_equal()
     for peer in cluster:
         found = {point["id"] for point in peer.client.collection("busy").scroll_all(page=1000, with_payload=False)}
         assert clients.acknowledged <= found, f"lost: {sorted(clients.acknowledged - found)[:10]}"
-    say(f"{len(clients.acknowledged)} points were acknowledged while three peers were upgraded, and all are there")
+    say(f"{len(clients.acknowledged)} points were acknowledged while three peers were upgraded, and none was lost")
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_the_folder_of_one_peer_opens_whole(new_cluster: Any, tmp_path: Path, release: str) -> None:
-    """Two of three peers are lost; what the third one had copies of serves again."""
+def test_storage_of_one_released_peer_opens_with_all_its_data(new_cluster: Any, tmp_path: Path, release: str) -> None:
+    """Two of three peers are lost, and the third serves its replicas again."""
     cluster = new_cluster()
     survivor = cluster.add(storage=unpack(release, "peer_of_three", tmp_path / "older"))
     survivor.reinit = True
@@ -121,7 +121,7 @@ def test_the_folder_of_one_peer_opens_whole(new_cluster: Any, tmp_path: Path, re
             if release != RELEASES[0] and shard["state"] == "Dead":
                 promotion = {"shard_id": shard["shard_id"], "peer_id": survivor.id, "accept_data_loss": True}
                 assert survivor.client.post(f"/collections/{name}/cluster", {"force_promote_replica": promotion}).result is True
-        wait_until(lambda: collection.count(exact=True).status == 200, f"{name} to serve", 30)
+        wait_until(lambda: collection.count(exact=True).status == 200, f"{name} is served", 30)
     assert described(survivor.client, ["copied", "tenants"]) == expected(release, "peer_of_three")
     survivor.client.collection("copied").upsert([{"id": 500, "vector": [1, 2]}]).result
     assert survivor.client.collection("copied").count(exact=True).result["count"] == 61

@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Vectors that come while a cluster serves: whoever answers next knows the name (data.md 2.5)."""
+"""A named vector that is added to a running cluster is immediately usable through every peer."""
 
 from typing import Any
 
 SPARSE: dict[str, Any] = {"sparse": {"modifier": "idf"}}
 
 
-def test_every_peer_takes_a_new_name_at_once(new_cluster: Any) -> None:
+def test_every_peer_accepts_a_new_vector_name_immediately(new_cluster: Any) -> None:
     cluster = new_cluster(3)
     collection = cluster[0].client.collection("c")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 3, "replication_factor": 2}).result is True
     for number in range(12):
-        maker, writer, reader = (cluster[(number + i) % 3].client for i in range(3))
+        creator, writer, reader = (cluster[(number + i) % 3].client for i in range(3))
         name = f"v{number}"
-        assert maker.put(f"/collections/c/vectors/{name}?wait=true", SPARSE).result["status"] == "completed"
+        assert creator.put(f"/collections/c/vectors/{name}?wait=true", SPARSE).result["status"] == "completed"
         vector = {name: {"indices": [number], "values": [1.0]}}
         points = [{"id": number * 10 + i, "vector": vector} for i in range(10)]
         assert writer.collection("c").upsert(points).result["status"] == "completed"
@@ -22,7 +22,7 @@ def test_every_peer_takes_a_new_name_at_once(new_cluster: Any) -> None:
     cluster.wait_equal()
 
 
-def test_a_peer_that_was_away_learns_of_names(new_cluster: Any) -> None:
+def test_restarted_peer_learns_of_new_vector_names(new_cluster: Any) -> None:
     cluster = new_cluster(3)
     collection = cluster[0].client.collection("c")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}, "replication_factor": 3}).result is True

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a running cluster tells of its shards, field by field (cluster.md 2.3, 2.5)."""
+"""The fields of the cluster info, telemetry and metrics that a running cluster reports about its shards."""
 
 import re
 
@@ -17,32 +17,32 @@ def fill(cluster):
         assert client.put("/collections/c/points", {"points": points}, wait="true").status == 200
 
 
-def test_transfers_and_copies_are_told_as_the_api_says(new_cluster):
+def test_transfers_and_replicas_are_reported_in_the_api_format(new_cluster):
     cluster = new_cluster(3)
     fill(cluster)
-    held = {copy["shard_id"] for copy in cluster[2].client.get("/collections/c/cluster").result["local_shards"]}
+    held = {replica["shard_id"] for replica in cluster[2].client.get("/collections/c/cluster").result["local_shards"]}
     [lacking] = {0, 1, 2} - held
     source = next(peer for peer in cluster.peers[:2])
     move = {"shard_id": lacking, "from_peer_id": source.id, "to_peer_id": cluster[2].id}
     views, telemetry = [], []
     assert source.client.post("/collections/c/cluster", {"replicate_shard": move}).result is True
 
-    def over():
+    def finished():
         views.append(source.client.get("/collections/c/cluster").result)
         telemetry.append(cluster[2].client.get("/cluster/telemetry").result)
         return not views[-1]["shard_transfers"]
-    wait_until(over, "the copy is made", 60, poll=0.001)
+    wait_until(finished, "the transfer ends", 60, poll=0.001)
     states = []
     for view in views:
         assert set(view) == {"peer_id", "shard_count", "local_shards", "remote_shards", "shard_transfers"}
         assert view["shard_count"] == 3
-        assert all(set(copy) == {"shard_id", "points_count", "state"} for copy in view["local_shards"])
-        assert all(set(copy) == {"shard_id", "peer_id", "state"} for copy in view["remote_shards"])
+        assert all(set(replica) == {"shard_id", "points_count", "state"} for replica in view["local_shards"])
+        assert all(set(replica) == {"shard_id", "peer_id", "state"} for replica in view["remote_shards"])
         for one in view["shard_transfers"]:
             assert set(one) == {"shard_id", "from", "to", "sync", "method", "comment"}
             assert one["sync"] is True and one["method"] == "snapshot"
             assert COMMENT.match(one["comment"]), one
-        new = [copy["state"] for copy in view["remote_shards"] if (copy["shard_id"], copy["peer_id"]) == (lacking, cluster[2].id)]
+        new = [replica["state"] for replica in view["remote_shards"] if (replica["shard_id"], replica["peer_id"]) == (lacking, cluster[2].id)]
         states += [state for state in new if states[-1:] != [state]]
     assert states in (["Recovery", "Partial", "Active"], ["Recovery", "Active"], ["Partial", "Active"], ["Active"]), states
 
@@ -52,18 +52,18 @@ def test_transfers_and_copies_are_told_as_the_api_says(new_cluster):
     assert set(last["collections"]["c"]) == {"id", "shards", "shard_transfers", "reshardings"}
     for shard in last["collections"]["c"]["shards"]:
         assert len(shard["replicas"]) == (3 if shard["id"] == lacking else 2)
-        assert len({copy["num_points"] for copy in shard["replicas"]}) == 1
-        for copy in shard["replicas"]:
-            assert set(copy) == {"peer_id", "state", "status", "total_optimized_points", "vectors_size_bytes",
+        assert len({replica["num_points"] for replica in shard["replicas"]}) == 1
+        for replica in shard["replicas"]:
+            assert set(replica) == {"peer_id", "state", "status", "total_optimized_points", "vectors_size_bytes",
                                  "payloads_size_bytes", "num_points", "num_vectors"}
-            assert copy["num_vectors"] == copy["num_points"] and copy["vectors_size_bytes"] >= copy["num_points"] * 256
+            assert replica["num_vectors"] == replica["num_points"] and replica["vectors_size_bytes"] >= replica["num_points"] * 256
     assert sum(shard["replicas"][0]["num_points"] for shard in last["collections"]["c"]["shards"]) == 12_000
     comments = [transfer["comment"] for one in telemetry for transfer in one["collections"]["c"]["shard_transfers"] if "comment" in transfer]
     assert [comment for comment in comments if not COMMENT.match(comment)] == []
-    assert comments or len(telemetry) < 20, "of that many looks, some were while the copy was fed"
+    assert comments or len(telemetry) < 20, "with this many samples, some must have been taken during the transfer"
 
 
-def test_metrics_have_their_names(new_cluster):
+def test_cluster_metrics_have_the_expected_names(new_cluster):
     cluster = new_cluster(3)
     assert cluster[0].client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}}).result is True
     text = cluster[1].client.get("/metrics").text

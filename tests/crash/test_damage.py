@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Damaged files: bits flipped, pages zeroed, files cut, swapped, replaced, missing, in every kind of file there is; folders of
-shards and collections removed, emptied, swapped, replaced by a copy of another one.
+"""Storage corruption: every kind of file has bits flipped or pages zeroed, or is truncated, swapped, replaced or deleted.
 
-Each answer of the damaged collection is right or an error, never something else; all other collections are whole. Where
-the damaged file belongs to no collection, as those of the metadata, the server refuses to start and says why, or everything
-is whole. No collection is forgotten, and no shard's folder is taken away, whatever the damage.
-QDRANTD_DAMAGES sets the number of damages.
+Directories of shards and collections are also removed, emptied, swapped or overwritten.
+
+Every response from a corrupt collection must be correct or an error, and all other collections must be intact. If the file belongs to no
+collection, as metadata files do, the server either refuses to start and gives a reason, or serves everything correctly. No corruption may
+make the server forget a collection or delete a shard's directory.
+
+QDRANTD_DAMAGES sets the number of corruptions.
 """
 
 import collections
@@ -25,9 +27,9 @@ from support.rest_client import NotAnswering
 from support.server_process import ServerProcess, StartFailed
 from support.waiting import DeadlinePassed, wait_until
 
-# About two thirds on storage that was closed cleanly and started again, the rest on what a SIGKILL left behind, on a storage
-# that was never started again, and of whole folders.
-DAMAGES = int(os.environ.get("QDRANTD_DAMAGES", "500"))
+# About two thirds of the corruptions hit storage that was shut down cleanly and restarted. The rest hit storage after a SIGKILL, storage
+# that was never restarted, or whole directories.
+CORRUPTIONS = int(os.environ.get("QDRANTD_DAMAGES", "500"))
 POINTS = 400
 SIZE = 16
 COLLECTIONS = {"graph": 1, "sharded": 2, "other": 1}
@@ -44,7 +46,7 @@ def payload_of(point):
 
 
 def fill(server):
-    """Creates all collections with their points; returns which sub-folders belong to which collection."""
+    """Creates and fills all collections. Returns the collection that owns each subdirectory."""
     owners = {}
     known = set(p for p in server.storage.rglob("*") if p.is_dir())
     for name, shards in COLLECTIONS.items():
@@ -64,33 +66,33 @@ def fill(server):
     return owners
 
 
-def make_fresh(folder):
-    """A storage folder that one server made, stopped cleanly, and that no start has looked at; and the owners of its sub-folders."""
-    server = ServerProcess(folder, durability="os").start()
+def make_fresh(directory):
+    """Creates storage that was shut down cleanly and never restarted. Returns the server and the owners of its subdirectories."""
+    server = ServerProcess(directory, durability="os").start()
     owners = fill(server)
     assert server.stop() == 0
     return server, owners
 
 
-def make_original(folder):
-    """A storage folder of a server that was stopped cleanly, twice; and the owners of its sub-folders."""
-    server, owners = make_fresh(folder)
+def make_original(directory):
+    """Creates storage that was shut down cleanly and restarted twice. Returns its path and the owners of its subdirectories."""
+    server, owners = make_fresh(directory)
     server.start()
     for name in COLLECTIONS:
-        # Some life after the first stop: new versions of points, and log behind the last checkpoint.
+        # Write after the first restart, to get new versions of points and log entries after the last checkpoint.
         server.client.collection(name).upsert([{"id": i, "vector": vector_of(i), "payload": payload_of(i)} for i in range(0, POINTS, 3)]).result
     assert server.stop() == 0
     server.start()
     for name in COLLECTIONS:
-        assert judge(server.client.collection(name), name) == ([], []), "undamaged storage is whole"
+        assert check_collection(server.client.collection(name), name) == ([], []), "the storage must be intact before it is corrupted"
     assert server.stop() == 0
     return server.storage, owners
 
 
-def make_killed(folder):
-    """The same, but killed after writes that are only in the logs; every one of them was acknowledged as durable."""
-    storage, owners = make_original(folder)
-    server = ServerProcess(folder, durability="disk").start()
+def make_killed(directory):
+    """Like make_original, but kills the server after durable, acknowledged writes that exist only in the write-ahead logs."""
+    storage, owners = make_original(directory)
+    server = ServerProcess(directory, durability="disk").start()
     for name in COLLECTIONS:
         collection = server.client.collection(name)
         for start in range(0, POINTS, 40):
@@ -104,7 +106,7 @@ def make_killed(folder):
 
 
 def owner_of(relative, owners):
-    # `<collection folder>.shards` is beside the folder that it is about.
+    # The file `<collection directory>.shards` lies next to the directory that it describes.
     if relative.suffix == ".shards":
         return owners[relative.with_suffix("")]
     for parent in relative.parents:
@@ -117,15 +119,15 @@ EXPECTED_SCORES = {i: sum(x * y for x, y in zip(QUERY, vector_of(i))) for i in r
 BEST = sorted(EXPECTED_SCORES.values(), reverse=True)
 
 
-class Refused(Exception):
-    """An error of the server, as opposed to a wrong answer."""
+class ServerError(Exception):
+    """The server returned an error, as opposed to a wrong result."""
 
 
-def result_of(answer):
-    if answer.status != 200:
-        assert 400 <= answer.status < 600 and answer.error, str(answer)
-        raise Refused(answer.error)
-    return answer.result
+def result_of(response):
+    if response.status != 200:
+        assert 400 <= response.status < 600 and response.error, str(response)
+        raise ServerError(response.error)
+    return response.result
 
 
 def read_points(collection):
@@ -141,36 +143,36 @@ def read_points(collection):
             return records
 
 
-def judge(collection, name):
-    """(wrong answers, errors) of one collection."""
+def check_collection(collection, name):
+    """Reads a collection in several ways and returns (wrong results, errors)."""
     wrong, errors = [], []
 
-    def ask(what, read, right):
+    def check(what, read, is_correct):
         try:
             got = read()
-        except Refused as refused:
-            errors.append(f"{name}: {what}: {refused}")
+        except ServerError as rejected:
+            errors.append(f"{name}: {what}: {rejected}")
             return
-        if not right(got):
+        if not is_correct(got):
             wrong.append(f"{name}: {what}: {str(got)[:300]}")
     everything = [{"id": i, "payload": payload_of(i), "vector": vector_of(i)} for i in range(POINTS)]
-    ask("scroll", lambda: read_points(collection), lambda got: got == everything)
+    check("scroll", lambda: read_points(collection), lambda got: got == everything)
     some = [0, 1, 77, POINTS - 1]
-    ask("retrieve", lambda: result_of(collection.retrieve(some, with_payload=True, with_vector=True)),
+    check("retrieve", lambda: result_of(collection.retrieve(some, with_payload=True, with_vector=True)),
         lambda got: got == [everything[i] for i in some])
-    ask("count", lambda: result_of(collection.count()), lambda got: got == {"count": POINTS})
-    ask("filtered count", lambda: result_of(collection.count(filter={"must": [{"key": "n", "range": {"lt": 50}}]})), lambda got: got == {"count": 50})
-    ask("filter without index", lambda: result_of(collection.count(filter={"must": [{"key": "k", "match": {"value": "key3"}}]})),
+    check("count", lambda: result_of(collection.count()), lambda got: got == {"count": POINTS})
+    check("filtered count", lambda: result_of(collection.count(filter={"must": [{"key": "n", "range": {"lt": 50}}]})), lambda got: got == {"count": 50})
+    check("filter without index", lambda: result_of(collection.count(filter={"must": [{"key": "k", "match": {"value": "key3"}}]})),
         lambda got: got == {"count": POINTS // 10})
 
     def scores_are_right(got):
-        return all(abs(EXPECTED_SCORES.get(hit["id"], -1) - hit["score"]) < 0.01 for hit in got["points"])
-    ask("exact search", lambda: result_of(collection.query(query=QUERY, limit=20, params={"exact": True})),
-        lambda got: scores_are_right(got) and [hit["score"] for hit in got["points"]] == BEST[:20])
-    # The graph may be rebuilt, so only what every search owes: full, right scores, no stranger, and most of the best.
-    ask("search", lambda: result_of(collection.query(query=QUERY, limit=20, params={"hnsw_ef": 200})),
-        lambda got: scores_are_right(got) and len(got["points"]) == 20 and sum(hit["score"] >= BEST[19] for hit in got["points"]) >= 12)
-    ask("filtered search", lambda: result_of(collection.query(query=QUERY, limit=20, filter={"must": [{"key": "n", "range": {"lt": 15}}]})),
+        return all(abs(EXPECTED_SCORES.get(affected["id"], -1) - affected["score"]) < 0.01 for affected in got["points"])
+    check("exact search", lambda: result_of(collection.query(query=QUERY, limit=20, params={"exact": True})),
+        lambda got: scores_are_right(got) and [affected["score"] for affected in got["points"]] == BEST[:20])
+    # The HNSW graph may have been rebuilt, so require only a full result, correct scores, known ids and reasonable recall.
+    check("search", lambda: result_of(collection.query(query=QUERY, limit=20, params={"hnsw_ef": 200})),
+        lambda got: scores_are_right(got) and len(got["points"]) == 20 and sum(affected["score"] >= BEST[19] for affected in got["points"]) >= 12)
+    check("filtered search", lambda: result_of(collection.query(query=QUERY, limit=20, filter={"must": [{"key": "n", "range": {"lt": 15}}]})),
         lambda got: scores_are_right(got) and len(got["points"]) == 15)
     return wrong, errors
 
@@ -180,48 +182,48 @@ class Outcome:
         self.damage, self.verdict, self.faults = damage, verdict, faults
 
 
-def file_damage(rng, storage, kinds, number):
+def file_corruption(rng, storage, kinds, number):
     order = sorted(kinds)
     return Damage(rng, storage, order[number % len(order)], kinds)
 
 
-def folder_damage(rng, storage, _kinds, number):
+def directory_corruption(rng, storage, _kinds, number):
     return FolderDamage(rng, storage, number)
 
 
-def try_damage(number, seed, original, owners, kinds, make_damage):
-    """Copies the storage, damages it, starts a server on it, and says what came of it."""
+def try_corruption(number, seed, original, owners, kinds, make_damage):
+    """Copies the storage, corrupts the copy, starts a server on it and returns the outcome."""
     rng = seed.rng(f"damage {number}")
     with tempfile.TemporaryDirectory(prefix="damage-", dir=original.parent.parent) as scratch:
-        folder = Path(scratch)
-        storage = folder / "storage"
+        directory = Path(scratch)
+        storage = directory / "storage"
         shutil.copytree(original, storage)
         damage = make_damage(rng, storage, kinds, number)
         damage.apply()
         if damage.changes_nothing(original):
             return Outcome(damage, "nothing changed", [])
         shards = set(shard_folders(storage))
-        server = ServerProcess(folder, durability="os")
+        server = ServerProcess(directory, durability="os")
         try:
-            outcome = judge_server(server, damage, {owner_of(file, owners) for file in damage.touched})
+            outcome = check_server(server, damage, {owner_of(file, owners) for file in damage.touched})
         finally:
             server.kill()
-        taken = shards - set(shard_folders(storage))
-        if taken:
-            outcome.faults.append(f"folders of shards were taken away: {sorted(map(str, taken))}; {server.log_tail(15)}")
+        deleted = shards - set(shard_folders(storage))
+        if deleted:
+            outcome.faults.append(f"shard directories were deleted: {sorted(map(str, deleted))}; {server.log_tail(15)}")
         return outcome
 
 
-def judge_server(server, damage, hit):
+def check_server(server, damage, affected):
     faults, verdicts = [], []
     try:
         server.start(60)
-    except (StartFailed, DeadlinePassed) as refused:
-        code = getattr(refused, "exit_code", None)
-        if None not in hit:
-            faults.append(f"the server did not start, though only {sorted(hit)} is damaged: {refused}")
+    except (StartFailed, DeadlinePassed) as rejected:
+        code = getattr(rejected, "exit_code", None)
+        if None not in affected:
+            faults.append(f"the server did not start, though only {sorted(affected)} is corrupt: {rejected}")
         elif code is None or code <= 0 or not REASON.search(server.log_text()):
-            faults.append(f"no clean refusal (exit code {code}): {refused}")
+            faults.append(f"the startup failure was not clean (exit code {code}): {rejected}")
         return Outcome(damage, "start refused", faults)
     listed = server.client.get("/collections")
     names = {one["name"] for one in listed.result["collections"]} if listed.status == 200 else str(listed)
@@ -229,32 +231,32 @@ def judge_server(server, damage, hit):
         faults.append(f"the list of collections is {names}")
     for name in COLLECTIONS:
         try:
-            wrong, errors = judge(server.client.collection(name), name)
+            wrong, errors = check_collection(server.client.collection(name), name)
         except (NotAnswering, AssertionError) as failed:
             faults.append(f"{name}: {failed}; server {'running' if server.running() else 'dead'}\n{server.log_tail(15)}")
             return Outcome(damage, "died", faults)
         faults += wrong
-        if errors and name not in hit:
-            faults.append(f"no file of {name} is damaged, but it answers {errors[0]}")
+        if errors and name not in affected:
+            faults.append(f"no file of {name} is corrupt, but it responds with {errors[0]}")
         if any("doesn't exist" in one for one in errors):
-            faults.append(f"{name} is said not to exist")
-        verdicts.append("failed" if errors else "whole")
-    verdict = "failed" if "failed" in verdicts else "whole"
+            faults.append(f"{name} is reported as not existing")
+        verdicts.append("failed" if errors else "intact")
+    verdict = "failed" if "failed" in verdicts else "intact"
     if not server.running():
         faults.append(f"the server died\n{server.log_tail(15)}")
     return Outcome(damage, verdict, faults)
 
 
-def run(original, owners, kinds, number, seed, say, make_damage=file_damage):
+def run(original, owners, kinds, number, seed, say, make_damage=file_corruption):
     began = time.monotonic()
     with ThreadPoolExecutor(max_workers=2) as pool:
-        outcomes = list(pool.map(lambda n: try_damage(n, seed, original, owners, kinds, make_damage), range(number)))
+        outcomes = list(pool.map(lambda n: try_corruption(n, seed, original, owners, kinds, make_damage), range(number)))
     table = collections.defaultdict(collections.Counter)
     for outcome in outcomes:
         table[outcome.damage.kind][outcome.verdict] += 1
     lines = [f"  {kind}: {', '.join(f'{verdict} {n}' for verdict, n in sorted(counts.items()))}" for kind, counts in sorted(table.items())]
     bad = [outcome for outcome in outcomes if outcome.faults]
-    say(f"{number} damages of {len(table)} kinds, {len(bad)} served wrongly, {time.monotonic() - began:.0f} s; "
+    say(f"{number} corruptions of {len(table)} kinds, {len(bad)} mishandled, {time.monotonic() - began:.0f} s; "
         f"replay: {seed.replay()}\n    " + "\n    ".join(lines))
     assert not bad, f"{len(bad)} of {number}:\n" + "\n".join(f"{o.damage}: {o.faults[0]}" for o in bad[:12])
     return table
@@ -262,50 +264,50 @@ def run(original, owners, kinds, number, seed, say, make_damage=file_damage):
 
 @pytest.fixture
 def scratch(tmp_path):
-    with folder_in_memory(tmp_path) as folder:
-        yield folder
+    with folder_in_memory(tmp_path) as directory:
+        yield directory
 
 
-def test_no_damage_is_served_as_if_whole(scratch, seed, say):
+def test_corruption_never_causes_wrong_results(scratch, seed, say):
     original, owners = make_original(scratch / "original")
     kinds = files_by_kind(original)
     assert len(kinds) >= 10, kinds
     assert len(shard_folders(original)) == sum(COLLECTIONS.values())
     assert any(kind.startswith("meta/") for kind in kinds), kinds
-    run(original, owners, kinds, DAMAGES - DAMAGES * 7 // 20, seed, say)
+    run(original, owners, kinds, CORRUPTIONS - CORRUPTIONS * 7 // 20, seed, say)
 
 
-def test_no_damage_of_a_storage_never_restarted_is_served_as_if_whole(scratch, seed, say):
+def test_corruption_before_the_first_restart_never_causes_wrong_results(scratch, seed, say):
     server, owners = make_fresh(scratch / "original")
-    # The small files that say how far the making of shards and collections came, which the first restart might tidy.
+    # Target the small files that record the progress of shard and collection creation, which the first restart might clean up.
     kinds = {kind: files for kind, files in files_by_kind(server.storage).items() if "/store/" not in kind and "/segments/" not in kind}
     assert any(kind.endswith("durable-mark") for kind in kinds) and any(kind.endswith(".shards") for kind in kinds), kinds
-    run(server.storage, owners, kinds, DAMAGES // 10, seed, say)
+    run(server.storage, owners, kinds, CORRUPTIONS // 10, seed, say)
 
 
-def test_no_missing_or_swapped_folder_is_served_as_if_whole(scratch, seed, say):
+def test_missing_or_swapped_directory_is_always_detected(scratch, seed, say):
     server, owners = make_fresh(scratch / "original")
-    table = run(server.storage, owners, {}, max(12, DAMAGES // 20), seed, say, folder_damage)
-    # Whatever is not in its place is refused.
+    table = run(server.storage, owners, {}, max(12, CORRUPTIONS // 20), seed, say, directory_corruption)
+    # Every misplaced directory must cause errors.
     assert set().union(*table.values()) == {"failed"}, table
 
 
-def test_no_damage_of_the_metadata_after_a_kill_forgets_a_collection(scratch, seed, say):
+def test_metadata_corruption_after_a_kill_never_loses_a_collection(scratch, seed, say):
     server = ServerProcess(scratch / "original", durability="disk").start()
     owners = fill(server)
     server.kill()
     kinds = {kind: files for kind, files in files_by_kind(server.storage).items() if not kind.startswith("collections")}
     assert any(kind.startswith("meta/") for kind in kinds), kinds
-    run(server.storage, owners, kinds, DAMAGES // 10, seed, say)
+    run(server.storage, owners, kinds, CORRUPTIONS // 10, seed, say)
 
 
-def test_no_damage_after_a_kill_is_served_as_if_whole(scratch, seed, say):
+def test_corruption_after_a_kill_never_causes_wrong_results(scratch, seed, say):
     original, owners = make_killed(scratch / "original")
     kinds = {kind: files for kind, files in files_by_kind(original).items() if kind.startswith("collections")}
     logs = [file for files in kinds.values() for file in files if file.suffix == ".log"]
     assert sum((original / file).stat().st_size for file in logs) > 100_000, "the writes are not in the logs"
-    # The logs hold what nothing else holds yet: they get half of the damages.
+    # The logs hold the only copy of recent writes, so they get half of the corruptions.
     (log_kind,) = {kind for kind, files in kinds.items() if files[0].suffix == ".log"}
     weighted = dict(kinds)
     weighted.update({f"{log_kind} ({i})": kinds[log_kind] for i in range(len(kinds) - 1)})
-    run(original, owners, weighted, DAMAGES // 5, seed, say)
+    run(original, owners, weighted, CORRUPTIONS // 5, seed, say)

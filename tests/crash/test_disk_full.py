@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A full disk: writes fail and say why, reads go on, nothing acknowledged is lost, and space alone makes it work again."""
+"""On a full disk, writes fail with a clear error, reads continue and no acknowledged write is lost. Freeing space is enough to recover."""
 
 import re
 
@@ -10,25 +10,25 @@ from support.server_process import StartFailed
 from support.waiting import wait_until
 
 MIB = 1 << 20
-SAYS_WHY = re.compile(r"no space left|disk (is )?full|insufficient storage|not enough (disk )?space", re.IGNORECASE)
-# The guard of the server wants twice this free, so that there is room for the last records.
+DISK_FULL_MESSAGE = re.compile(r"no space left|disk (is )?full|insufficient storage|not enough (disk )?space", re.IGNORECASE)
+# The disk space guard keeps twice the WAL capacity free for the last records.
 SETTINGS = {"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB": "8"}
 
 
-# Tests ask for it before `new_server`, so that servers are gone when it is unmounted.
+# Tests request this fixture before `new_server`, so that servers are killed before it is unmounted.
 @pytest.fixture(params=["tmpfs", "ext4"])
 def small_disk(request, tmp_path):
     if request.param == "tmpfs":
-        with tmpfs(tmp_path / "disk", 224) as folder:
-            yield folder
+        with tmpfs(tmp_path / "disk", 224) as directory:
+            yield directory
     else:
         make_ext4_image(tmp_path / "disk.img", 256)
-        with ext4(tmp_path / "disk", tmp_path / "disk.img") as folder:
-            yield folder
+        with ext4(tmp_path / "disk", tmp_path / "disk.img") as directory:
+            yield directory
 
 
 class Uploads:
-    """Points of 8 KiB, each written once; remembers which were acknowledged."""
+    """Writes 8 KiB points, each once, and records which were acknowledged."""
 
     def __init__(self, collection):
         self.collection = collection
@@ -37,23 +37,23 @@ class Uploads:
         self._next = 0
 
     def once(self, number=16):
-        """One request; returns its answer."""
+        """Sends one upsert and returns its response."""
         ids = range(self._next, self._next + number)
         self._next += number
         points = [{"id": i, "vector": [float(i % 1000), 1, 2, 3], "payload": {"n": i, "text": f"{i:08d}" * 1024}} for i in ids]
-        answer = self.collection.upsert(points)
-        (self.acknowledged if answer.status == 200 else self.open).update(ids)
-        return answer
+        response = self.collection.upsert(points)
+        (self.acknowledged if response.status == 200 else self.open).update(ids)
+        return response
 
-    def until_refused(self, most=4000):
+    def until_rejected(self, most=4000):
         for _ in range(most):
-            answer = self.once()
-            if answer.status != 200:
-                return answer
+            response = self.once()
+            if response.status != 200:
+                return response
         raise AssertionError("the disk did not fill up")
 
     def check(self):
-        """Everything acknowledged is there, whole; nothing is there that was never sent."""
+        """Asserts that every acknowledged point is intact and that no point exists that was never sent."""
         found = {}
         for record in self.collection.scroll_all(page=200, with_payload=True, with_vector=True):
             found[record["id"]] = record
@@ -68,13 +68,13 @@ class Uploads:
         self.open = set()
 
 
-def assert_says_why(answer):
-    assert answer.status == 500, str(answer)
-    assert SAYS_WHY.search(answer.error), str(answer)
+def assert_disk_full_error(response):
+    assert response.status == 500, str(response)
+    assert DISK_FULL_MESSAGE.search(response.error), str(response)
 
 
-def start(new_server, folder, durability):
-    server = new_server(storage=folder / "storage", durability=durability, settings=SETTINGS)
+def start(new_server, directory, durability):
+    server = new_server(storage=directory / "storage", durability=durability, settings=SETTINGS)
     server.start()
     collection = server.client.collection("full")
     if not collection.client.get(f"{collection.path}/exists").result["exists"]:
@@ -83,26 +83,26 @@ def start(new_server, folder, durability):
 
 
 @pytest.mark.parametrize("durability", ["disk", "os"])
-def test_filled_by_writes(small_disk, new_server, durability, say):
+def test_disk_filled_by_writes_recovers_when_space_is_freed(small_disk, new_server, durability, say):
     server, collection = start(new_server, small_disk, durability)
     uploads = Uploads(collection)
-    # Space that comes back later.
+    # The ballast takes up space that is freed later.
     ballast = Filler(small_disk)
     ballast.leave(free_bytes(small_disk) - 110 * MIB)
-    assert_says_why(uploads.until_refused())
-    say(f"refused after {len(uploads.acknowledged)} points, {free_bytes(small_disk) / MIB:.1f} MiB were free")
-    assert len(uploads.acknowledged) > 1000, "the disk had room for more"
+    assert_disk_full_error(uploads.until_rejected())
+    say(f"rejected after {len(uploads.acknowledged)} points, {free_bytes(small_disk) / MIB:.1f} MiB were free")
+    assert len(uploads.acknowledged) > 1000, "writes were rejected while the disk still had space"
     server.assert_running()
     for _ in range(5):
-        answer = uploads.once(1)
-        if answer.status != 200:
-            assert_says_why(answer)
+        response = uploads.once(1)
+        if response.status != 200:
+            assert_disk_full_error(response)
     uploads.check()
     assert collection.query(query=[1, 0, 0, 0], limit=3).result["points"]
-    # Writes that add nothing go on: there is a reserve for them.
-    gone = sorted(uploads.acknowledged)[: len(uploads.acknowledged) // 2]
-    collection.delete(points=gone).result
-    uploads.acknowledged -= set(gone)
+    # Deletions still succeed, because space is reserved for them.
+    deleted = sorted(uploads.acknowledged)[: len(uploads.acknowledged) // 2]
+    collection.delete(points=deleted).result
+    uploads.acknowledged -= set(deleted)
     uploads.check()
     left = sorted(uploads.acknowledged)[:16]
     collection.clear_payload(points=left).result
@@ -115,15 +115,15 @@ def test_filled_by_writes(small_disk, new_server, durability, say):
     for _ in range(10):
         uploads.once().result
     uploads.check()
-    collection.delete(points=gone).result
-    uploads.acknowledged -= set(gone)
+    collection.delete(points=deleted).result
+    uploads.acknowledged -= set(deleted)
     uploads.check()
     server.assert_running()
     server.stop()
 
 
-def test_full_at_once_and_free_again(small_disk, new_server, say):
-    """Another program takes the last byte while writes run; when it lets go, writes work again without a restart."""
+def test_disk_filled_by_another_program_recovers_without_restart(small_disk, new_server, say):
+    """Another program takes all free space between writes, and later releases it."""
     server, collection = start(new_server, small_disk, "disk")
     uploads = Uploads(collection)
     for _ in range(20):
@@ -131,7 +131,7 @@ def test_full_at_once_and_free_again(small_disk, new_server, say):
     filler = Filler(small_disk)
     for left in (0, 3 * MIB, 0):
         filler.leave(left)
-        assert_says_why(uploads.until_refused(200))
+        assert_disk_full_error(uploads.until_rejected(200))
         server.assert_running()
         uploads.check()
         filler.release()
@@ -146,28 +146,28 @@ def test_full_at_once_and_free_again(small_disk, new_server, say):
     say(f"{len(uploads.acknowledged)} points acknowledged, 0 lost")
 
 
-def test_killed_and_started_on_a_full_disk(small_disk, new_server):
-    """A start without space serves what is there, or refuses with a reason and starts when there is space."""
+def test_restart_after_kill_on_a_full_disk(small_disk, new_server):
+    """Without free space, the server either serves its data or fails to start with a reason. It starts once space is freed."""
     server, collection = start(new_server, small_disk, "disk")
     uploads = Uploads(collection)
     filler = Filler(small_disk)
     for _ in range(20):
         uploads.once().result
     filler.leave(0)
-    uploads.until_refused(200)
+    uploads.until_rejected(200)
     server.kill()
     filler.leave(0)
     try:
         server.start()
     except StartFailed:
-        assert SAYS_WHY.search(server.log_text()), f"the log does not tell the reason\n{server.log_tail()}"
+        assert DISK_FULL_MESSAGE.search(server.log_text()), f"the log does not give the reason\n{server.log_tail()}"
     else:
         uploads.collection = server.client.collection("full")
-        answer = uploads.collection.count()
-        if answer.status == 200:
+        response = uploads.collection.count()
+        if response.status == 200:
             uploads.check()
         else:
-            assert_says_why(answer)
+            assert_disk_full_error(response)
     server.kill()
     filler.release()
     server.start()
@@ -176,17 +176,17 @@ def test_killed_and_started_on_a_full_disk(small_disk, new_server):
     uploads.once().result
 
 
-def test_stopped_clean_on_a_full_disk(small_disk, new_server, say):
-    """Deletes and a clean stop need little, and that is kept for them; new writes work once there is space."""
+def test_clean_shutdown_on_a_full_disk(small_disk, new_server, say):
+    """Space is reserved for deletions and a clean shutdown. New writes succeed once space is freed."""
     server, collection = start(new_server, small_disk, "disk")
     uploads = Uploads(collection)
     ballast = Filler(small_disk)
     ballast.leave(80 * MIB)
-    assert_says_why(uploads.until_refused())
-    gone = sorted(uploads.acknowledged)[8:]
-    for begin in range(0, len(gone), 512):
-        collection.delete(points=gone[begin:begin + 512]).result
-    uploads.acknowledged -= set(gone)
+    assert_disk_full_error(uploads.until_rejected())
+    deleted = sorted(uploads.acknowledged)[8:]
+    for begin in range(0, len(deleted), 512):
+        collection.delete(points=deleted[begin:begin + 512]).result
+    uploads.acknowledged -= set(deleted)
     uploads.check()
     assert server.stop() == 0
     say(f"{free_bytes(small_disk) / MIB:.1f} MiB free after the stop")
@@ -198,8 +198,8 @@ def test_stopped_clean_on_a_full_disk(small_disk, new_server, say):
     uploads.check()
 
 
-def test_started_on_a_full_disk_to_make_room(small_disk, new_server):
-    """Another program took the last byte; the server starts even so, and a collection can be deleted."""
+def test_server_starts_on_a_full_disk_and_can_drop_a_collection(small_disk, new_server):
+    """Another program has taken all free space."""
     server, collection = start(new_server, small_disk, "disk")
     uploads = Uploads(collection)
     for _ in range(20):
@@ -212,5 +212,5 @@ def test_started_on_a_full_disk_to_make_room(small_disk, new_server):
     server.client.collection("full").drop().result
     filler.release()
     again = server.client.collection("again")
-    wait_until(lambda: again.create({"vectors": {"size": 4, "distance": "Dot"}}).status == 200, "there is room for collections", 30, poll=0.1)
+    wait_until(lambda: again.create({"vectors": {"size": 4, "distance": "Dot"}}).status == 200, "a collection can be created", 30, poll=0.1)
     assert server.stop() == 0

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Power loss: the server runs on an ext4 image; after SIGKILL the image is copied before anything more is written to it.
+"""Simulates power loss: the server runs on an ext4 image, which is copied right after SIGKILL, before anything more is flushed.
 
-The copy holds what was synchronised and nothing else. With `durability: disk` no acknowledged write may be missing.
-QDRANTD_POWER_CUTS sets the number of cuts.
+The copy contains only fsynced data. With `durability: disk`, no acknowledged write may be missing. QDRANTD_POWER_CUTS sets the number of
+power losses.
 """
 
 import collections
@@ -26,7 +26,7 @@ def quiet_kernel():
         yield
 
 
-def test_nothing_acknowledged_is_lost(new_server, seed, tmp_path, say):
+def test_no_acknowledged_write_is_lost(new_server, seed, tmp_path, say):
     rng = seed.rng("schedule")
     targets = two_targets()
     writers = Writers(targets, seed)
@@ -35,40 +35,40 @@ def test_nothing_acknowledged_is_lost(new_server, seed, tmp_path, say):
     control_lost = 0
     hits = collections.Counter()
     for cut in range(CUTS):
-        with ext4(tmp_path / "disk", disk) as folder:
-            server = new_server(storage=folder / "storage", durability="disk", settings=phases.SETTINGS).start()
-            watch = Phases(server)
+        with ext4(tmp_path / "disk", disk) as directory:
+            server = new_server(storage=directory / "storage", durability="disk", settings=phases.SETTINGS).start()
+            tracker = Phases(server)
             if cut == 0:
                 for target in targets:
                     target.create(server.client)
             else:
-                faults = verify(server.client, targets, rng)
-                assert not faults, f"cut {cut}: " + "\n".join(faults[:10]) + f"\n{seed.replay()}"
+                violations = verify(server.client, targets, rng)
+                assert not violations, f"cut {cut}: " + "\n".join(violations[:10]) + f"\n{seed.replay()}"
             before = writers.acknowledged()
             writers.start(server)
             wait_until(lambda: writers.acknowledged() > before + 20, "writes are acknowledged", 30)
             let_run(rng.uniform(0.0, 1.0))
-            # A file that is not synchronised shows that the cut is one.
-            (folder / f"control-{cut}").write_bytes(b"x" * 100_000)
+            # This control file is not fsynced, so its loss proves that the simulation works.
+            (directory / f"control-{cut}").write_bytes(b"x" * 100_000)
             if rng.random() < 0.5:
-                # The power goes while the shards make their last checkpoint.
+                # Lose power during the shards' final checkpoint.
                 writers.stop()
                 server.ask_to_stop()
-                watch.wait_for("checkpoint", seconds=5)
+                tracker.wait_for("checkpoint", seconds=5)
                 let_run(rng.uniform(0.0, 0.04))
             server.kill()
-            watch.count_kill()
-            hits.update(watch.hits)
+            tracker.count_kill()
+            hits.update(tracker.hits)
             copy_image(disk, after)
             writers.stop()
         disk, after = after, disk
-        with ext4(tmp_path / "disk", disk) as folder:
-            control = folder / f"control-{cut}"
+        with ext4(tmp_path / "disk", disk) as directory:
+            control = directory / f"control-{cut}"
             control_lost += not control.exists() or control.read_bytes() != b"x" * 100_000
-            server = new_server(storage=folder / "storage", durability="disk").start()
-            faults = verify(server.client, targets, rng)
-            assert not faults, f"cut {cut}: " + "\n".join(faults[:10]) + f"\n{server.log_tail()}\n{seed.replay()}"
+            server = new_server(storage=directory / "storage", durability="disk").start()
+            violations = verify(server.client, targets, rng)
+            assert not violations, f"cut {cut}: " + "\n".join(violations[:10]) + f"\n{server.log_tail()}\n{seed.replay()}"
             assert server.stop() == 0
-    assert control_lost == CUTS, f"only {control_lost} of {CUTS} unsynchronised files were lost: the cuts cut nothing"
+    assert control_lost == CUTS, f"only {control_lost} of {CUTS} unsynced control files were lost: the simulation does not work"
     acknowledged = sum(t.record.acknowledged_requests for t in targets)
     say(f"{CUTS} power cuts: {acknowledged} writes acknowledged, 0 lost; cuts during {dict(hits)}; replay: {seed.replay()}")

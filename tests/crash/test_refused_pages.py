@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Disks that do not give a block, and quotas that refuse one: one collection suffers, and the server goes on.
+"""An unreadable disk block or an exceeded file system quota affects one collection, and the server keeps running.
 
-Btrfs does both on request: it answers a block whose checksum is wrong as a disk answers for a bad sector, and its quotas do not show as free space.
+Btrfs can produce both: it reports a block with a wrong checksum like a bad sector, and its quotas are not reflected in free space.
 """
 
 import struct
@@ -19,8 +19,8 @@ def upsert_many(collection, first, number):
     return collection.upsert([{"id": i, "vector": [VALUE] * SIZE} for i in range(first, first + number)])
 
 
-def damage_one_block(image):
-    """In the middle of the longest run of blocks that hold nothing but vectors."""
+def corrupt_one_block(image):
+    """Corrupts a block inside the first long run of blocks that contain only vectors."""
     pattern = struct.pack("<f", VALUE) * (BLOCK // 4)
     with open(image, "r+b") as disk:
         content = disk.read()
@@ -35,51 +35,51 @@ def damage_one_block(image):
 def test_an_unreadable_block_fails_one_collection(tmp_path, new_server):
     image = tmp_path / "disk.img"
     make_btrfs_image(image, 256)
-    with btrfs(tmp_path / "disk", image) as folder:
-        server = new_server(storage=folder / "storage")
+    with btrfs(tmp_path / "disk", image) as directory:
+        server = new_server(storage=directory / "storage")
         server.start()
-        damaged, whole = server.client.collection("damaged"), server.client.collection("whole")
-        damaged.create({"vectors": {"size": SIZE, "distance": "Dot", "on_disk": True}}).result
-        whole.create({"vectors": {"size": 4, "distance": "Dot"}}).result
-        whole.upsert([{"id": 1, "vector": [1, 2, 3, 4]}]).result
+        corrupt, intact = server.client.collection("damaged"), server.client.collection("whole")
+        corrupt.create({"vectors": {"size": SIZE, "distance": "Dot", "on_disk": True}}).result
+        intact.create({"vectors": {"size": 4, "distance": "Dot"}}).result
+        intact.upsert([{"id": 1, "vector": [1, 2, 3, 4]}]).result
         for first in range(0, 2000, 200):
-            upsert_many(damaged, first, 200).result
+            upsert_many(corrupt, first, 200).result
         assert server.stop() == 0
-    damage_one_block(image)
+    corrupt_one_block(image)
     with btrfs(tmp_path / "disk", image):
         server.start()
-        whole, damaged = server.client.collection("whole"), server.client.collection("damaged")
+        intact, corrupt = server.client.collection("whole"), server.client.collection("damaged")
         for _ in range(3):
-            answer = damaged.query(query=[1.0] * SIZE, limit=3)
-            assert answer.status == 500, str(answer)
-            assert whole.count().result["count"] == 1
+            response = corrupt.query(query=[1.0] * SIZE, limit=3)
+            assert response.status == 500, str(response)
+            assert intact.count().result["count"] == 1
         server.assert_running()
-        damaged.drop().result
-        assert whole.count().result["count"] == 1
+        corrupt.drop().result
+        assert intact.count().result["count"] == 1
         assert server.stop() == 0
 
 
-def test_a_quota_that_is_used_up_refuses_writes_alone(tmp_path, new_server, say):
+def test_exceeded_quota_rejects_only_writes(tmp_path, new_server, say):
     image = tmp_path / "disk.img"
     make_btrfs_image(image, 512)
-    with btrfs(tmp_path / "disk", image) as folder:
-        make_quota(folder / "volume", 64)
-        server = new_server(storage=folder / "volume" / "storage")
+    with btrfs(tmp_path / "disk", image) as directory:
+        make_quota(directory / "volume", 64)
+        server = new_server(storage=directory / "volume" / "storage")
         server.start()
         collection = server.client.collection("limited")
         collection.create({"vectors": {"size": SIZE, "distance": "Dot", "on_disk": True}}).result
-        kept = 0
-        while (answer := upsert_many(collection, kept, 50)).status == 200:
-            kept += 50
-            assert kept < 40_000, "the quota did not refuse anything"
-        say(f"refused after {kept} points: {answer.error}")
+        written = 0
+        while (response := upsert_many(collection, written, 50)).status == 200:
+            written += 50
+            assert written < 40_000, "the quota rejected no write"
+        say(f"rejected after {written} points: {response.error}")
         server.assert_running()
         other = server.client.collection("other")
-        # Longer than the store tries to go on by itself.
-        refused_for = Deadline(4)
-        while not refused_for.passed():
-            assert upsert_many(collection, kept, 50).status != 200
-            assert collection.count().result["count"] == kept
+        # This is longer than the store's own attempts to resume.
+        deadline = Deadline(4)
+        while not deadline.passed():
+            assert upsert_many(collection, written, 50).status != 200
+            assert collection.count().result["count"] == written
         collection.drop().result
         other.create({"vectors": {"size": 4, "distance": "Dot"}}).result
         other.upsert([{"id": 1, "vector": [1, 2, 3, 4]}]).result

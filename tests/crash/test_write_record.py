@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The record of writes must itself be able to find every fault it is there for."""
+"""The write record detects every kind of violation that crash tests rely on it to find."""
 
 import pytest
 
@@ -17,36 +17,36 @@ def record():
     return record
 
 
-def kinds(faults):
-    return sorted(fault.split(":")[0] for fault in faults)
+def kinds(violations):
+    return sorted(violation.split(":")[0] for violation in violations)
 
 
-def test_what_is_right_is_no_fault(record):
+def test_valid_states_are_accepted(record):
     assert record.compare({1: OLD, 2: OLD}) == []
     record.begin({1: NEW, 3: NEW})
-    assert record.compare({1: NEW, 2: OLD}) == [], "an open request may be done in part, each point wholly"
+    assert record.compare({1: NEW, 2: OLD}) == [], "a pending request may be applied partially, but each point atomically"
     assert record.state(1) == NEW and record.state(3) is ABSENT
 
 
-def test_faults_are_told_apart(record):
+def test_lost_and_phantom_points_are_distinguished(record):
     assert kinds(record.compare({1: OLD})) == ["lost"]
     assert kinds(record.compare({1: OLD, 9: OLD})) == ["phantom"]
 
 
-def test_torn_and_wrong_points(record):
+def test_torn_and_wrong_points_are_distinguished(record):
     record.begin({1: NEW, 2: ABSENT})
     record.unanswered()
     found = {1: {"vector": NEW["vector"], "payload": OLD["payload"]}, 2: {"vector": [7.0], "payload": {}}}
     assert kinds(record.compare(found)) == ["torn", "wrong"]
 
 
-def test_deleted_points_do_not_come_back(record):
+def test_resurrected_point_is_a_phantom(record):
     record.begin({1: ABSENT})
     record.acknowledge({1: ABSENT})
     assert kinds(record.compare({1: OLD, 2: OLD})) == ["phantom"]
 
 
-def test_an_acknowledged_state_replaces_the_one_before(record):
+def test_acknowledged_state_replaces_the_previous_one(record):
     record.begin({1: NEW})
     record.acknowledge({1: NEW})
     assert kinds(record.compare({1: OLD, 2: OLD})) == ["wrong"]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Documents that list things list all of them: links lead somewhere, modules, tests, decisions and formats are named.
+"""Checks that links resolve and that the indexes of modules, tests, decisions and formats are complete.
 
-`python3 tests/lint/check_docs.py --write` writes the table of modules in docs/ARCHITECTURE.md from cmake/Layers.cmake.
+`python3 tests/lint/check_docs.py --write` generates the module table in docs/ARCHITECTURE.md from cmake/Layers.cmake.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ DECISION = re.compile(r"^docs/decisions/(\d{4})-[a-z0-9-]+\.md$")
 
 
 def module_table(tree: Tree) -> str:
-    rows = ["| floor | module | may use |", "|---:|---|---|"]
+    rows = ["| layer | module | may use |", "|---:|---|---|"]
     for layer in tree.layers():
         if f"src/{layer.module}/CMakeLists.txt" in tree.files:
             uses = ", ".join(f"`{used}`" for used in layer.uses) or "nothing of ours"
-            rows.append(f"| {layer.floor} | `{layer.module}` | {uses} |")
+            rows.append(f"| {layer.number} | `{layer.module}` | {uses} |")
     return "\n".join(rows) + "\n"
 
 
@@ -41,25 +41,25 @@ def check_links(tree: Tree, name: str) -> list[Finding]:
 def check_table(tree: Tree) -> list[Finding]:
     match = TABLE.search(tree.text(ARCHITECTURE))
     if not match:
-        return [Finding(ARCHITECTURE, 0, "the table of modules is gone")]
+        return [Finding(ARCHITECTURE, 0, "the module table is missing")]
     if match.group(0) != match.group(1) + module_table(tree) + match.group(2):
-        return [Finding(ARCHITECTURE, 0, "the table of modules differs from cmake/Layers.cmake: "
+        return [Finding(ARCHITECTURE, 0, "the module table differs from cmake/Layers.cmake: "
                                          "run tests/lint/check_docs.py --write")]
     return []
 
 
-def check_index(tree: Tree, folder: str) -> list[Finding]:
-    """Every page of a folder is linked from the README of that folder."""
+def check_index(tree: Tree, directory: str) -> list[Finding]:
+    """Checks that the README of a directory links to every page in that directory."""
     pages = [name for name in tree.files
-             if name.startswith(folder) and name.endswith(".md") and not name.endswith("README.md")]
+             if name.startswith(directory) and name.endswith(".md") and not name.endswith("README.md")]
     if not pages:
         return []
-    index = folder + "README.md"
+    index = directory + "README.md"
     if index not in tree.files:
-        return [Finding(index, 0, "missing: it lists the pages of its folder")]
+        return [Finding(index, 0, "missing: it must list the pages of its directory")]
     linked = set(LINK.findall(tree.text(index)))
     return [Finding(index, 0, f"does not list {page}") for page in pages
-            if page.removeprefix(folder) not in linked]
+            if page.removeprefix(directory) not in linked]
 
 
 def check_decisions(tree: Tree) -> list[Finding]:
@@ -73,16 +73,16 @@ def check_decisions(tree: Tree) -> list[Finding]:
             else:
                 findings.append(Finding(name, 0, "decision records are named NNNN-title.md"))
     if sorted(numbers) != list(range(1, len(numbers) + 1)):
-        findings.append(Finding("docs/decisions", 0, f"numbers must run from 1 without gap: {sorted(numbers)}"))
+        findings.append(Finding("docs/decisions", 0, f"numbers must be consecutive from 1: {sorted(numbers)}"))
     return findings
 
 
-def check_test_folders(tree: Tree) -> list[Finding]:
+def check_test_directories(tree: Tree) -> list[Finding]:
     text = tree.text("tests/README.md")
-    folders = sorted({name.split("/")[1] for name in tree.files
+    directories = sorted({name.split("/")[1] for name in tree.files
                       if name.startswith("tests/") and name.count("/") >= 2})
-    return [Finding("tests/README.md", 0, f"does not name tests/{folder}") for folder in folders
-            if f"`tests/{folder}" not in text]
+    return [Finding("tests/README.md", 0, f"does not mention tests/{directory}") for directory in directories
+            if f"`tests/{directory}" not in text]
 
 
 def check(tree: Tree) -> list[Finding]:
@@ -94,7 +94,7 @@ def check(tree: Tree) -> list[Finding]:
         if needed not in tree.files:
             return findings + [Finding(needed, 0, "missing")]
     return (findings + check_table(tree) + check_index(tree, "docs/decisions/")
-            + check_index(tree, "docs/formats/") + check_decisions(tree) + check_test_folders(tree))
+            + check_index(tree, "docs/formats/") + check_decisions(tree) + check_test_directories(tree))
 
 
 def main() -> int:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Floors: a module includes what cmake/Layers.cmake lets it use, and third-party libraries stay behind their module."""
+"""Checks layering: a module includes only what cmake/Layers.cmake allows, and third-party libraries stay confined to their modules."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from sources import Finding, Layer, Tree, is_test
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 
-# Library -> the modules (or the single files) whose sources may include it.
+# Maps each library to the modules or files that may include it.
 CONFINED = {
     "rocksdb/": ("storage",),
     "boost/beast": ("net", "api/rest"),
@@ -23,18 +23,18 @@ CONFINED = {
     "libstemmer.h": ("text/stemmer.cpp",),
     "hnswlib/": ("index/testing/hnswlib_baseline.cpp",),
 }
-# Behind one source file of a module each.
+# Within a module, only one source file may include each of these libraries.
 SINGLE_SOURCE = ("spdlog/", "yaml-cpp/", "CLI/")
-LOWEST_FLOOR_OF_ASIO = 7
-NOT_IN_FACES = ("nlohmann/json.hpp", "simdjson", "rocksdb/", "boost/beast")
+ASIO_LAYER_MIN = 7
+NOT_IN_PUBLIC_HEADERS = ("nlohmann/json.hpp", "simdjson", "rocksdb/", "boost/beast")
 
 
 def module_of(name: str, layers: list[Layer]) -> Layer | None:
-    """The module a file belongs to, or None for files outside src/ and include/qdrantd/."""
+    """Returns the module that a file belongs to, or None for files outside src/ and include/qdrantd/."""
     for prefix in ("src/", "include/qdrantd/"):
         if name.startswith(prefix):
-            inside = name[len(prefix):]
-            owners = [layer for layer in layers if inside.startswith(layer.module + "/")]
+            relative = name[len(prefix):]
+            owners = [layer for layer in layers if relative.startswith(layer.module + "/")]
             return max(owners, key=lambda layer: len(layer.module), default=None)
     return None
 
@@ -42,29 +42,29 @@ def module_of(name: str, layers: list[Layer]) -> Layer | None:
 def included_module(form: str, path: str, layers: list[Layer]) -> Layer | None:
     if form == "<" and not path.startswith("qdrantd/"):
         return None
-    inside = path.removeprefix("qdrantd/")
-    owners = [layer for layer in layers if inside.startswith(layer.module + "/")]
+    relative = path.removeprefix("qdrantd/")
+    owners = [layer for layer in layers if relative.startswith(layer.module + "/")]
     return max(owners, key=lambda layer: len(layer.module), default=None)
 
 
 def check_declaration(layers: list[Layer]) -> list[Finding]:
-    floors = {layer.module: layer.floor for layer in layers}
+    layer_numbers = {layer.module: layer.number for layer in layers}
     findings = []
     for layer in layers:
         for used in layer.uses:
-            if used not in floors:
+            if used not in layer_numbers:
                 findings.append(Finding("cmake/Layers.cmake", 0, f"{layer.module} uses unknown {used}"))
-            elif floors[used] >= layer.floor:
+            elif layer_numbers[used] >= layer.number:
                 findings.append(Finding("cmake/Layers.cmake", 0,
-                                        f"{layer.module} (floor {layer.floor}) may not use {used} "
-                                        f"(floor {floors[used]}): only lower floors"))
+                                        f"{layer.module} (layer {layer.number}) may not use {used} "
+                                        f"(layer {layer_numbers[used]}): only lower layers are allowed"))
     return findings
 
 
 def check_include(name: str, number: int, form: str, path: str, owner: Layer,
                   layers: list[Layer]) -> list[Finding]:
     findings = []
-    face = name.startswith("include/")
+    is_public_header = name.startswith("include/")
     target = included_module(form, path, layers)
     if target is not None and target.module != owner.module:
         if target.module not in owner.uses:
@@ -72,14 +72,14 @@ def check_include(name: str, number: int, form: str, path: str, owner: Layer,
         if form == '"':
             findings.append(Finding(name, number, f"private header of {target.module}: {path}"))
     if form == '"' and path.startswith("tests/") and not is_test(name):
-        findings.append(Finding(name, number, "only tests include tests/"))
-    inside = name.removeprefix("src/").removeprefix("include/qdrantd/")
-    for library, homes in CONFINED.items():
-        if path.startswith(library) and owner.module not in homes and inside not in homes:
-            findings.append(Finding(name, number, f"{library} belongs behind {', '.join(homes)}"))
-    if path.startswith("boost/asio") and owner.floor < LOWEST_FLOOR_OF_ASIO:
-        findings.append(Finding(name, number, f"Asio is for floor {LOWEST_FLOOR_OF_ASIO} and up"))
-    if face and path.startswith(NOT_IN_FACES):
+        findings.append(Finding(name, number, "only tests may include tests/"))
+    relative = name.removeprefix("src/").removeprefix("include/qdrantd/")
+    for library, allowed in CONFINED.items():
+        if path.startswith(library) and owner.module not in allowed and relative not in allowed:
+            findings.append(Finding(name, number, f"{library} may be included only by {', '.join(allowed)}"))
+    if path.startswith("boost/asio") and owner.number < ASIO_LAYER_MIN:
+        findings.append(Finding(name, number, f"Asio is allowed only in layer {ASIO_LAYER_MIN} and above"))
+    if is_public_header and path.startswith(NOT_IN_PUBLIC_HEADERS):
         findings.append(Finding(name, number, f"{path} in a public header"))
     return findings
 
@@ -105,5 +105,5 @@ def check(tree: Tree) -> list[Finding]:
                     users.setdefault((library, owner.module), set()).add(name)
     for (library, _), names in users.items():
         if len(names) > 1:
-            findings.append(Finding(sorted(names)[1], 0, f"{library} stays behind one source: {sorted(names)[0]}"))
+            findings.append(Finding(sorted(names)[1], 0, f"{library} may be included by only one source: {sorted(names)[0]}"))
     return findings

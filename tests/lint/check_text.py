@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sizes, file names, licence lines, words that must not stay in the tree, and code that inspects error messages."""
+"""Checks file sizes, file names, licence lines, forbidden words, and code that inspects error messages."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import re
 from sources import CODE_SUFFIXES, CPP_SUFFIXES, Finding, Tree, is_test
 
 MAX_LINES = 800
-MAX_FACE_LINES = 250
+MAX_PUBLIC_HEADER_LINES = 250
 BANNED_STEMS = re.compile(r"^(.*_)?(util|utils|helper|helpers|misc|types|stuff)$|^common$")
-# Put together from pieces, so that this file does not find itself.
+# The patterns are assembled from pieces so that this file does not match them.
 UNFINISHED = re.compile(r"\b(" + "|".join(["TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK"]) + r")\b")
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(" + "|".join(["wo" + "rk", "fa" + "rm", "ro" + "ot", "ho" + "me"]) + r")/")
 SLEEPS = re.compile(r"\b(sleep_" + r"for|sleep_" + r"until|u" + r"sleep|nano" + r"sleep|time\.sl" + r"eep)\s*\(")
@@ -19,8 +19,8 @@ PREFETCHES = re.compile(r"\b(__builtin_pre" + r"fetch|_mm_pre" + r"fetch)\b")
 PREFETCH_HEADER = "include/qdrantd/base/prefetch.hpp"
 LICENCE = "SPDX-License-Identifier: Apache-2.0"
 NEEDS_LICENCE = CODE_SUFFIXES
-# Data whose bytes are compared or played: no licence line, no size limit.
-DATA_FOLDERS = ("tests/golden/", "tests/fuzz/", "tests/raft/scripts/",
+# Test data that is compared or replayed byte for byte needs no licence line and has no size limit.
+DATA_DIRECTORIES = ("tests/golden/", "tests/fuzz/", "tests/raft/scripts/",
                 "tests/replication/scripts/")
 # An expression that holds the text of an error: `error.message`, `last_error_`, `status.error_message()`, `e.what()`.
 MESSAGE = r"(?:\b\w*(?:message|error)_?(?:\(\))?|\bwhat\(\)|\b(?:cause_of|describe|public_text)\((?:[^()]|\(\))*\))"
@@ -36,8 +36,8 @@ MAY_INSPECT_MESSAGES = {
     "src/api/rest/http/error_response.cpp",  # recognizes Qdrant's text for a snapshot checksum mismatch
     "src/base/redaction.cpp",  # removes directories from any message
     "src/base/result.cpp",  # implements cause_of()
-    "src/p2p/error_wire.cpp",  # speaks to peers that send no reasons
-    "src/p2p/status_map.cpp",  # classifies the texts of gRPC
+    "src/p2p/error_wire.cpp",  # handles peers that send no error reason
+    "src/p2p/status_map.cpp",  # classifies gRPC's error texts
 }
 
 
@@ -56,25 +56,25 @@ def check_lines(name: str, text: str) -> list[Finding]:
     findings = []
     lines = text.splitlines()
     if name.endswith(CPP_SUFFIXES + (".py", ".sh")) or name == "dev":
-        limit = MAX_FACE_LINES if name.startswith("include/") else MAX_LINES
+        limit = MAX_PUBLIC_HEADER_LINES if name.startswith("include/") else MAX_LINES
         if len(lines) > limit:
             findings.append(Finding(name, len(lines), f"{len(lines)} lines, the limit is {limit}"))
     for number, line in enumerate(lines, 1):
         if UNFINISHED.search(line):
-            findings.append(Finding(name, number, "a word that marks unfinished work"))
+            findings.append(Finding(name, number, "marker of unfinished work"))
         if MACHINE_PATHS.search(line):
-            findings.append(Finding(name, number, "a path of one machine"))
+            findings.append(Finding(name, number, "machine-specific path"))
         if is_test(name) and SLEEPS.search(line):
             findings.append(Finding(name, number, "a test sleeps: wait for a condition with a deadline"))
         if name != PREFETCH_HEADER and PREFETCHES.search(line):
-            findings.append(Finding(name, number, f"a prefetch that the compiler may leave out: use {PREFETCH_HEADER}"))
+            findings.append(Finding(name, number, f"the compiler may drop this prefetch: use {PREFETCH_HEADER}"))
     return findings
 
 
 def check_name(name: str) -> list[Finding]:
     path = pathlib.PurePosixPath(name)
     if path.suffix in CODE_SUFFIXES and BANNED_STEMS.match(path.stem):
-        return [Finding(name, 0, f"'{path.stem}' says nothing: name the noun")]
+        return [Finding(name, 0, f"'{path.stem}' is too generic: name the file after its content")]
     return []
 
 
@@ -90,7 +90,7 @@ def check_licence(name: str, text: str) -> list[Finding]:
 def check(tree: Tree) -> list[Finding]:
     findings = []
     for name in tree.files:
-        if name == "LICENSE" or name.startswith(DATA_FOLDERS):
+        if name == "LICENSE" or name.startswith(DATA_DIRECTORIES):
             continue
         findings += check_name(name)
         raw = (tree.root / name).read_bytes()
@@ -99,7 +99,7 @@ def check(tree: Tree) -> list[Finding]:
         text = raw.decode("utf-8", errors="replace")
         findings += check_lines(name, text) + check_licence(name, text) + check_message_inspection(name, text)
         if raw and not raw.endswith(b"\n"):
-            findings.append(Finding(name, 0, "no line end at the end of the file"))
+            findings.append(Finding(name, 0, "no newline at the end of the file"))
         if name.endswith(".hpp") and "#pragma once" not in text:
             findings.append(Finding(name, 0, "no #pragma once"))
     return findings

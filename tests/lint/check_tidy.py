@@ -51,9 +51,9 @@ class Sources:
         self.files = {name: self._reached_from(name) for name in self.options}
 
     def _read_includes(self, path: str) -> set[str]:
-        folders = (posixpath.dirname(path), "include", "src", "")
+        directories = (posixpath.dirname(path), "include", "src", "")
         names = (name.removeprefix(f"{self._tree.root}/") for name in INCLUDE.findall(self._tree.text(path)))
-        return {posixpath.join(folder, name) for name in names for folder in folders} & self._known
+        return {posixpath.join(directory, name) for name in names for directory in directories} & self._known
 
     def _reached_from(self, source: str) -> set[str]:
         reached = {source}
@@ -65,17 +65,17 @@ class Sources:
         return reached
 
     def covering(self, names: set[str]) -> list[str]:
-        """The sources among `names`, and one more for each header that none of those includes."""
+        """Returns the sources among `names`, plus enough other sources to include every header among `names`."""
         chosen = sorted(names & self.files.keys())
-        left = names.difference(*(self.files[source] for source in chosen))
-        while left and (best := max(self.files, key=lambda source: len(self.files[source] & left))) and self.files[best] & left:
+        uncovered = names.difference(*(self.files[source] for source in chosen))
+        while uncovered and (best := max(self.files, key=lambda source: len(self.files[source] & uncovered))) and self.files[best] & uncovered:
             chosen.append(best)
-            left -= self.files[best]
+            uncovered -= self.files[best]
         return chosen
 
 
 def private_names(text: str) -> set[str]:
-    """Roughly, what a formatted source declares in its unnamed namespaces."""
+    """Returns an approximation of the names that a formatted source declares in unnamed namespaces."""
     return {first or second for block in UNNAMED_NAMESPACE.findall(text) for first, second in DECLARED_NAME.findall(block)}
 
 
@@ -94,7 +94,7 @@ def form_units(tree: Tree, sources: Sources, names: list[str]) -> list[Unit]:
 
 
 def check_unit(tree: Tree, unit: Unit) -> tuple[list[Finding], list[str]]:
-    """The findings, and the sources that were checked completely. Sources that do not compile together are checked apart."""
+    """Returns the findings and the fully checked sources. Sources that do not compile together are checked separately."""
     with tempfile.NamedTemporaryFile("w", dir=tree.root / BUILD, suffix=".cpp") as combined:
         combined.write("".join(f'#include "{tree.root / name}"\n' for name in unit.sources))
         combined.flush()
@@ -108,16 +108,16 @@ def check_unit(tree: Tree, unit: Unit) -> tuple[list[Finding], list[str]]:
         return findings, list(unit.sources)
     if len(unit.sources) == 1:
         return findings, []
-    apart = broken.intersection(unit.sources)
-    if not 0 < len(apart) < len(unit.sources):
-        apart = set(unit.sources[::2])
-    first, second = (check_unit(tree, Unit(tuple(name for name in unit.sources if (name in apart) == side), unit.options))
+    separated = broken.intersection(unit.sources)
+    if not 0 < len(separated) < len(unit.sources):
+        separated = set(unit.sources[::2])
+    first, second = (check_unit(tree, Unit(tuple(name for name in unit.sources if (name in separated) == side), unit.options))
                      for side in (False, True))
     return first[0] + second[0], first[1] + second[1]
 
 
 def prepare_build(tree: Tree, jobs: int) -> list[Finding]:
-    """Makes the compile commands, the generated headers and the precompiled headers."""
+    """Generates the compile commands, the generated headers and the precompiled headers."""
     for command in (["cmake", "--preset", "tidy"], ["ninja", "-C", BUILD, "-j", str(jobs), "tidy_inputs"]):
         result = run(command, tree.root)
         if result.returncode:
@@ -142,7 +142,7 @@ def check(tree: Tree, jobs: int, prepare: Callable[[], list[Finding]]) -> list[F
             findings.update(found)
             checked.update(*(sources.files[name] & pending for name in complete))
             print(f"   unit {number} of {len(units)}: {len(found)} findings", flush=True)
-            # Recorded as the run goes, so that an interrupted run is not lost. A header waits for all units that may use it.
+            # Record progress after each unit, so that an interrupted run is not lost. Headers are recorded only after all units.
             ledger.record({name for name in checked if name.endswith(".cpp")} - {finding.path for finding in findings})
     ledger.record(checked - {finding.path for finding in findings})
     return sorted(findings, key=lambda finding: (finding.path, finding.line))

@@ -18,12 +18,12 @@ import check_text
 import check_tidy
 from sources import Finding, Tree
 
-# Run by `./dev test --deep`, or when asked for by name.
+# These checks run only with `./dev test --deep` or when selected by name.
 DEEP_CHECKS = ("headers",)
 
 
 def check_selftest(tree: Tree) -> list[Finding]:
-    """A check that cannot fail is none: each is shown a planted mistake."""
+    """Runs the linter's own tests, which verify that each check detects a deliberate violation."""
     result = subprocess.run([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "tests/lint"],
                             cwd=tree.root, capture_output=True, text=True, check=False)
     print("   " + (result.stdout.strip().splitlines() or ["no output"])[-1])
@@ -46,14 +46,14 @@ def main() -> int:
         "python": lambda: check_scripts.check_python(tree),
         "types": lambda: check_scripts.check_types(tree),
         "shell": lambda: check_scripts.check_shell(tree),
-        "page": lambda: check_scripts.check_page(tree),
+        "page": lambda: check_scripts.check_web_ui(tree),
         "selftest": lambda: check_selftest(tree),
         "tidy": lambda: check_tidy.check(tree, args.jobs, lambda: check_tidy.prepare_build(tree, args.jobs)),
     }
     wanted = args.only or [name for name in checks if name not in DEEP_CHECKS]
     unknown = [name for name in wanted if name not in checks]
     if unknown:
-        parser.error(f"unknown check {unknown[0]}; there are {' '.join(checks)}")
+        parser.error(f"unknown check {unknown[0]}; available checks: {' '.join(checks)}")
     total = 0
     for name in wanted:
         started = time.monotonic()

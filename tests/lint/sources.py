@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the checks look at: the files of the repository, and the floors as cmake/Layers.cmake declares them."""
+"""The input of the checks: the files of the repository and the layers that cmake/Layers.cmake declares."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ class Finding:
 
 @dataclasses.dataclass(frozen=True)
 class Layer:
-    floor: int
+    number: int
     module: str
     uses: tuple[str, ...]
 
 
 class Tree:
-    """A repository: its root and the files git knows or would add."""
+    """A repository: its root directory and its tracked and untracked files, except those that git ignores."""
 
     def __init__(self, root: pathlib.Path, files: list[str] | None = None):
         self.root = root
@@ -51,8 +51,8 @@ class Tree:
     def layers(self) -> list[Layer]:
         rows = re.findall(r'"(\d+)\|([^|"]+)\|([^"]*)"', self.text("cmake/Layers.cmake"))
         if not rows:
-            raise SystemExit("cmake/Layers.cmake declares no floor; has its form changed?")
-        return [Layer(int(floor), module, tuple(uses.split())) for floor, module, uses in rows]
+            raise SystemExit("cmake/Layers.cmake declares no layers; has its format changed?")
+        return [Layer(int(number), module, tuple(uses.split())) for number, module, uses in rows]
 
 
 def is_test(name: str) -> bool:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One deployment for all steps of the document, which follow each other."""
+"""Provides one deployment that all steps of the guide share, in order."""
 
 import pytest
 
@@ -9,8 +9,8 @@ from support.file_systems import folder_in_memory
 
 @pytest.fixture(scope="module")
 def deployment(tmp_path_factory):
-    with folder_in_memory(tmp_path_factory.mktemp("mission")) as folder:
-        made = Deployment(folder)
+    with folder_in_memory(tmp_path_factory.mktemp("mission")) as directory:
+        made = Deployment(directory)
         try:
             yield made
         finally:

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The document "Distributed deployment", from its first line to its last, against three peers: the official Python client where
-today's takes the document's calls, raw HTTP elsewhere. The steps follow each other and share one deployment."""
+"""Follows Qdrant's "Distributed deployment" guide from start to end on three peers.
+
+The tests use the official Python client where it still accepts the guide's calls, and raw HTTP otherwise. They run in order and share one
+deployment.
+"""
 
 import functools
 import http.server
@@ -16,27 +19,27 @@ from support.deployment import FiledPeer, rows
 from support.server_process import StartFailed, binary_path
 from support.waiting import wait_until
 
-SIX = "{collection_name}"
+SIX_SHARDS = "{collection_name}"
 VECTORS = models.VectorParams(size=300, distance=models.Distance.COSINE)
 
 
 # -- Distributed deployment ---------------------------------------------------------------------
 
 
-def test_the_program_tells_its_options():
+def test_help_lists_the_cluster_options():
     usage = subprocess.run([binary_path(), "--help"], capture_output=True, text=True, check=True).stdout
     assert "--bootstrap" in usage and "--uri" in usage
 
 
-def test_a_first_peer_with_its_uri_and_others_by_bootstrap(deployment):
+def test_first_peer_needs_a_uri_and_others_bootstrap_from_it(deployment):
     group = deployment.group
     first = group.add(uri=None)
-    with pytest.raises(StartFailed, match="First peer should specify its uri") as refused:
+    with pytest.raises(StartFailed, match="First peer should specify its uri") as rejected:
         first.start()
-    assert refused.value.exit_code == 101
+    assert rejected.value.exit_code == 101
     first.uri = first.p2p_uri
     first.start()
-    # Their addresses are derived from their requests. One is enabled by the environment, one by the file.
+    # These peers' addresses are derived from their requests. One enables cluster mode in the environment, the other in a file.
     group.add(uri=None).launch()
     group.add(uri=None, kind=FiledPeer).launch()
     for peer in group:
@@ -44,11 +47,11 @@ def test_a_first_peer_with_its_uri_and_others_by_bootstrap(deployment):
     group.wait_formed()
 
 
-def test_the_state_of_the_cluster_is_observed(deployment):
+def test_every_peer_reports_the_cluster_state(deployment):
     for peer in deployment.group:
-        answer = peer.client.get("/cluster").json
-        assert answer["status"] == "ok" and answer["time"] >= 0
-        cluster = answer["result"]
+        response = peer.client.get("/cluster").json
+        assert response["status"] == "ok" and response["time"] >= 0
+        cluster = response["result"]
         assert cluster["status"] == "enabled" and cluster["peer_id"] == peer.id
         assert {int(one): state["uri"] for one, state in cluster["peers"].items()} == {other.id: other.p2p_uri for other in deployment.group}
         raft = cluster["raft_info"]
@@ -60,7 +63,7 @@ def test_the_state_of_the_cluster_is_observed(deployment):
 # -- Raft -----------------------------------------------------------------------------------------
 
 
-def test_collections_are_made_by_a_majority_and_denied_without(deployment):
+def test_creating_a_collection_requires_a_majority(deployment):
     one, two, three = deployment.group
     body = {"vectors": {"size": 4, "distance": "Dot"}}
     two.pause()
@@ -72,7 +75,7 @@ def test_collections_are_made_by_a_majority_and_denied_without(deployment):
     deployment.group.wait_formed()
     wait_until(lambda: all("by-two-of-three" in peer.collections() for peer in deployment.group), "all peers have the collection")
     assert one.client.delete("/collections/by-two-of-three").result is True
-    # Denied it was, but it may still have happened.
+    # The request failed, but it may still have been committed.
     one.client.delete("/collections/by-one-of-three")
 
 
@@ -85,81 +88,80 @@ def test_a_collection_has_six_shards(deployment):
     assert one.client.put("/collections/example_collection", body).result is True
     assert one.client.delete("/collections/example_collection").result is True
     client = deployment.client(one)
-    assert client.recreate_collection(collection_name=SIX, shard_number=6, vectors_config=VECTORS)
-    params = client.get_collection(SIX).config.params
+    assert client.recreate_collection(collection_name=SIX_SHARDS, shard_number=6, vectors_config=VECTORS)
+    params = client.get_collection(SIX_SHARDS).config.params
     assert params.shard_number == 6 and params.replication_factor == 1 and params.write_consistency_factor == 1
 
 
-def test_shards_are_spread_evenly_and_every_peer_knows_where_they_are(deployment):
-    views = [deployment.copies(SIX, peer) for peer in deployment.group]
+def test_shards_are_spread_evenly_and_every_peer_knows_the_placement(deployment):
+    views = [deployment.copies(SIX_SHARDS, peer) for peer in deployment.group]
     assert sorted(views[0]) == [0, 1, 2, 3, 4, 5] and views[0] == views[1] == views[2]
     for peer in deployment.group:
-        assert len(deployment.shards_of(SIX, peer.id)) == 2
-    telemetry = deployment.client().cluster_telemetry().collections[SIX]
-    assert {shard.id: {copy.peer_id: copy.state.value for copy in shard.replicas} for shard in telemetry.shards} == views[0]
+        assert len(deployment.shards_of(SIX_SHARDS, peer.id)) == 2
+    telemetry = deployment.client().cluster_telemetry().collections[SIX_SHARDS]
+    assert {shard.id: {replica.peer_id: replica.state.value for replica in shard.replicas} for shard in telemetry.shards} == views[0]
 
 
-def test_every_peer_takes_points_and_finds_all(deployment):
+def test_every_peer_accepts_points_and_finds_all_of_them(deployment):
     deployment.group.wait_equal()
     before = deployment.group[0].raft()["commit"]
     for number, peer in enumerate(deployment.group):
-        deployment.upload(SIX, range(number * 200, number * 200 + 200), peer)
-        deployment.check(SIX)
-    # Points do not go through consensus, where each of the six requests would be an entry at least; and the shards hold
-    # parts of them that do not overlap.
+        deployment.upload(SIX_SHARDS, range(number * 200, number * 200 + 200), peer)
+        deployment.check(SIX_SHARDS)
+    # Points bypass consensus, where the six requests would have added at least six entries. The shards hold disjoint subsets.
     assert deployment.group[0].raft()["commit"] < before + 6
-    parts = [points for peer in deployment.group for points in deployment.local_points(SIX, peer).values()]
+    parts = [points for peer in deployment.group for points in deployment.local_points(SIX_SHARDS, peer).values()]
     assert len(parts) == 6 and sum(parts) == 600 and min(parts) > 0
 
 
 # -- Cluster scaling ------------------------------------------------------------------------------
 
 
-def test_a_new_peer_is_given_shards_while_requests_go_on(deployment, busy):
+def test_shards_move_to_a_new_peer_while_requests_continue(deployment, busy):
     group = deployment.group
-    fresh = deployment.join(group[1])
-    assert deployment.shards_of(SIX, fresh.id) == []
-    with busy(SIX, group[2]) as work:
-        # As the document writes it, through any peer.
-        source, shard = group[0], deployment.shards_of(SIX, group[0].id)[0]
-        body = {"move_shard": {"shard_id": shard, "from_peer_id": source.id, "to_peer_id": fresh.id}}
-        assert group[2].client.post(f"/collections/{SIX}/cluster", body).result is True
-        deployment.wait_settled(SIX, 6)
+    new_peer = deployment.join(group[1])
+    assert deployment.shards_of(SIX_SHARDS, new_peer.id) == []
+    with busy(SIX_SHARDS, group[2]) as work:
+        # Send the request as the guide shows it, through any peer.
+        source, shard = group[0], deployment.shards_of(SIX_SHARDS, group[0].id)[0]
+        body = {"move_shard": {"shard_id": shard, "from_peer_id": source.id, "to_peer_id": new_peer.id}}
+        assert group[2].client.post(f"/collections/{SIX_SHARDS}/cluster", body).result is True
+        deployment.wait_settled(SIX_SHARDS, 6)
         work.wait_more()
-        second = deployment.shards_of(SIX, group[1].id)[0]
-        assert deployment.move(SIX, second, group[1], fresh)
-        deployment.wait_settled(SIX, 6)
+        second = deployment.shards_of(SIX_SHARDS, group[1].id)[0]
+        assert deployment.move(SIX_SHARDS, second, group[1], new_peer)
+        deployment.wait_settled(SIX_SHARDS, 6)
         work.wait_more()
-    assert deployment.shards_of(SIX, fresh.id) == sorted([shard, second])
-    assert [len(deployment.shards_of(SIX, peer.id)) for peer in group] == [1, 1, 2, 2]
-    assert set(deployment.local_points(SIX, source)) == set(deployment.shards_of(SIX, source.id))
-    deployment.check(SIX)
-    wait_until(lambda: deployment.client().get_collection(SIX).status == models.CollectionStatus.GREEN, "it is green")
+    assert deployment.shards_of(SIX_SHARDS, new_peer.id) == sorted([shard, second])
+    assert [len(deployment.shards_of(SIX_SHARDS, peer.id)) for peer in group] == [1, 1, 2, 2]
+    assert set(deployment.local_points(SIX_SHARDS, source)) == set(deployment.shards_of(SIX_SHARDS, source.id))
+    deployment.check(SIX_SHARDS)
+    wait_until(lambda: deployment.client().get_collection(SIX_SHARDS).status == models.CollectionStatus.GREEN, "the collection is green")
 
 
-def test_a_peer_is_emptied_and_removed(deployment, busy):
+def test_peer_is_drained_and_removed(deployment, busy):
     group = deployment.group
     leaving, others = group[3], group.peers[:3]
-    with pytest.raises(UnexpectedResponse, match="there are shards on it") as refused:
+    with pytest.raises(UnexpectedResponse, match="there are shards on it") as rejected:
         deployment.client().remove_peer(leaving.id)
-    assert refused.value.status_code == 400
-    with busy(SIX, others[0]):
-        for shard in deployment.shards_of(SIX, leaving.id):
-            to = min(others, key=lambda peer: len(deployment.shards_of(SIX, peer.id)))
-            assert deployment.move(SIX, shard, leaving, to)
-            deployment.wait_settled(SIX, 6)
+    assert rejected.value.status_code == 400
+    with busy(SIX_SHARDS, others[0]):
+        for shard in deployment.shards_of(SIX_SHARDS, leaving.id):
+            to = min(others, key=lambda peer: len(deployment.shards_of(SIX_SHARDS, peer.id)))
+            assert deployment.move(SIX_SHARDS, shard, leaving, to)
+            deployment.wait_settled(SIX_SHARDS, 6)
         assert others[1].client.delete(f"/cluster/peer/{leaving.id}").result is True
         group.forget(leaving)
         group.wait_formed(others)
     assert leaving.stop() == 0
-    assert [len(deployment.shards_of(SIX, peer.id)) for peer in group] == [2, 2, 2]
-    deployment.check(SIX)
+    assert [len(deployment.shards_of(SIX_SHARDS, peer.id)) for peer in group] == [2, 2, 2]
+    deployment.check(SIX_SHARDS)
 
 
 # -- Replication ----------------------------------------------------------------------------------
 
 
-# As users paste it from the document, with the comma at the end.
+# The request as users paste it from the guide, including the trailing comma.
 EXAMPLE = """{
     "name": "example_collection",
     "vectors": {
@@ -172,33 +174,33 @@ EXAMPLE = """{
 }"""
 
 
-def test_a_collection_with_two_copies_has_twelve_shards(deployment):
+def test_six_shards_with_replication_factor_two_have_twelve_replicas(deployment):
     one = deployment.group[0]
     assert one.client.put("/collections/example_collection", raw=EXAMPLE.replace("MORE", "")).result is True
     assert one.client.delete("/collections/example_collection").result is True
     assert deployment.client(one).recreate_collection(collection_name="replicated", shard_number=6, replication_factor=2,
                                                       vectors_config=VECTORS)
     deployment.wait_settled("replicated", 12)
-    copies = deployment.copies("replicated")
-    assert len(copies) == 6 and all(len(peers) == 2 for peers in copies.values())
+    replicas = deployment.copies("replicated")
+    assert len(replicas) == 6 and all(len(peers) == 2 for peers in replicas.values())
     assert [len(deployment.shards_of("replicated", peer.id)) for peer in deployment.group] == [4, 4, 4]
     deployment.upload("replicated", range(300), one)
     deployment.check("replicated")
 
 
-def test_copies_are_added_and_dropped_and_the_last_one_is_not(deployment, busy):
+def test_replicas_can_be_added_and_dropped_except_the_last_one(deployment, busy):
     group = deployment.group
     assert deployment.client().create_collection("dropped", VECTORS, shard_number=1)
     deployment.upload("dropped", range(200), group[0])
     holder, = (peer for peer in group if deployment.shards_of("dropped", peer.id))
     with busy("dropped", group[0]) as work:
-        for copies, peer in enumerate((peer for peer in group if peer is not holder), 2):
+        for replicas, peer in enumerate((peer for peer in group if peer is not holder), 2):
             body = {"replicate_shard": {"shard_id": 0, "from_peer_id": holder.id, "to_peer_id": peer.id}}
             assert group[0].client.post("/collections/dropped/cluster", body).result is True
-            deployment.wait_settled("dropped", copies)
+            deployment.wait_settled("dropped", replicas)
             work.wait_more()
     wait_until(lambda: [deployment.local_points("dropped", peer) for peer in group] == [{0: len(deployment.ids["dropped"])}] * 3,
-               "every copy tells all points")
+               "every replica reports all points")
     deployment.check("dropped")
     for peer, left in ((deployment.group[2], 2), (deployment.group[0], 1)):
         body = {"drop_replica": {"shard_id": 0, "peer_id": peer.id}}
@@ -207,9 +209,9 @@ def test_copies_are_added_and_dropped_and_the_last_one_is_not(deployment, busy):
         assert deployment.local_points("dropped", peer) == {}
         deployment.check("dropped")
     last = models.DropReplicaOperation(drop_replica=models.Replica(shard_id=0, peer_id=deployment.group[1].id))
-    with pytest.raises(UnexpectedResponse, match="must have at least one active replica") as refused:
+    with pytest.raises(UnexpectedResponse, match="must have at least one active replica") as rejected:
         deployment.client().cluster_collection_update("dropped", last)
-    assert refused.value.status_code == 400
+    assert rejected.value.status_code == 400
     deployment.check("dropped")
     assert deployment.client().delete_collection("dropped")
 
@@ -217,49 +219,49 @@ def test_copies_are_added_and_dropped_and_the_last_one_is_not(deployment, busy):
 # -- Error handling; recover with replicated collection -------------------------------------------
 
 
-def test_a_node_fails_and_reads_searches_and_updates_go_on(deployment, busy):
+def test_reads_searches_and_updates_continue_after_a_node_fails(deployment, busy):
     group = deployment.group
-    gone = group.wait_leader()
-    one, other = (peer for peer in group if peer is not gone)
-    theirs = deployment.shards_of("replicated", gone.id)
+    failed = group.wait_leader()
+    one, other = (peer for peer in group if peer is not failed)
+    its_shards = deployment.shards_of("replicated", failed.id)
     with busy("replicated", one) as work:
-        gone.kill()
+        failed.kill()
         work.wait_more()
 
         def dead():
-            copies = deployment.copies("replicated", other)
-            return {copies[shard][gone.id] for shard in theirs} == {"Dead"}
-        wait_until(dead, "its copies are dead", 30)
+            replicas = deployment.copies("replicated", other)
+            return {replicas[shard][failed.id] for shard in its_shards} == {"Dead"}
+        wait_until(dead, "the failed peer's replicas are Dead", 30)
         work.wait_more()
-        # Collections are changed again, too.
+        # Collection changes work again too.
         assert deployment.client(other).create_payload_index("replicated", "n", models.PayloadSchemaType.INTEGER)
     deployment.check("replicated")
 
 
-def test_the_node_returns_and_gets_what_it_missed(deployment, busy):
+def test_restarted_node_catches_up(deployment, busy):
     group = deployment.group
-    back, = (peer for peer in group if not peer.running())
+    restarted, = (peer for peer in group if not peer.running())
     seen = set()
     with busy("replicated", group.running()[0]) as work:
-        back.start(30)
+        restarted.start(30)
 
         def settled():
-            states = [state for shard in deployment.copies("replicated", back).values() for state in shard.values()]
+            states = [state for shard in deployment.copies("replicated", restarted).values() for state in shard.values()]
             seen.update(states)
             return states == ["Active"] * 12
-        wait_until(settled, lambda: f"all copies are active: {deployment.copies('replicated', back)}", 60, poll=0.01)
+        wait_until(settled, lambda: f"all replicas are Active: {deployment.copies('replicated', restarted)}", 60, poll=0.01)
         work.wait_more()
     assert seen <= {"Active", "Dead", "Recovery", "Partial"}
     group.wait_formed()
     deployment.wait_settled("replicated", 12)
     deployment.check("replicated")
-    # The copies of a shard have the same points, those on the returned peer also what was written meanwhile.
+    # All replicas of a shard have the same points, including those written while the peer was down.
     counts = {}
     for peer in group:
         for shard, points in deployment.local_points("replicated", peer).items():
             counts.setdefault(shard, []).append(points)
-    assert all(len(copies) == 2 and copies[0] == copies[1] for copies in counts.values()), counts
-    assert sum(copies[0] for copies in counts.values()) == len(deployment.ids["replicated"])
+    assert all(len(replicas) == 2 and replicas[0] == replicas[1] for replicas in counts.values()), counts
+    assert sum(replicas[0] for replicas in counts.values()) == len(deployment.ids["replicated"])
 
 
 # -- Recreate node with replicated collections ----------------------------------------------------
@@ -267,39 +269,39 @@ def test_the_node_returns_and_gets_what_it_missed(deployment, busy):
 
 def test_a_lost_node_is_replaced_by_an_empty_one(deployment, busy):
     group = deployment.group
-    gone = group.followers()[0]
-    one, other = (peer for peer in group if peer is not gone)
-    # What it alone had is another step.
-    for shard in deployment.shards_of(SIX, gone.id):
-        assert deployment.move(SIX, shard, gone, one)
-    deployment.wait_settled(SIX, 6)
-    theirs = deployment.shards_of("replicated", gone.id)
-    assert len(theirs) == 4
+    failed = group.followers()[0]
+    one, other = (peer for peer in group if peer is not failed)
+    # Move its unreplicated shards away first. Losing those is the subject of the next test.
+    for shard in deployment.shards_of(SIX_SHARDS, failed.id):
+        assert deployment.move(SIX_SHARDS, shard, failed, one)
+    deployment.wait_settled(SIX_SHARDS, 6)
+    its_shards = deployment.shards_of("replicated", failed.id)
+    assert len(its_shards) == 4
     with busy("replicated", other) as work:
-        gone.kill()
+        failed.kill()
         with pytest.raises(UnexpectedResponse, match="there are shards on it"):
-            deployment.client(one).remove_peer(gone.id)
-        assert one.client.delete(f"/cluster/peer/{gone.id}", force=True).result is True
-        group.forget(gone)
-        fresh = deployment.join(other)
-        assert deployment.shards_of("replicated", fresh.id) == []
-        for shard, copies in deployment.copies("replicated").items():
-            if len(copies) == 1:
-                source, = (peer for peer in group if peer.id in copies)
-                assert deployment.replicate("replicated", shard, source, fresh)
+            deployment.client(one).remove_peer(failed.id)
+        assert one.client.delete(f"/cluster/peer/{failed.id}", force=True).result is True
+        group.forget(failed)
+        new_peer = deployment.join(other)
+        assert deployment.shards_of("replicated", new_peer.id) == []
+        for shard, replicas in deployment.copies("replicated").items():
+            if len(replicas) == 1:
+                source, = (peer for peer in group if peer.id in replicas)
+                assert deployment.replicate("replicated", shard, source, new_peer)
         deployment.wait_settled("replicated", 12)
         work.wait_more()
-    assert deployment.shards_of("replicated", fresh.id) == theirs
+    assert deployment.shards_of("replicated", new_peer.id) == its_shards
     deployment.check("replicated")
-    deployment.check(SIX)
+    deployment.check(SIX_SHARDS)
 
 
 # -- Recover from snapshot ------------------------------------------------------------------------
 
 
 @pytest.fixture
-def served_folder(tmp_path):
-    """Where snapshots are kept outside of the cluster, and the address at which they are downloaded."""
+def served_directory(tmp_path):
+    """Yields a directory for snapshots outside the cluster, and the URL at which it is served."""
     class Handler(http.server.SimpleHTTPRequestHandler):
         def log_message(self, *_):
             pass
@@ -312,43 +314,43 @@ def served_folder(tmp_path):
     thread.join()
 
 
-def test_shards_without_another_copy_come_back_from_a_snapshot(deployment, served_folder):
+def test_unreplicated_shards_are_recovered_from_a_snapshot(deployment, served_directory):
     group = deployment.group
-    folder, address = served_folder
-    gone = next(peer for peer in group if len(deployment.shards_of(SIX, peer.id)) == 2)
-    theirs = deployment.shards_of(SIX, gone.id)
-    snapshot = deployment.client(gone).create_snapshot(SIX)
-    (folder / snapshot.name).write_bytes(gone.client.get(f"/collections/{SIX}/snapshots/{snapshot.name}").body)
-    gone.kill()
+    directory, address = served_directory
+    failed = next(peer for peer in group if len(deployment.shards_of(SIX_SHARDS, peer.id)) == 2)
+    its_shards = deployment.shards_of(SIX_SHARDS, failed.id)
+    snapshot = deployment.client(failed).create_snapshot(SIX_SHARDS)
+    (directory / snapshot.name).write_bytes(failed.client.get(f"/collections/{SIX_SHARDS}/snapshots/{snapshot.name}").body)
+    failed.kill()
     one = group.running()[0]
-    # The dead node is excluded, and an empty one created.
+    # Remove the dead node and add an empty one.
     with pytest.raises(UnexpectedResponse, match="there are shards on it"):
-        deployment.client(one).remove_peer(gone.id)
-    assert one.client.delete(f"/cluster/peer/{gone.id}", force=True).result is True
-    group.forget(gone)
-    fresh = deployment.join(one)
-    assert deployment.shards_of(SIX, fresh.id) == []
-    assert one.client.post(f"/collections/{SIX}/points/scroll", {}).status >= 500
-    assert deployment.client(fresh).recover_snapshot(SIX, f"{address}/{snapshot.name}", checksum=snapshot.checksum)
-    deployment.wait_settled(SIX, 6)
-    assert deployment.shards_of(SIX, fresh.id) == theirs
-    deployment.check(SIX)
-    deployment.upload(SIX, range(5000, 5100), fresh)
-    deployment.check(SIX)
+        deployment.client(one).remove_peer(failed.id)
+    assert one.client.delete(f"/cluster/peer/{failed.id}", force=True).result is True
+    group.forget(failed)
+    new_peer = deployment.join(one)
+    assert deployment.shards_of(SIX_SHARDS, new_peer.id) == []
+    assert one.client.post(f"/collections/{SIX_SHARDS}/points/scroll", {}).status >= 500
+    assert deployment.client(new_peer).recover_snapshot(SIX_SHARDS, f"{address}/{snapshot.name}", checksum=snapshot.checksum)
+    deployment.wait_settled(SIX_SHARDS, 6)
+    assert deployment.shards_of(SIX_SHARDS, new_peer.id) == its_shards
+    deployment.check(SIX_SHARDS)
+    deployment.upload(SIX_SHARDS, range(5000, 5100), new_peer)
+    deployment.check(SIX_SHARDS)
 
 
 # -- Consistency guarantees -----------------------------------------------------------------------
 
 
-def test_a_write_through_one_peer_is_read_through_any(deployment):
+def test_write_through_one_peer_is_readable_through_any(deployment):
     for i in range(1000, 1060):
         writer, reader = deployment.group[i % 3], deployment.group[i // 3 % 3]
-        deployment.upload(SIX, [i], writer)
-        assert deployment.client(reader).retrieve(SIX, [i])[0].payload == {"n": i}
-    deployment.check(SIX)
+        deployment.upload(SIX_SHARDS, [i], writer)
+        assert deployment.client(reader).retrieve(SIX_SHARDS, [i])[0].payload == {"n": i}
+    deployment.check(SIX_SHARDS)
 
 
-def test_all_copies_have_a_write_where_the_write_concern_says_so(deployment):
+def test_write_consistency_factor_puts_a_write_on_all_replicas(deployment):
     one = deployment.group[0]
     assert one.client.put("/collections/example_collection", raw=EXAMPLE.replace("MORE", '"write_concern_factor": 2,')).result is True
     assert deployment.client(one).get_collection("example_collection").config.params.write_consistency_factor == 2

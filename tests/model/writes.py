@@ -44,12 +44,12 @@ def upsert_without_waiting(draft: Draft) -> WriteRequest:
 
 def conditional_upsert(draft: Draft) -> WriteRequest:
     request = upsert(draft)
-    effect = request.effects[0]
-    effect.kind = request.body["update_mode"] = draft.rng.choice(["insert_only", "update_only"])
-    if effect.kind == "insert_only":
-        effect.forbids = EXISTS
+    write = request.effects[0]
+    write.kind = request.body["update_mode"] = draft.rng.choice(["insert_only", "update_only"])
+    if write.kind == "insert_only":
+        write.forbids = EXISTS
     else:
-        effect.requires = EXISTS
+        write.requires = EXISTS
     return request
 
 
@@ -58,8 +58,8 @@ def delete(draft: Draft) -> WriteRequest:
 
 
 def delete_by_filter(draft: Draft) -> WriteRequest:
-    effect = Write("delete by filter", draft.target, points.group_members(draft.ids[0]), DELETED, requires=GROUP)
-    return WriteRequest("POST", "/points/delete", {"filter": points.group_filter(draft.ids[0]), **draft.shard_key}, [effect])
+    write = Write("delete by filter", draft.target, points.group_members(draft.ids[0]), DELETED, requires=GROUP)
+    return WriteRequest("POST", "/points/delete", {"filter": points.group_filter(draft.ids[0]), **draft.shard_key}, [write])
 
 
 def set_payload(draft: Draft) -> WriteRequest:
@@ -98,7 +98,7 @@ def batch(draft: Draft) -> WriteRequest:
     if draft.ids[1:]:
         parts["delete"] = delete(replace(draft, ids=draft.ids[1:]))
     body = {"operations": [{name: part.body} for name, part in parts.items()]}
-    return WriteRequest("POST", "/points/batch", body, [effect for part in parts.values() for effect in part.effects])
+    return WriteRequest("POST", "/points/batch", body, [write for part in parts.values() for write in part.effects])
 
 
 WRITES: dict[Callable[[Draft], WriteRequest], float] = {
@@ -120,5 +120,5 @@ def _update(draft: Draft, kind: str, method: str, path: str, body: Json, fields:
         ({"filter": points.group_filter(draft.ids[0])}, points.group_members(draft.ids[0]), GROUP),
     ]
     selector, ids, required = draft.rng.choice(choices)
-    effect = Write(f"{kind} by {next(iter(selector))}", draft.target, ids, fields, partial=True, requires=required)
-    return WriteRequest(method, path, {**body, **selector, **draft.shard_key}, [effect])
+    write = Write(f"{kind} by {next(iter(selector))}", draft.target, ids, fields, partial=True, requires=required)
+    return WriteRequest(method, path, {**body, **selector, **draft.shard_key}, [write])

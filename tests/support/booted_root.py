@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A root whose systemd runs, in a network of its own, so that services have their usual ports. Needs the package systemd-container."""
+"""A root file system booted with systemd in its own network namespace, so that services can use their default ports.
+
+Requires the package systemd-container.
+"""
 
 import subprocess
 import tempfile
@@ -38,11 +41,11 @@ class BootedRoot:
         if not found:
             return False
         self.leader = found[0]
-        # "degraded": something that is no matter of ours did not start.
+        # "degraded" means that an unrelated unit failed to start.
         return self._run("systemctl", "is-system-running").stdout.strip() in ("running", "degraded")
 
     def _nspawn(self):
-        """Below sudo, where that is needed."""
+        """Returns the PID of systemd-nspawn, which is a child of sudo if sudo is used."""
         if not AS_ROOT:
             return self.process.pid
         return subprocess.run(["pgrep", "--parent", str(self.process.pid)], capture_output=True, text=True, check=False).stdout.split()[0]

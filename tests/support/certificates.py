@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Certificates for tests, made by the program openssl as docs/security.md shows it, and servers that use them."""
+"""Test certificates, generated with openssl as in docs/security.md, and servers that use them."""
 
 import ssl
 import subprocess
@@ -20,15 +20,15 @@ class Pair:
         self.key = folder / f"{name}.key"
 
     def replace(self, other: "Pair") -> None:
-        """Puts another one in its place, as a program does that renews certificates."""
-        for mine, its in ((self.certificate, other.certificate), (self.key, other.key)):
-            fresh = mine.with_suffix(".new")
-            fresh.write_bytes(its.read_bytes())
-            fresh.rename(mine)
+        """Replaces the files with those of `other` by renaming, as a certificate renewal tool does."""
+        for target, source in ((self.certificate, other.certificate), (self.key, other.key)):
+            temporary = target.with_suffix(".new")
+            temporary.write_bytes(source.read_bytes())
+            temporary.rename(target)
 
 
 class Authority(Pair):
-    """Signs certificates for servers, peers and clients on this machine."""
+    """A certificate authority (CA) that signs certificates for local servers, peers and clients."""
 
     def __init__(self, folder: Path, name: str = "authority", parent: "Authority | None" = None) -> None:
         """With a parent, this is an intermediate CA."""
@@ -40,10 +40,10 @@ class Authority(Pair):
         return "-CA", str(self.certificate), "-CAkey", str(self.key)
 
     def issue(self, name: str, hosts: str = "DNS:localhost,IP:127.0.0.1", usage: str | None = None) -> Pair:
-        made = Pair(self._folder, name)
-        self._make(made, name, *self.signing_options(), "-addext", "basicConstraints=critical,CA:FALSE",
+        pair = Pair(self._folder, name)
+        self._make(pair, name, *self.signing_options(), "-addext", "basicConstraints=critical,CA:FALSE",
                    "-addext", f"subjectAltName={hosts}", *(("-addext", f"extendedKeyUsage={usage}") if usage else ()))
-        return made
+        return pair
 
     @staticmethod
     def _make(pair: Pair, name: str, *more: str) -> None:
@@ -51,12 +51,12 @@ class Authority(Pair):
                        check=True, capture_output=True)
 
     def settings(self, pair: Pair, **more: str) -> dict[str, str]:
-        """Environment of a server that has the pair and believes this authority."""
+        """Returns the environment of a server that presents `pair` and trusts this CA."""
         return {"QDRANT__TLS__CERT": str(pair.certificate), "QDRANT__TLS__KEY": str(pair.key),
                 "QDRANT__TLS__CA_CERT": str(self.certificate), **more}
 
     def trusting(self, shown: Pair | None = None) -> ssl.SSLContext:
-        """Of a client that believes this authority, and shows a certificate."""
+        """Returns the TLS context of a client that trusts this CA and optionally presents the certificate `shown`."""
         context = ssl.create_default_context(cafile=str(self.certificate))
         if shown is not None:
             context.load_cert_chain(str(shown.certificate), str(shown.key))
@@ -64,7 +64,7 @@ class Authority(Pair):
 
 
 class TlsServer(ServerProcess):
-    """Speaks HTTPS; `tls` is how the tests' own client reaches it."""
+    """A server that serves HTTPS. `tls` is the context with which the test's client connects."""
 
     def __init__(self, folder: Path, tls: ssl.SSLContext, **options: Any) -> None:
         super().__init__(folder, **options)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One run of a cluster under faults: forms it, lets clients work, injects faults, heals, and judges what was seen."""
+"""One chaos run: forms a cluster, runs client traffic, injects and heals faults, and checks the recorded history."""
 
 import contextlib
 import itertools
@@ -24,15 +24,15 @@ CLIENTS_PER_PEER = 4
 POINTS = 96
 STEADY_SECONDS = 6
 FAULTS_PER_RUN = 4
-FEWEST_STEADY = 600  # operations before the first fault; a run of fewer shows nothing
-STEADY_SECONDS_MOST = 60  # however busy the machine is
+STEADY_OPERATIONS_MIN = 600  # operations required before the first fault for the run to be meaningful
+STEADY_SECONDS_MAX = 60  # the time limit for those operations, even on a busy machine
 HEALED_SECONDS = 60
 GAP_AFTER_SECONDS = 10
 
 
 @dataclass
 class Plan:
-    """`faults` are names of ClusterFaults, in their order; `seconds` is how long clients work at least."""
+    """`faults` lists names from ClusterFaults in injection order. `seconds` is the minimum duration of client traffic."""
 
     faults: list
     seconds: float = 60
@@ -44,8 +44,11 @@ class Plan:
 
     @classmethod
     def drawn(cls, seed, number, **chosen):
-        """Run `number` of a seed: two runs have every kind of fault once, in an order of the seed, the next two with
-        transfers. Only two copies leave a peer to which a third could go."""
+        """Returns the plan for run `number` of a seed.
+
+        Two consecutive runs cover every fault once, in an order that depends on the seed. The next two runs add shard transfers, which need
+        replication factor 2 so that one peer is free to be the target.
+        """
         names = list(ClusterFaults.NAMES)
         random.Random(f"{seed}/faults").shuffle(names)
         begin = number * FAULTS_PER_RUN % len(names)
@@ -68,10 +71,10 @@ class Report:
     undecided: list = field(default_factory=list)
 
     def lines(self):
-        yield (f"{self.acknowledged_writes} writes and {self.acknowledged_reads} reads acknowledged, {self.unanswered} writes without answer; "
+        yield (f"{self.acknowledged_writes} writes and {self.acknowledged_reads} reads acknowledged, {self.unanswered} writes without response; "
                f"{self.steady_per_second:.0f}/s before the faults; {self.transfers}")
         yield from (f"  {fault}" for fault in self.faults)
-        yield (f"  after healing: writes through every peer in {self.writes_again_seconds:.1f} s, equal copies in {self.equal_seconds:.1f} s; "
+        yield (f"  after healing: writes through every peer in {self.writes_again_seconds:.1f} s, replicas converged in {self.equal_seconds:.1f} s; "
                f"{len(self.wrong)} points wrong, {len(self.undecided)} undecided")
 
 
@@ -87,14 +90,14 @@ def _make_collection(cluster, plan):
 
 
 class ChaosRun:
-    """`folder` is for logs and disks of the peers; it must be empty. Needs root, for namespaces and mounts."""
+    """`folder` receives the peers' logs and disks and must be empty. Requires root for namespaces and mounts."""
 
     def __init__(self, folder, plan, seed):
         self._folder, self._plan, self._seed = folder, plan, seed
         self.report = Report()
 
     def run(self):
-        """Returns the report; raises where the cluster does not come back or the run shows nothing."""
+        """Returns the report. Raises if the cluster does not recover or the run is inconclusive."""
         with contextlib.ExitStack() as stack:
             net = stack.enter_context(network(self._plan.peers))
             stack.enter_context(no_periodic_write_back())
@@ -109,37 +112,38 @@ class ChaosRun:
                 peer = kind(self._folder / f"peer{place}", net=net, place=place, storage=disks[place].mounted_at / "storage", **options)
                 stack.callback(peer.kill)
                 return peer
-            # The guard of the disk keeps twice this free.
+            # The disk space guard keeps twice the WAL capacity free.
             cluster = PeerGroup(make, self._plan.peers, kind=NetworkedPeer, durability=self._plan.durability,
                                 settings={"QDRANT__STORAGE__WAL__WAL_CAPACITY_MB": "8"})
             _make_collection(cluster, self._plan)
-            self._work(net, cluster, disks)
+            self._run_workload(net, cluster, disks)
             for peer in cluster:
                 assert not SANITIZER_REPORT.search(peer.log_text()), peer.log_tail(100)
         return self.report
 
-    def _work(self, net, cluster, disks):
+    def _run_workload(self, net, cluster, disks):
         stop, working, clock = threading.Event(), threading.Event(), Clock()
         working.set()
         numbers, points = itertools.count(1), list(range(POINTS))
-        # A later change of payload on one side of a cut overrules an earlier write on the other, whole, which no order of both explains.
+        # In a split brain, a later payload update on one side replaces the whole point written earlier on the other side (last write wins).
+        # No linearization explains that, so such runs make no payload updates.
         changes = "both_write" not in self._plan.faults
         clients = [PointClient(f"client {n} at {peer.folder.name}", peer, COLLECTION, points, self._seed.rng(f"client {n}"), numbers, clock, stop,
                                working, changes)
                    for n, peer in enumerate(list(cluster) * CLIENTS_PER_PEER)]
-        # Not threads: they are asked by this one, when all is healed.
+        # The probes are not started as threads. This thread calls them after all faults are healed.
         probes = [PointClient(f"probe at {peer.folder.name}", peer, COLLECTION, points, self._seed.rng("probe"), numbers, clock, stop)
                   for peer in cluster]
         faults = ClusterFaults(net, cluster, disks, COLLECTION, self._seed.rng("faults"))
-        moved = ShardTransfers(cluster, COLLECTION, self._plan.factor, self._seed.rng("transfers"), stop, working)
-        threads = [*clients, moved] if self._plan.transfers else list(clients)
+        transfers = ShardTransfers(cluster, COLLECTION, self._plan.factor, self._seed.rng("transfers"), stop, working)
+        threads = [*clients, transfers] if self._plan.transfers else list(clients)
         for client in clients:
             client.start()
         try:
             self._measure_steady(clock)
             if self._plan.transfers:
-                moved.start()
-                wait_until(lambda: moved.started or moved.failure, "a transfer begins", HEALED_SECONDS, poll=0.1)
+                transfers.start()
+                wait_until(lambda: transfers.started or transfers.failure, "a transfer begins", HEALED_SECONDS, poll=0.1)
             self._inject(cluster, faults, clock, working)
             cluster.wait_formed()
             for probe in probes:
@@ -156,24 +160,24 @@ class ChaosRun:
         begin = time.monotonic()
         wait_copies_equal(cluster, COLLECTION, HEALED_SECONDS, None if self._plan.transfers else self._plan.factor)
         self.report.equal_seconds = time.monotonic() - begin
-        # What is there at the end is part of the history, too.
+        # Add the final state of every point to the history.
         for probe in probes:
             for point in points:
                 for strong in (True, False):
                     wait_until(lambda: probe.read(point, strong), f"a read {probe.name} succeeds", HEALED_SECONDS, poll=0.1)
         if self._plan.transfers:
-            self.report.transfers = f"{moved.started} transfers started, {moved.ended} ended, {moved.refused} refused"
-            assert moved.started, f"no transfer ran: {moved.last_refusal}"
-        self._judge([*clients, *probes], faults, clock)
+            self.report.transfers = f"{transfers.started} transfers started, {transfers.ended} finished, {transfers.refused} rejected"
+            assert transfers.started, f"no transfer ran: {transfers.last_refusal}"
+        self._check_history([*clients, *probes], faults, clock)
 
     def _measure_steady(self, clock):
-        """Before transfers begin as well: each holds the writes of its shard for a while, by its nature."""
+        """Measures throughput before faults and before transfers, because each transfer briefly blocks writes to its shard."""
         begin = time.monotonic()
         let_run(STEADY_SECONDS)
 
         def done():
             return clock.count(begin, time.monotonic())
-        wait_until(lambda: done() >= FEWEST_STEADY, lambda: f"void: {done()} operations before the first fault", STEADY_SECONDS_MOST, poll=0.1)
+        wait_until(lambda: done() >= STEADY_OPERATIONS_MIN, lambda: f"inconclusive run: only {done()} operations before the first fault", STEADY_SECONDS_MAX, poll=0.1)
         self.report.steady_per_second = done() / (time.monotonic() - begin)
 
     def _inject(self, cluster, faults, clock, working):
@@ -184,9 +188,9 @@ class ChaosRun:
             for number, name in enumerate(self._plan.faults):
                 fault = faults.inject(name)
                 done.append(fault)
-                # Half a pause in which all is well, so that copies come back before the next fault.
+                # Leave a fault-free interval, so that replicas can recover before the next fault.
                 let_run(max(2.0, steady + slot * (number + 1) - time.monotonic()))
-                # The other half of the faults hits copies that are still behind.
+                # Wait for convergence only half of the time, so that the other faults hit replicas that are still lagging.
                 if rng.random() < 0.5:
                     self._compare(cluster, fault, working)
         finally:
@@ -198,23 +202,23 @@ class ChaosRun:
 
     @staticmethod
     def _compare(cluster, fault, working):
-        """Nobody writes meanwhile, so that the copies come to the same operation."""
+        """Pauses the clients, so that the replicas reach the same sequence number, and compares the replicas."""
         fault.seen_until = time.monotonic()
         working.clear()
         wait_copies_equal(cluster, COLLECTION, HEALED_SECONDS)
         fault.equal = time.monotonic() - fault.seen_until
         working.set()
 
-    def _judge(self, clients, faults, clock):
+    def _check_history(self, clients, faults, clock):
         self.report.acknowledged_writes, self.report.acknowledged_reads = clock.total()
         for point in range(POINTS):
             history = merged(clients, point, faults.cut_off, faults.split)
             self.report.unanswered += sum(one.open for one in history)
             try:
-                wrong = judge(history)
+                violations = judge(history)
             except Undecided as undecided:
                 self.report.undecided.append(f"point {point}: {undecided}")
                 continue
-            if wrong:
+            if violations:
                 shown = "\n".join(str(one) for one in sorted(history, key=lambda one: one.began))
-                self.report.wrong.append(f"point {point}: {wrong[0]}\n{excerpt(history)}\n-- the whole history\n{shown}")
+                self.report.wrong.append(f"point {point}: {violations[0]}\n{excerpt(history)}\n-- full history\n{shown}")

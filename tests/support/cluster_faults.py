@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Faults of a cluster whose peers have a network namespace and a small disk each: one at a time, always healed."""
+"""Fault injection for a cluster whose peers each have a network namespace and a small disk. Each fault is healed before the next."""
 
 import contextlib
 import math
@@ -16,7 +16,7 @@ START_SECONDS = 60
 
 
 class PeerDisk:
-    """An ext4 image that holds the storage of one peer; a power cut leaves what was synchronised."""
+    """An ext4 image that holds the storage of one peer. Only fsynced data survives a power loss."""
 
     def __init__(self, folder):
         self._folder = folder
@@ -36,7 +36,7 @@ class PeerDisk:
             self._mount = None
 
     def cut(self):
-        """To be called right after the peer was killed."""
+        """Simulates a power loss. Call this right after killing the peer."""
         copy_image(*self._images)
         self.close()
         self._images.reverse()
@@ -45,32 +45,33 @@ class PeerDisk:
 
 @dataclass
 class Injected:
-    """One fault that happened; `begin` and `end` are instants of the monotonic clock."""
+    """The record of an injected fault. `begin` and `end` are monotonic clock times."""
 
     name: str
     victim: str
     begin: float
     end: float = 0.0
-    gap: float = field(default=0.0)  # longest time without an acknowledged write, while it lasted and 10 s after
-    seen_until: float = math.inf  # clients worked until then
-    equal: float | None = None  # seconds from then until the copies were equal, where they were compared
+    gap: float = field(default=0.0)  # longest time without an acknowledged write, during the fault and 10 s after
+    seen_until: float = math.inf  # when the clients were paused
+    equal: float | None = None  # seconds from then until the replicas converged, if they were compared
 
     def __str__(self):
-        compared = "" if self.equal is None else f", equal copies in {self.equal:.1f} s"
+        compared = "" if self.equal is None else f", replicas converged in {self.equal:.1f} s"
         return f"{self.name} of {self.victim}: {self.end - self.begin:.1f} s, no write for {self.gap:.1f} s{compared}"
 
 
 class ClusterFaults:
-    """`inject(name)` does the fault, waits, heals, and returns what happened. `cut_off` tells the peers without a majority."""
+    """`inject(name)` injects a fault, waits, heals it and returns its record. `cut_off` lists when peers had no quorum."""
 
     NAMES = ("kill", "pause", "partition", "one_way", "primary_isolated", "disk_full", "restart_all", "power_cut")
-    # Only where they are asked for: copies take writes alone meanwhile, and what both sides of a cut wrote is merged.
+    # These faults run only on request. They last long enough for degraded primaries to accept writes without quorum, which are merged
+    # afterwards.
     LONGER = ("most_killed", "both_write")
 
     def __init__(self, net, cluster, disks, collection, rng):
         self._net, self._cluster, self._disks, self._collection, self._rng = net, cluster, disks, collection, rng
         self.cut_off = []
-        self.split = []  # (begin, end) of times in which both sides of a cut wrote
+        self.split = []  # (begin, end) of each split brain
         self.healed_at = 0.0
 
     def inject(self, name):
@@ -81,7 +82,7 @@ class ClusterFaults:
         return fault
 
     def heal(self):
-        """Brings back whatever a failed fault left; every peer runs afterwards."""
+        """Undoes whatever a failed injection left behind. Every peer is running afterwards."""
         self._net.heal()
         for peer, disk in zip(self._cluster, self._disks):
             Filler(disk.mounted_at).release()
@@ -91,7 +92,7 @@ class ClusterFaults:
             peer.resume()
         self.healed_at = time.monotonic()
 
-    # -- the faults ---------------------------------------------------------------------------
+    # -- faults -------------------------------------------------------------------------------
 
     def _kill(self, victim):
         victim.kill()
@@ -136,7 +137,7 @@ class ClusterFaults:
                 peer.ask_to_stop() if clean else peer.kill()
             for peer in self._cluster:
                 if clean:
-                    assert peer.wait_exit() == 0, f"{peer.folder.name} did not end well\n{peer.log_tail()}"
+                    assert peer.wait_exit() == 0, f"{peer.folder.name} did not shut down cleanly\n{peer.log_tail()}"
             for peer in self._cluster:
                 peer.launch()
             for peer in self._cluster:
@@ -144,7 +145,7 @@ class ClusterFaults:
             self._cluster.wait_formed()
 
     def _most_killed(self, victim):
-        """One peer is left, and has all that was acknowledged."""
+        """Kills all peers but one, which has every acknowledged write."""
         others = self._others(victim)
         for other in others:
             other.kill()
@@ -153,12 +154,12 @@ class ClusterFaults:
             self._start(other)
 
     def _both_write(self, victim):
-        """Each side sees its own writes only until they are merged."""
+        """Causes a split brain: each side sees only its own writes until they are merged."""
         begin = time.monotonic()
         self._net.split([victim.place], [other.place for other in self._others(victim)])
         let_run(self._rng.uniform(15, 20))
         self._net.heal()
-        wait_until(self._all_are_members, "what both sides wrote is merged", START_SECONDS, poll=0.1)
+        wait_until(self._all_replicas_in_sync, "the writes of both sides are merged", START_SECONDS, poll=0.1)
         self.split.append((begin, time.monotonic()))
 
     def _power_cut(self, victim):
@@ -167,18 +168,18 @@ class ClusterFaults:
         let_run(self._rng.uniform(0.5, 3))
         self._start(victim)
 
-    # -- parts of them ------------------------------------------------------------------------
+    # -- helpers ------------------------------------------------------------------------------
 
     def _others(self, victim):
         return [other for other in self._cluster if other is not victim]
 
     @staticmethod
     def _start(peer):
-        """A peer answers before it is ready: with all others gone it could not be."""
+        """Waits for liveness, not readiness, because a peer cannot become ready while the others are down."""
         try:
             peer.launch().wait_answering(START_SECONDS)
         except AssertionError as failed:
-            raise StartFailed(f"{peer.folder.name} does not come back: {failed}", None) from failed
+            raise StartFailed(f"{peer.folder.name} failed to restart: {failed}", None) from failed
 
     @contextlib.contextmanager
     def _without_majority(self, peers):
@@ -188,8 +189,8 @@ class ClusterFaults:
         finally:
             self.cut_off += [(peer, begin, time.monotonic()) for peer in peers]
 
-    def _all_are_members(self):
-        """Every peer says of every copy that it has everything, and no copy serves alone."""
+    def _all_replicas_in_sync(self):
+        """Returns whether every peer reports every replica as Active and none as a degraded primary."""
         for peer in self._cluster:
             try:
                 view = peer.client.get(f"/collections/{self._collection}/cluster")
@@ -197,13 +198,13 @@ class ClusterFaults:
                 return False
             if view.status != 200:
                 return False
-            copies = [*view.result["local_shards"], *view.result["remote_shards"]]
-            if any(copy["state"] != "Active" or "stand_in" in copy for copy in copies):
+            replicas = [*view.result["local_shards"], *view.result["remote_shards"]]
+            if any(replica["state"] != "Active" or "stand_in" in replica for replica in replicas):
                 return False
         return True
 
     def _primary(self):
-        """A peer that holds a copy of some shard; its first copy where the view tells which that is."""
+        """Returns a random peer among those that hold a replica of a random shard."""
         views = {}
         for peer in self._cluster:
             with contextlib.suppress(NotAnswering, AssertionError):

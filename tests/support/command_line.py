@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of the binary, run as people run them."""
+"""Runs the binary's CLI commands as a user would."""
 
 import json
 import os
@@ -14,7 +14,7 @@ SECONDS = 60
 
 
 class CommandLine:
-    """Calls `qdrantd COMMAND …` against a server, in a folder of its own."""
+    """Runs `qdrantd COMMAND …` against a server, in a separate working directory."""
 
     def __init__(self, server: ServerProcess, folder: Path) -> None:
         self.url = f"http://{server.host}:{server.http_port}"
@@ -22,7 +22,7 @@ class CommandLine:
 
     def run(self, *words: str | Path, status: int = 0, stdin: str | None = None, url: str | None = None,
             **variables: str) -> subprocess.CompletedProcess[str]:
-        """Fails unless the program ends with `status`."""
+        """Runs a command and asserts that it exits with `status`."""
         clean = {name: value for name, value in os.environ.items() if not name.startswith(("QDRANT", "http_proxy"))}
         done = subprocess.run([str(binary_path()), *map(str, words)], cwd=self.folder, text=True, input=stdin or "", capture_output=True,
                               timeout=SECONDS, env={**clean, "QDRANTD_URL": url or self.url, **variables})
@@ -39,6 +39,6 @@ class CommandLine:
 
 
 def points_of(rest: RestClient, name: str) -> dict[Any, tuple[Any, Any]]:
-    """{id: (vector, payload)} of a whole collection."""
+    """Returns {id: (vector, payload)} for a whole collection."""
     found = rest.post(f"/collections/{name}/points/scroll", {"limit": 10_000, "with_vector": True}).result["points"]
     return {point["id"]: (point["vector"], point["payload"]) for point in found}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares answers: exact where the contract is exact, within the stated tolerance for floating point."""
+"""Compares responses: exactly where the API is exact, and within a tolerance for floating-point values."""
 
 import math
 
@@ -11,7 +11,7 @@ def close(a, b, tolerance=SCORE_TOLERANCE):
 
 
 def same_json(a, b):
-    """Equal as JSON: 1, 1.0 and true are three different values."""
+    """Compares as JSON, in which 1, 1.0 and true are three different values."""
     if isinstance(a, dict) and isinstance(b, dict):
         return a.keys() == b.keys() and all(same_json(a[key], b[key]) for key in a)
     if isinstance(a, list) and isinstance(b, list):
@@ -39,15 +39,15 @@ def assert_same_records(ours, theirs, context):
 
 
 def assert_same_hits(ours, theirs, context, tolerance=SCORE_TOLERANCE):
-    """Hits are (id, score), best first. Points of equal score may change places, also across the end of the list."""
+    """Compares lists of (id, score), best first. Points with equal scores may swap, also across the end of the list."""
     assert len(ours) == len(theirs), f"{len(ours)} hits, not {len(theirs)}: {ours} / {theirs}: {context}"
     for position, ((_, mine), (_, other)) in enumerate(zip(ours, theirs)):
         assert close(mine, other, tolerance), f"score {position}: {mine} / {other}: {ours} / {theirs}: {context}"
-    assert len({point for point, _ in ours}) == len(ours), f"a point twice: {ours}: {context}"
+    assert len({point for point, _ in ours}) == len(ours), f"duplicate point: {ours}: {context}"
     if not ours:
         return
-    # Away from the first and last score the two lists must hold the same points.
+    # Except for ties with the first and last score, both lists must contain the same points.
     edges = (theirs[0][1], theirs[-1][1])
     expected = {point for point, score in theirs if not any(close(score, edge, tolerance) for edge in edges)}
     got = {point for point, score in ours if not any(close(score, edge, tolerance) for edge in edges)}
-    assert expected == got, f"other points: {ours} / {theirs}: {context}"
+    assert expected == got, f"points differ: {ours} / {theirs}: {context}"

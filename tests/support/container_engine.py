@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A container engine of one's own, with its images in a folder and in a network of its own, so that it changes neither the firewall nor
-the ports of this machine. It needs root, and the Debian packages docker.io, docker-compose and slirp4netns."""
+"""A private Docker daemon with its own data directory and network namespace, so that the host's firewall and ports are untouched.
+
+Requires root and the Debian packages docker.io, docker-compose and slirp4netns.
+"""
 
 import os
 import subprocess
@@ -15,9 +17,9 @@ class ContainerEngine:
 
     def __init__(self, folder):
         self.folder = Path(folder)
-        # A path of a socket is short.
+        # The path of a Unix socket must be short.
         self.socket = Path("/run") / f"qdrantd-test-{os.getpid()}.sock"
-        # With the client of its package; another may lie in front of it, and want plugins for its builds.
+        # Use the packaged client. Another one earlier on PATH may need plugins to build images.
         self.environment = {**os.environ, "PATH": f"/usr/bin:{os.environ['PATH']}", "DOCKER_HOST": f"unix://{self.socket}"}
         self.processes = []
 
@@ -28,7 +30,7 @@ class ContainerEngine:
     def _pid(self):
         return (self.folder / "pid").read_text().strip()
 
-    def _answers(self):
+    def _responds(self):
         assert self.processes[0].poll() is None, (self.folder / "engine.log").read_text()[-4000:]
         return subprocess.run([*AS_ROOT, "docker", "info"], env=self.environment, capture_output=True, check=False).returncode == 0
 
@@ -36,10 +38,10 @@ class ContainerEngine:
         self._start("unshare", "--net", "sh", "-c", 'ip link set lo up && exec dockerd "$@"', "sh", "--data-root", str(self.folder / "data"),
                     "--exec-root", str(self.folder / "run"), "--pidfile", str(self.folder / "pid"), "-H", f"unix://{self.socket}")
         try:
-            wait_until(self._answers, "the container engine answers", 60, poll=0.2)
-            # What it sends to the world goes through this process, as connections of its own.
+            wait_until(self._responds, "the container engine responds", 60, poll=0.2)
+            # slirp4netns forwards the namespace's outbound traffic.
             self._start("slirp4netns", "--configure", "--mtu=65520", "--disable-host-loopback", self._pid(), "tap0")
-            wait_until(lambda: "tap0" in self.inside("ip", "route", "show", "default"), "the engine reaches the world", 30, poll=0.1)
+            wait_until(lambda: "tap0" in self.inside("ip", "route", "show", "default"), "the engine has a default route", 30, poll=0.1)
         except BaseException:
             self.__exit__()
             raise
@@ -55,11 +57,11 @@ class ContainerEngine:
         subprocess.run([*AS_ROOT, "rm", "-rf", "--one-file-system", str(self.folder / "data"), str(self.socket)], check=True)
 
     def run(self, *words):
-        """What a command prints that talks to this engine."""
+        """Runs a command against this daemon and returns its output."""
         done = subprocess.run([*AS_ROOT, *map(str, words)], env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         assert done.returncode == 0, f"{' '.join(map(str, words))} ended with {done.returncode}:\n{done.stdout[-6000:]}"
         return done.stdout
 
     def inside(self, *words):
-        """The same in its network, where the published ports are."""
+        """Runs a command in the daemon's network namespace, where published ports are reachable."""
         return self.run("nsenter", f"--net=/proc/{self._pid()}/ns/net", *words)

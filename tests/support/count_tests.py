@@ -12,7 +12,7 @@ import xml.etree.ElementTree as xml
 
 
 def count_file(path: pathlib.Path) -> tuple[int, int, int]:
-    """Returns (passed, failed, skipped) of one JUnit file, as gtest and pytest write it."""
+    """Returns (passed, failed, skipped) from a JUnit file written by gtest or pytest."""
     root = xml.parse(path).getroot()
     suites = [root] if root.tag == "testsuite" else root.findall("testsuite")
     total = sum(int(suite.get("tests", 0)) for suite in suites)
@@ -47,7 +47,7 @@ def main() -> int:
     broken = args.failed_stages.split()
     if broken:
         print(f"FAILED stages: {' '.join(broken)}")
-    # A stage can fail without a failed case (a build, a lint check): it counts as one failure of its own.
+    # A stage such as a build or a lint check can fail without a failed test case. It then counts as one failure.
     failed = max(failed, len(broken))
     parts = ([f"{failed} failed"] if failed else []) + [f"{passed} passed"]
     if skipped:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Damages files of a stopped server's storage folder."""
+"""Corrupts files in the storage directory of a stopped server."""
 
 import os
 import re
@@ -13,20 +13,20 @@ PAGE = 4096
 
 
 def alter_payloads(shard_folder):
-    """Changes some payloads of a shard whose server is stopped, so that all its checksums are right afterwards."""
+    """Alters some payloads in a shard of a stopped server, keeping all checksums valid."""
     tool = Path(os.environ.get("QDRANTD_ALTER_PAYLOADS", binary_path().parent / "src" / "shard" / "alter_payloads"))
     done = subprocess.run([tool, shard_folder], capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 0 and int(done.stdout) > 0, f"{done.stdout} {done.stderr}"
 
 
 def kind_of(relative):
-    """What kind of file this is: its path without the numbers and identities in it."""
+    """Returns the kind of a file, which is its path with numbers and UUIDs replaced by placeholders."""
     text = re.sub(r"[0-9a-f]{8}-[0-9a-f-]{27}", "<id>", str(relative))
     return re.sub(r"\d+", "#", text)
 
 
 def files_by_kind(storage):
-    """Every file with content, or none: {kind: [relative path]}, sorted, so that a seed replays."""
+    """Returns {kind: [relative path]} for all files, including empty ones. The paths are sorted, so that a seed is reproducible."""
     found = {}
     for path in sorted(storage.rglob("*")):
         if path.is_file():
@@ -36,25 +36,25 @@ def files_by_kind(storage):
 
 
 def shard_folders(storage):
-    """Relative paths of the folders of all shards, sorted."""
+    """Returns the sorted relative paths of all shard directories."""
     return sorted(path.relative_to(storage) for path in storage.glob("collections/[0-9]*/[0-9]*") if path.is_dir())
 
 
 class FolderDamage:
-    """A folder of a shard or of a whole collection that is removed, emptied, or in the place of another."""
+    """Removes, empties, swaps or overwrites the directory of a shard or a collection."""
 
     WAYS = ["remove", "empty", "swap", "copy"]
 
     def __init__(self, rng, storage, number):
         self._storage = storage
         shards = shard_folders(storage)
-        whole = sorted({folder.parent for folder in shards})
+        collections = sorted({directory.parent for directory in shards})
         self.way = self.WAYS[number % len(self.WAYS)]
-        # Two of three of one shard.
-        same = whole if rng.random() < 0.33 else shards
-        self.kind = f"folder of a {'collection' if same is whole else 'shard'}: {self.way}"
-        self.folder = rng.choice(same)
-        self._other = rng.choice([folder for folder in same if folder != self.folder])
+        # Pick a shard in two out of three cases, and otherwise a whole collection.
+        candidates = collections if rng.random() < 0.33 else shards
+        self.kind = f"directory of a {'collection' if candidates is collections else 'shard'}: {self.way}"
+        self.folder = rng.choice(candidates)
+        self._other = rng.choice([directory for directory in candidates if directory != self.folder])
         self.touched = [self.folder / "any"]
         if self.way == "swap":
             self.touched.append(self._other / "any")
@@ -65,10 +65,10 @@ class FolderDamage:
     def apply(self):
         path, other = self._storage / self.folder, self._storage / self._other
         if self.way == "swap":
-            hold = path.with_name("swapping")
-            path.rename(hold)
+            temporary = path.with_name("swapping")
+            path.rename(temporary)
             other.rename(path)
-            hold.rename(other)
+            temporary.rename(other)
             return
         shutil.rmtree(path)
         if self.way == "empty":
@@ -81,14 +81,14 @@ class FolderDamage:
 
 
 class Damage:
-    """One mutation; `apply` makes it, `touched` are the files that differ from the original."""
+    """One file corruption. `apply` performs it, and `touched` lists the affected files."""
 
     def __init__(self, rng, storage, kind, kinds):
         self._rng = rng
         self._storage = storage
         self.kind = kind
         self.file = rng.choice(kinds[kind])
-        others = [f for same in ([kinds[kind]] * 3 + list(kinds.values())) for f in same if f != self.file]
+        others = [f for candidates in ([kinds[kind]] * 3 + list(kinds.values())) for f in candidates if f != self.file]
         self._other = rng.choice(others) if others else None
         self.way = rng.choice(["flip", "flip", "flip", "truncate", "truncate", "zero", "swap", "delete", "append", "replace"])
         if self._other is None and self.way in ("swap", "replace"):
@@ -106,7 +106,7 @@ class Damage:
         getattr(self, f"_{self.way}")(path)
 
     def changes_nothing(self, original):
-        """Whether every touched file still has its original content, such as after the swap of two equal files."""
+        """Returns whether every touched file still has its original content, for example after swapping two identical files."""
         for relative in self.touched:
             now, before = self._storage / relative, original / relative
             if now.exists() != before.exists() or (now.exists() and now.read_bytes() != before.read_bytes()):
@@ -138,10 +138,10 @@ class Damage:
 
     def _swap(self, path):
         other = self._storage / self._other
-        hold = path.with_name(path.name + ".swapping")
-        path.rename(hold)
+        temporary = path.with_name(path.name + ".swapping")
+        path.rename(temporary)
         other.rename(path)
-        hold.rename(other)
+        temporary.rename(other)
         self.touched.append(self._other)
         self.detail = f"with {self._other}"
 

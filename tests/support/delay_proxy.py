@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A TCP proxy that delivers every byte later, in order, without limiting the rate."""
+"""A TCP proxy that adds latency without reordering bytes or limiting bandwidth."""
 
 import asyncio
 import contextlib
@@ -7,8 +7,10 @@ import threading
 
 
 class DelayProxy:
-    """Listens on `port` of 127.0.0.1 and passes connections on to `target_port`; `delay` (seconds, each way) may be changed
-    at any time and counts for bytes that arrive from then on."""
+    """Listens on `port` of 127.0.0.1 and forwards connections to `target_port`.
+
+    `delay` is in seconds per direction. It can be changed at any time and applies to the bytes that arrive afterwards.
+    """
 
     def __init__(self, port, target_port, delay):
         self.delay = delay
@@ -42,13 +44,13 @@ class DelayProxy:
         except OSError:
             writer.close()
             return
-        await asyncio.gather(self._pass(reader, onward_writer), self._pass(onward_reader, writer))
+        await asyncio.gather(self._forward(reader, onward_writer), self._forward(onward_reader, writer))
 
-    async def _pass(self, reader, writer):
+    async def _forward(self, reader, writer):
         last = 0.0
         with contextlib.suppress(OSError):
             while part := await reader.read(65536):
-                # Never before what came earlier, also when the delay was shortened meanwhile.
+                # Preserve the order of bytes even if the delay has been reduced.
                 last = max(last, self._loop.time() + self.delay)
                 self._loop.call_at(last, self._deliver, writer, part)
         self._loop.call_at(max(last, self._loop.time() + self.delay), writer.close)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster that changes over the steps of a document, what its collections must hold, and work that goes on meanwhile."""
+"""A cluster that changes as a test follows a guide, with the expected contents of its collections and a background workload."""
 
 import itertools
 import threading
@@ -16,12 +16,12 @@ SIZE = 300
 
 
 def rows(ids):
-    """A vector for each id, always the same."""
+    """Returns a deterministic vector for each id."""
     return {i: numpy.random.default_rng(i).standard_normal(SIZE).round(4).tolist() for i in ids}
 
 
 class FiledPeer(PeerProcess):
-    """Has the settings of the cluster from the document's file, in the place where a server looks for it."""
+    """A peer that reads the guide's cluster settings from the default configuration file instead of the environment."""
 
     def __init__(self, folder, **options):
         super().__init__(folder, **options)
@@ -32,61 +32,61 @@ class FiledPeer(PeerProcess):
 
 
 class Deployment:
-    """Peers that come and go, and collections with the ids that they must hold."""
+    """A changing set of peers, and the point ids that each collection must contain."""
 
     def __init__(self, folder):
         self._folder = folder
         self._numbers = itertools.count(1)
-        self._made = []
+        self._peers = []
         self._clients = {}
         self.group = PeerGroup(self._make)
         self.ids = {}
 
     def _make(self, kind=PeerProcess, **options):
-        self._made.append(kind(self._folder / f"node{next(self._numbers)}", **options))
-        return self._made[-1]
+        self._peers.append(kind(self._folder / f"node{next(self._numbers)}", **options))
+        return self._peers[-1]
 
     def end(self):
         for client in self._clients.values():
             client.close()
-        for peer in self._made:
+        for peer in self._peers:
             peer.kill()
 
     def client(self, peer=None):
-        """The official client of a peer, by default of the first that runs."""
+        """Returns the official client for a peer, by default for the first running one."""
         peer = peer or self.group.running()[0]
         if peer.url not in self._clients:
             self._clients[peer.url] = QdrantClient(url=peer.url, timeout=int(60 * SLOWDOWN))
         return self._clients[peer.url]
 
     def join(self, member):
-        """An empty node that is given one of the running members."""
+        """Starts an empty peer that bootstraps from `member`."""
         peer = self.group.add(bootstrap=[member.p2p_uri]).start(30)
         self.group.wait_formed()
         return peer
 
-    # -- copies of shards ---------------------------------------------------------------------
+    # -- replicas -----------------------------------------------------------------------------
 
     def copies(self, name, peer=None):
-        """Shard to {peer id: state}, as one peer sees it."""
+        """Returns {shard: {peer id: state}} as seen by one peer."""
         view = self.client(peer).collection_cluster_info(name)
         shards = {}
-        for copy in view.local_shards:
-            shards.setdefault(copy.shard_id, {})[view.peer_id] = copy.state.value
-        for copy in view.remote_shards:
-            shards.setdefault(copy.shard_id, {})[copy.peer_id] = copy.state.value
+        for replica in view.local_shards:
+            shards.setdefault(replica.shard_id, {})[view.peer_id] = replica.state.value
+        for replica in view.remote_shards:
+            shards.setdefault(replica.shard_id, {})[replica.peer_id] = replica.state.value
         return shards
 
     def shards_of(self, name, peer_id):
-        """The shards that have a copy on the peer."""
+        """Returns the shards that have a replica on the peer."""
         return sorted(shard for shard, copies in self.copies(name).items() if peer_id in copies)
 
     def local_points(self, name, peer):
-        """Shard to the number of points in the copy on the peer itself."""
-        return {copy.shard_id: copy.points_count for copy in self.client(peer).collection_cluster_info(name).local_shards}
+        """Returns {shard: point count} for the peer's local replicas."""
+        return {replica.shard_id: replica.points_count for replica in self.client(peer).collection_cluster_info(name).local_shards}
 
     def wait_settled(self, name, copies, seconds=60):
-        """Every peer sees `copies` copies of all shards, all Active, and no transfer."""
+        """Waits until every peer sees `copies` replicas in total, all Active, and no transfer."""
         def settled():
             for peer in self.group.running():
                 try:
@@ -95,13 +95,13 @@ class Deployment:
                     return False
                 if view.status != 200 or view.result["shard_transfers"]:
                     return False
-                states = [copy["state"] for copy in view.result["local_shards"] + view.result["remote_shards"]]
+                states = [replica["state"] for replica in view.result["local_shards"] + view.result["remote_shards"]]
                 if len(states) != copies or set(states) != {"Active"}:
                     return False
             return True
-        wait_until(settled, lambda: f"{copies} Active copies of {name}: {self._shown(name)}", seconds, poll=0.05)
+        wait_until(settled, lambda: f"{copies} Active replicas of {name}: {self._describe(name)}", seconds, poll=0.05)
 
-    def _shown(self, name):
+    def _describe(self, name):
         return [str(peer.client.get(f"/collections/{name}/cluster")) for peer in self.group.running()]
 
     def move(self, name, shard, source, target):
@@ -109,8 +109,8 @@ class Deployment:
         return self.client().cluster_collection_update(name, models.MoveShardOperation(move_shard=move))
 
     def replicate(self, name, shard, source, target):
-        copy = models.ReplicateShard(shard_id=shard, from_peer_id=source.id, to_peer_id=target.id)
-        return self.client().cluster_collection_update(name, models.ReplicateShardOperation(replicate_shard=copy))
+        replica = models.ReplicateShard(shard_id=shard, from_peer_id=source.id, to_peer_id=target.id)
+        return self.client().cluster_collection_update(name, models.ReplicateShardOperation(replicate_shard=replica))
 
     # -- points -------------------------------------------------------------------------------
 
@@ -122,20 +122,20 @@ class Deployment:
         self.ids.setdefault(name, set()).update(ids)
 
     def check(self, name, peers=None):
-        """From every peer: all points that were acknowledged and no other, by count, by id and by search."""
+        """Verifies by count, retrieval and search that every peer serves exactly the acknowledged points."""
         expected = self.ids[name]
-        some = sorted(expected)[::max(1, len(expected) // 5)]
+        sample = sorted(expected)[::max(1, len(expected) // 5)]
         for peer in peers or self.group.running():
             client = self.client(peer)
             assert client.count(name, exact=True).count == len(expected), peer.folder.name
             assert {record.id for record in client.retrieve(name, list(expected), with_payload=False)} == expected
-            for i, vector in rows(some).items():
+            for i, vector in rows(sample).items():
                 best = client.query_points(name, query=vector, limit=1, with_payload=True).points[0]
                 assert best.id == i and best.payload == {"n": i} and best.score > 0.999
 
 
 class Busy(threading.Thread):
-    """Writes, reads and searches through one peer while something else happens; every request must succeed."""
+    """A background thread that writes, reads and searches through one peer. Every request must succeed."""
 
     def __init__(self, deployment, name, peer):
         super().__init__(daemon=True)
@@ -157,7 +157,7 @@ class Busy(threading.Thread):
             assert not self.is_alive() and self.failure is None, self.failure
 
     def wait_more(self, count=20):
-        """Until `count` more points were written and found."""
+        """Waits until `count` more points have been written and read back."""
         target = self.written + count
         wait_until(lambda: self.failure or self.written >= target, lambda: f"{target} points, not {self.written}", 30)
         assert self.failure is None, self.failure
@@ -173,5 +173,5 @@ class Busy(threading.Thread):
                 assert client.query_points(self._name, query=vector, limit=1).points[0].id == i
                 self._next += 1
                 self.written += 1
-        except Exception as error:  # noqa: BLE001: shown by the step
+        except Exception as error:  # noqa: BLE001: reported by the test step
             self.failure = f"{error!r}: {error}"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random operations on a served collection, on the original engine in process, and on the client's in-memory mode.
+"""Differential testing: applies random operations to the server, to Qdrant's embedded engine and to the client's local mode.
 
-The original engine is the first judge, the in-memory mode the second. Where one of them is known to read a filter in
-another way than the served behaviour, its `differs_on` names the case, and the other one judges alone.
+The embedded engine is the primary oracle and local mode the secondary one. If an oracle is known to interpret a filter differently from the
+Qdrant server, its `differs_on` reports that, and only the other oracle is used.
 """
 
 from support.comparison import assert_same_hits, assert_same_records
@@ -35,7 +35,7 @@ _PATHS = {
 
 
 class Served:
-    """The server behind the operations that the oracles have; `rng` chooses between equal ways of asking."""
+    """Adapts the server to the oracles' interface. `rng` chooses between equivalent request forms."""
 
     def __init__(self, collection, vectors, rng):
         self.collection = collection
@@ -52,17 +52,17 @@ class Served:
             assert [one["status"] for one in results] == ["completed"]
             return results[0]
         method, tail = _PATHS[kind]
-        # Not waiting must make no difference to a later call that does wait (data.md 3.12).
+        # A write with wait=false must be visible after a later write with wait=true.
         wait = self._rng.random() < 0.85
         result = self.collection._write(method, tail, body, wait).result
-        # The same index again is no change, and may be called completed at once.
+        # Creating an existing index is a no-op, which may be reported as completed immediately.
         assert result["status"] == ("completed" if wait else "acknowledged") or kind == "create_index"
         if not wait:
             assert self.collection.delete(points=[0xFFFF_FFFF_0000]).result["status"] == "completed"
         return result
 
     def _columnar(self, body):
-        """The same points by column, where all of them have the same vectors."""
+        """Converts points to the columnar batch format if they all have the same vector names."""
         points = body["points"]
         shapes = {tuple(sorted(p["vector"])) if isinstance(p["vector"], dict) else "list" for p in points}
         if len(shapes) != 1 or shapes == {()}:
@@ -111,41 +111,41 @@ class Served:
         return [(p["id"], p["score"]) for p in points]
 
 
-def judges_of(filter, edge, local):
-    return [judge for judge in (edge, local) if not judge.differs_on(filter)]
+def oracles_for(filter, edge, local):
+    return [oracle for oracle in (edge, local) if not oracle.differs_on(filter)]
 
 
 def compare_reads(source, served, edge, local, state, context):
-    """One round of random reads."""
+    """Compares one round of random reads."""
     rng = source.rng
     for _ in range(3):
         filter = source.filter()
         where = f"{context}, filter {filter}"
-        for judge in judges_of(filter, edge, local):
+        for oracle in oracles_for(filter, edge, local):
             limit = rng.choice([1, 2, 5, 10, 100])
             offset = rng.choice([None, None, source.id()])
             ours, our_next = served.scroll(filter, limit, offset)
-            theirs, their_next = judge.scroll(filter, limit, offset)
-            assert_same_records(ours, theirs, f"scroll from {offset} limit {limit} against {judge.name}: {where}")
-            assert our_next == their_next, f"next page {our_next} / {their_next} against {judge.name}: {where}"
-            assert served.count(filter) == judge.count(filter), f"count against {judge.name}: {where}"
+            theirs, their_next = oracle.scroll(filter, limit, offset)
+            assert_same_records(ours, theirs, f"scroll from {offset} limit {limit} against {oracle.name}: {where}")
+            assert our_next == their_next, f"next page {our_next} / {their_next} against {oracle.name}: {where}"
+            assert served.count(filter) == oracle.count(filter), f"count against {oracle.name}: {where}"
     using = rng.choice(sorted(source.vectors))
     vector = source.vector(source.vectors[using])
     filter = source.filter() if rng.random() < 0.7 else None
     limit, offset = rng.choice([1, 3, 10, 1000]), rng.choice([0, 0, 0, 2, 50])
     threshold = round(rng.uniform(-2, 4), 2) if rng.random() < 0.3 else None
-    asked = f"nearest to {vector} by {using!r}, limit {limit}, offset {offset}, threshold {threshold}, filter {filter}"
-    for judge in judges_of(filter, edge, local):
+    description = f"nearest to {vector} by {using!r}, limit {limit}, offset {offset}, threshold {threshold}, filter {filter}"
+    for oracle in oracles_for(filter, edge, local):
         ours = served.nearest(vector, using, filter, limit, offset, threshold)
-        theirs = judge.nearest(vector, using, filter, limit, offset, threshold)
-        assert_same_hits(ours, theirs, f"{asked} against {judge.name}: {context}")
+        theirs = oracle.nearest(vector, using, filter, limit, offset, threshold)
+        assert_same_hits(ours, theirs, f"{description} against {oracle.name}: {context}")
         approximate = served.nearest(vector, using, filter, limit, offset, threshold, exact=False)
-        assert len(approximate) == len(theirs), f"without `exact`: {asked}: {context}"
+        assert len(approximate) == len(theirs), f"without `exact`: {description}: {context}"
     compare_query_by_id(source, served, edge, local, state, context)
 
 
 def compare_query_by_id(source, served, edge, local, state, context):
-    """A stored point as query: its own vector, and itself left out."""
+    """Queries by point id, which must search with that point's vector and exclude the point itself."""
     rng = source.rng
     using = rng.choice(sorted(source.vectors))
     vectors = {r["id"]: r["vector"] if isinstance(r["vector"], list) else r["vector"].get(using) for r in state}
@@ -154,9 +154,9 @@ def compare_query_by_id(source, served, edge, local, state, context):
         return
     chosen = rng.choice(holders)
     ours = served.nearest(chosen, using, None, 10, 0, None)
-    for judge in (edge, local):
-        theirs = judge.nearest(vectors[chosen], using, {"must_not": [{"has_id": [chosen]}]}, 10, 0, None)
-        assert_same_hits(ours, theirs, f"nearest to point {chosen} by {using!r} against {judge.name}: {context}")
+    for oracle in (edge, local):
+        theirs = oracle.nearest(vectors[chosen], using, {"must_not": [{"has_id": [chosen]}]}, 10, 0, None)
+        assert_same_hits(ours, theirs, f"nearest to point {chosen} by {using!r} against {oracle.name}: {context}")
 
 
 def run_differential(name, new_collection, rng, steps):
@@ -167,7 +167,7 @@ def run_differential(name, new_collection, rng, steps):
     try:
         served = Served(collection, vectors, rng)
         source = RandomInput(rng, {key: size for key, (size, _) in vectors.items()},
-                             judged=lambda filter: len(judges_of(filter, edge, local)) == 2)
+                             judged=lambda filter: len(oracles_for(filter, edge, local)) == 2)
         done = []
         for step in range(steps):
             known = [record["id"] for record in edge.scroll(limit=ALL)[0]]

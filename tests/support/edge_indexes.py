@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The original engine with payload indexes, to compare what only they can answer, and what they change."""
+"""Qdrant's embedded engine with payload indexes, as the oracle for queries that require an index or are affected by one."""
 
 import shutil
 import tempfile
@@ -24,7 +24,7 @@ def edge_index(schema: Json) -> Any:
 
 
 class EdgeIndexes:
-    """Points with payloads alone, indexed as asked."""
+    """A shard of points that differ only in their payloads, with the given payload indexes."""
 
     def __init__(self, payloads: dict[int, Json], indexes: dict[str, Json]) -> None:
         self._folder = tempfile.mkdtemp(prefix="edge-indexes-")

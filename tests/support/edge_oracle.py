@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The original engine, in process (qdrant-edge-py), behind the same operations as the server.
+"""Qdrant's embedded engine (qdrant-edge-py) as an oracle, with the same interface as the server adapter.
 
-It is kept without payload indexes: what it answers unindexed is the reference of every filter, indexed or not.
+It has no payload indexes: its unindexed results are the reference for every filter, whether or not the server uses an index.
 """
 
 import shutil
@@ -40,17 +40,17 @@ def _range(bounds):
     return made(**bounds)
 
 
-def _place(point):
+def _geo_point(point):
     return edge.GeoPoint(point["lon"], point["lat"])
 
 
 def _ring(line):
-    return [_place(point) for point in line["points"]]
+    return [_geo_point(point) for point in line["points"]]
 
 
 _AREAS = {
-    "geo_radius": lambda area: edge.GeoRadius(_place(area["center"]), area["radius"]),
-    "geo_bounding_box": lambda area: edge.GeoBoundingBox(_place(area["top_left"]), _place(area["bottom_right"])),
+    "geo_radius": lambda area: edge.GeoRadius(_geo_point(area["center"]), area["radius"]),
+    "geo_bounding_box": lambda area: edge.GeoBoundingBox(_geo_point(area["top_left"]), _geo_point(area["bottom_right"])),
     "geo_polygon": lambda area: edge.GeoPolygon(_ring(area["exterior"]), [_ring(one) for one in area.get("interiors", [])]),
 }
 
@@ -84,23 +84,24 @@ def _condition(condition):
 def edge_filter(body):
     if body is None:
         return None
-    least = body.get("min_should")
+    min_should = body.get("min_should")
     return edge.Filter(
         must=_listed(body.get("must")), should=_listed(body.get("should")), must_not=_listed(body.get("must_not")),
-        min_should=edge.MinShould(_listed(least["conditions"]), least["min_count"]) if least else None)
+        min_should=edge.MinShould(_listed(min_should["conditions"]), min_should["min_count"]) if min_should else None)
 
 
-def _read_otherwise(body):
+def _interpreted_differently(body):
     if isinstance(body, dict):
         match = body.get("match")
         # The Python binding turns a match on true or false into one on 1 or 0.
         if isinstance(match, dict) and isinstance(match.get("value"), bool):
             return True
-        # The field forms hold here if any resolved value is as asked; data.md 5.6 wants all of them empty, and none null.
+        # For these field conditions the engine accepts a point if any resolved value matches. The server requires all values to be empty,
+        # or none to be null.
         if ("is_empty" in body or body.get("is_null") is False) and "[]" in body.get("key", ""):
             return True
-        return any(_read_otherwise(value) for value in body.values())
-    return isinstance(body, list) and any(_read_otherwise(value) for value in body)
+        return any(_interpreted_differently(value) for value in body.values())
+    return isinstance(body, list) and any(_interpreted_differently(value) for value in body)
 
 
 _MODES = {"upsert": edge.UpdateMode.Upsert, "insert_only": edge.UpdateMode.InsertOnly,
@@ -126,8 +127,8 @@ class EdgeOracle:
 
     @staticmethod
     def differs_on(filter):
-        """Whether the engine, or its binding, reads this filter in another way than data.md."""
-        return filter is not None and _read_otherwise(filter)
+        """Returns whether the engine or its binding interprets this filter differently from the server."""
+        return filter is not None and _interpreted_differently(filter)
 
     def apply(self, kind, body):
         for change in self._changes(kind, body):
@@ -149,7 +150,7 @@ class EdgeOracle:
             if not ids:
                 return
             yield update.set_payload(ids, body["payload"], body.get("key"))
-            # A point without payload keeps the nulls here; data.md 3.8 lets a null remove its key on every point.
+            # The engine keeps nulls on a point that had no payload. On the server, a null always removes its key.
             nulls = [f'"{name}"' for name, value in body["payload"].items() if value is None]
             if nulls and "key" not in body:
                 yield update.delete_payload(ids, nulls)
@@ -171,11 +172,11 @@ class EdgeOracle:
             assert kind in ("create_index", "delete_index"), kind
 
     def scroll(self, filter=None, limit=10, offset=None, with_payload=True, with_vector=True):
-        points, following = self._shard.scroll(edge.ScrollRequest(
+        points, next_offset = self._shard.scroll(edge.ScrollRequest(
             offset=_id(offset) if offset is not None else None, limit=limit, filter=edge_filter(filter),
             with_payload=with_payload, with_vector=with_vector))
         records = [{"id": _plain_id(p.id), "payload": p.payload, "vector": p.vector} for p in points]
-        return records, _plain_id(following)
+        return records, _plain_id(next_offset)
 
     def count(self, filter=None):
         return self._shard.count(edge.CountRequest(exact=True, filter=edge_filter(filter)))
@@ -184,5 +185,5 @@ class EdgeOracle:
         hits = self._shard.query(edge.QueryRequest(
             limit=limit + offset, query=edge.Query.Nearest(vector, using=using or None),
             filter=edge_filter(filter), score_threshold=threshold, params=edge.SearchParams(exact=True)))
-        # A shard leaves the offset to the collection above it, which is not here.
+        # A shard does not apply the offset. That is the job of the collection, which the embedded engine lacks.
         return [(_plain_id(hit.id), hit.score) for hit in hits][offset:]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Points with vectors of every kind, queries of every kind, and what the original engine answers to both.
+"""Random points with every kind of vector, random queries of every kind, and Qdrant's embedded engine as their oracle.
 
-Every choice comes from the `random.Random` given, so a seed replays a run.
+All randomness comes from the given `random.Random`, so a seed reproduces a run.
 """
 
 import math
@@ -22,8 +22,8 @@ Json = Any
 Hits = list[tuple[Any, float]]
 
 DENSE: dict[str, tuple[int, str]] = {"dot": (4, "Dot"), "euclid": (3, "Euclid"), "cosine": (3, "Cosine"), "manhattan": (2, "Manhattan")}
-ROWS: dict[str, tuple[int, str]] = {"rows": (2, "Dot"), "far": (2, "Euclid")}
-WORDS: dict[str, bool] = {"words": False, "rare": True}  # with idf or without
+MULTIVECTORS: dict[str, tuple[int, str]] = {"rows": (2, "Dot"), "far": (2, "Euclid")}
+SPARSE: dict[str, bool] = {"words": False, "rare": True}  # whether the sparse vector uses IDF
 INDEXES: dict[str, Json] = {
     "k": {"type": "keyword"}, "n": {"type": "integer"}, "f": {"type": "float"}, "b": {"type": "bool"}, "d": {"type": "datetime"},
     "u": {"type": "uuid"}, "t": {"type": "text", "scoring": True}, "o[].k": {"type": "keyword"}}
@@ -36,8 +36,8 @@ def dense_params(size: int, distance: str, rows: bool) -> Json:
 
 
 CONFIG: Json = {
-    "vectors": {**{name: dense_params(*of, False) for name, of in DENSE.items()}, **{name: dense_params(*of, True) for name, of in ROWS.items()}},
-    "sparse_vectors": {name: {"modifier": "idf"} if idf else {} for name, idf in WORDS.items()},
+    "vectors": {**{name: dense_params(*of, False) for name, of in DENSE.items()}, **{name: dense_params(*of, True) for name, of in MULTIVECTORS.items()}},
+    "sparse_vectors": {name: {"modifier": "idf"} if idf else {} for name, idf in SPARSE.items()},
 }
 _MAX_SIM = edge.MultiVectorConfig(comparator=edge.MultiVectorComparator.MaxSim)
 
@@ -49,15 +49,15 @@ def edge_vector(value: Json) -> Any:
 
 
 class RandomPoints:
-    """`kinds` tells of each vector name that exists now what it takes: it changes when names come and go."""
+    """Generates points. `kinds` maps each current vector name to its kind and size, and changes as names are added and removed."""
 
     def __init__(self, rng: Random, count: int = 60) -> None:
         self.rng = rng
         self.ids: list[int | str] = [*range(count), *(str(uuid.UUID(int=rng.getrandbits(128), version=4)) for _ in range(count // 5))]
         self.kinds: dict[str, tuple[str, int]] = {
-            **{name: ("dense", size) for name, (size, _) in DENSE.items()}, **{name: ("rows", size) for name, (size, _) in ROWS.items()},
-            **{name: ("words", 0) for name in WORDS}}
-        self.rare = {name for name, idf in WORDS.items() if idf}
+            **{name: ("dense", size) for name, (size, _) in DENSE.items()}, **{name: ("rows", size) for name, (size, _) in MULTIVECTORS.items()},
+            **{name: ("words", 0) for name in SPARSE}}
+        self.rare = {name for name, idf in SPARSE.items() if idf}
 
     def row(self, size: int) -> list[float]:
         return [round(self.rng.uniform(-2, 2), 4) for _ in range(size)]
@@ -95,7 +95,7 @@ class RandomPoints:
         return made
 
     def filter(self) -> Json:
-        """One that often holds for no point, for one, or for all."""
+        """Returns a filter that often matches no point, one point or all points."""
         rng = self.rng
         field = rng.choice([
             {"key": "k", "match": {"value": rng.choice(["red", "blue", "absent"])}}, {"key": "n", "range": {"gte": rng.randrange(-5, 12)}},
@@ -110,24 +110,27 @@ class RandomPoints:
 
 @dataclass
 class DistributionFusion:
-    """DBSF over nearest searches, given as REST prefetches. The original engine takes larger distances for better, so it only runs the searches."""
+    """DBSF over nearest-neighbour searches, given as REST prefetches.
+
+    The embedded engine ranks larger distances higher in DBSF, so it only runs the searches and the fusion is computed here.
+    """
 
     prefetches: list[Json]
     limit: int
 
 
 class Original:
-    """One shard of the original engine with vectors of every kind.
+    """One shard of Qdrant's embedded engine with every kind of vector.
 
-    It counts words of points that are gone until it is optimized, so the weights of rare words are worked out here.
+    Its IDF statistics include deleted points until it is optimized, so IDF weights are computed here instead.
     """
 
     def __init__(self) -> None:
         self.folder = tempfile.mkdtemp(prefix="edge-every-kind-")
         vectors = {name: edge.EdgeVectorParams(size=size, distance=getattr(edge.Distance, distance)) for name, (size, distance) in DENSE.items()}
         vectors |= {name: edge.EdgeVectorParams(size=size, distance=getattr(edge.Distance, distance), multivector_config=_MAX_SIM)
-                    for name, (size, distance) in ROWS.items()}
-        sparse = {name: edge.EdgeSparseVectorParams() for name in WORDS}
+                    for name, (size, distance) in MULTIVECTORS.items()}
+        sparse = {name: edge.EdgeSparseVectorParams() for name in SPARSE}
         self.shard = edge.EdgeShard.create(self.folder, edge.EdgeConfig(vectors=vectors, sparse_vectors=sparse))
         for field, schema in INDEXES.items():
             self.shard.update(edge.UpdateOperation.create_field_index(field, edge_index(schema)))
@@ -169,7 +172,7 @@ class Original:
         for body in request.prefetches:
             nearest = edge.Query.Nearest(edge_vector(body["query"]), using=body["using"])
             hits = self.query(edge.QueryRequest(body["limit"], query=nearest, filter=edge_filter(body.get("filter"))))
-            sign = -1 if (DENSE | ROWS)[body["using"]][1] in ("Euclid", "Manhattan") else 1
+            sign = -1 if (DENSE | MULTIVECTORS)[body["using"]][1] in ("Euclid", "Manhattan") else 1
             scores = [score for _, score in hits]
             width = 6 * statistics.stdev(scores) if len(scores) > 1 else 0
             for id, score in hits:
@@ -191,7 +194,7 @@ class Original:
 
 
 class RandomQueries:
-    """Pairs of a query as REST takes it and the same for the original engine."""
+    """Generates pairs of a REST query and the equivalent request for the embedded engine."""
 
     def __init__(self, points: RandomPoints) -> None:
         self.points = points
@@ -199,16 +202,16 @@ class RandomQueries:
         self.held: list[Json] = []
 
     def see(self, records: dict[Any, Json]) -> None:
-        """The points that there are now."""
+        """Records the current points, from which IDF weights are computed."""
         self.held = [record.vector or {} for record in records.values()]
 
     def given(self, name: str, value: Json) -> Any:
-        """A vector for the original engine, with the weights of rare words."""
+        """Converts a query vector for the embedded engine, applying IDF weights if the vector name uses them."""
         if name not in self.points.rare:
             return edge_vector(value)
         rows = [set(vectors[name].indices) for vectors in self.held if name in vectors]
-        holders = [sum(index in row for row in rows) for index in value["indices"]]
-        weights = [math.log((len(rows) - count + 0.5) / (count + 0.5) + 1) for count in holders]
+        document_counts = [sum(index in row for row in rows) for index in value["indices"]]
+        weights = [math.log((len(rows) - count + 0.5) / (count + 0.5) + 1) for count in document_counts]
         return edge.SparseVector(value["indices"], [one * weight for one, weight in zip(value["values"], weights)])
 
     def examples(self, name: str, least: int, most: int) -> list[Json]:
@@ -224,11 +227,11 @@ class RandomQueries:
             one = make()
             return rng.choice([one, {"nearest": one}]), edge.Query.Nearest(given(one), using=name)
         if kind in ("best_score", "sum_scores"):
-            liked = self.examples(name, 0, 2)
-            disliked = self.examples(name, 0 if liked else 1, 2)
-            made = edge.RecommendQuery([given(one) for one in liked], [given(one) for one in disliked])
+            positive = self.examples(name, 0, 2)
+            negative = self.examples(name, 0 if positive else 1, 2)
+            made = edge.RecommendQuery([given(one) for one in positive], [given(one) for one in negative])
             of = edge.Query.RecommendBestScore if kind == "best_score" else edge.Query.RecommendSumScores
-            return {"recommend": {"positive": liked, "negative": disliked, "strategy": kind}}, of(made, using=name)
+            return {"recommend": {"positive": positive, "negative": negative, "strategy": kind}}, of(made, using=name)
         if kind == "feedback":
             target = make()
             items = [(one, round(rng.uniform(0, 1), 2)) for one in self.examples(name, 1, 3)]
@@ -238,22 +241,22 @@ class RandomQueries:
             return {"relevance_feedback": {"target": target, "feedback": [{"example": one, "score": score} for one, score in items],
                                            "strategy": {"naive": {"a": a, "b": b, "c": c}}}}, edge.Query.FeedbackNaive(naive, using=name)
         pairs = [(make(), make()) for _ in range(rng.randint(1, 3))]
-        told = [{"positive": one, "negative": other} for one, other in pairs]
+        reported = [{"positive": one, "negative": other} for one, other in pairs]
         same = [edge.ContextPair(given(one), given(other)) for one, other in pairs]
         if kind == "context":
-            return {"context": told}, edge.Query.Context(edge.ContextQuery(same), using=name)
+            return {"context": reported}, edge.Query.Context(edge.ContextQuery(same), using=name)
         target = make()
-        return ({"discover": {"target": target, "context": told}}, edge.Query.Discover(edge.DiscoverQuery(given(target), same), using=name))
+        return ({"discover": {"target": target, "context": reported}}, edge.Query.Discover(edge.DiscoverQuery(given(target), same), using=name))
 
     def stage(self, limit: int) -> tuple[Json, edge.Prefetch]:
-        """Without equal scores, so that fusion sees one order."""
-        name = self.rng.choice([*DENSE, *ROWS])
+        """Returns a prefetch without tied scores, so that the result of fusion is unambiguous."""
+        name = self.rng.choice([*DENSE, *MULTIVECTORS])
         one, where = self.points.vector(name), self.points.filter()
         body = {"query": one, "using": name, "limit": limit, **({"filter": where} if where else {})}
         return body, edge.Prefetch(limit, edge.Query.Nearest(edge_vector(one), using=name), filter=edge_filter(where))
 
     def queries(self) -> Iterator[tuple[Json, edge.QueryRequest | DistributionFusion]]:
-        """One of each form."""
+        """Yields one query of each form."""
         rng = self.rng
         for name in rng.sample(sorted(self.points.kinds), 4):
             for _ in range(2):
@@ -277,10 +280,10 @@ class RandomQueries:
         yield ({"query": again, "using": name, "prefetch": list(bodies), "limit": 12}, edge.QueryRequest(12, query=same, prefetches=list(stages)))
         value = edge.Expression
         formula = {"sum": ["$score", {"mult": [0.5, "n"]}, {"key": "k", "match": {"value": "red"}}]}
-        told = value.Sum([value.Variable("$score"), value.Mult([value.Constant(0.5), value.Variable("n")]),
+        reported = value.Sum([value.Variable("$score"), value.Mult([value.Constant(0.5), value.Variable("n")]),
                           value.Condition(edge.FieldCondition("k", match=edge.MatchValue("red")))])
         yield ({"query": {"formula": formula, "defaults": {"n": 3}}, "prefetch": list(bodies), "limit": 9},
-               edge.QueryRequest(9, query=edge.Formula(told, {"n": 3}), prefetches=list(stages)))
+               edge.QueryRequest(9, query=edge.Formula(reported, {"n": 3}), prefetches=list(stages)))
 
 
 def random_change(points: RandomPoints, known: list[Any], fresh: Iterator[int]) -> tuple[str, Json]:
@@ -303,7 +306,7 @@ def random_change(points: RandomPoints, known: list[Any], fresh: Iterator[int]) 
         name = rng.choice(added)
         del points.kinds[name]
         return "remove_name", {"name": name}
-    # Sometimes a name that was there before, for vectors of another kind.
+    # Names are reused, sometimes for another kind of vector.
     name, kind = f"new{next(fresh) % 3}", rng.choice(["dense", "rows", "words"])
     if name in points.kinds:
         return "overwrite_payload", {"points": some, "payload": points.payload()}

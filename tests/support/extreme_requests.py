@@ -277,7 +277,7 @@ def for_rest(request: Request, rng: random.Random | None = None) -> Encoded:
     """With `rng`, the request is exaggerated."""
     method, tail, _, _ = ENDPOINTS[request.kind]
     text, change = exaggerated_json(request.body, rng) if rng else (json.dumps(request.body), "unchanged")
-    # A change of the metadata that runs out of time is an error of the server, so it gets the default timeout.
+    # A metadata change that times out is a server error, so it gets the default timeout.
     timeout = f"&timeout={TIMEOUT_SECONDS}" if tail else ""
     path = f"/collections/{request.collection}{tail}?wait=true{timeout}"
     return Encoded(method, path, text.encode(), f"REST {request}, {change}")
@@ -292,7 +292,7 @@ def for_grpc(request: Request, rng: random.Random | None = None) -> Encoded:
     return Encoded("gRPC", f"/qdrant.Points/{method}", message.SerializeToString(), f"gRPC {request}, {change}")
 
 
-def life_of_a_collection(rng: random.Random) -> Iterator[Encoded]:
+def collection_life_cycle(rng: random.Random) -> Iterator[Encoded]:
     """An exaggerated configuration, then ordinary use of the collection."""
     config = merged(CONFIG, {"hnsw_config": {"m": 8, "ef_construct": 20}, "metadata": {"owner": "someone"},
                              "strict_mode_config": {"enabled": True, "max_query_limit": 100, "search_max_oversampling": 4.0},
@@ -308,7 +308,7 @@ def life_of_a_collection(rng: random.Random) -> Iterator[Encoded]:
 def extreme_requests(rng: random.Random) -> Iterator[Encoded]:
     while True:
         if rng.random() < 0.01:
-            yield from life_of_a_collection(rng)
+            yield from collection_life_cycle(rng)
         request = ordinary_request(rng)
         over_grpc = ENDPOINTS[request.kind][3] is not None and rng.random() < 0.5
         yield for_grpc(request, rng) if over_grpc else for_rest(request, rng)
@@ -340,7 +340,7 @@ MESSAGE_NESTINGS: dict[str, list[Callable[[Any], Any]]] = {
     "Expression": [lambda outer: outer.neg, lambda outer: outer.sum.sum.add()],
     "Value": [lambda outer: outer.list_value.values.add(), lambda outer: outer.struct_value.fields["items"]],
 }
-# Any other model needs an inference service, whose absence is an error of the server.
+# Any other model needs an inference service, and its absence is a server error.
 UNTOUCHED = {"model", "collection_name"}
 PLACEHOLDER = "<exaggerated>"
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Figures of a benchmark: shown as they come, written as a list of {name, value, unit} and, where there are any, {recall, peer,
-peer_name, peer_recall}."""
+"""Benchmark results, printed as they arrive and saved as a list of {name, value, unit}.
+
+An entry may also have {recall, peer, peer_name, peer_recall}, where the peer is a baseline program.
+"""
 
 import json
 
@@ -11,14 +13,14 @@ class Figures:
         self.lines = []
 
     def note(self, name, value, unit, **more):
-        """`peer` is what the program `peer_name` needed in the same run."""
+        """Records a result. `peer` is the value that the baseline program `peer_name` achieved in the same run."""
         self.lines.append({"name": name, "value": value, "unit": unit, **more})
 
     def add(self, name, value, unit, **more):
-        """The same, and shows it."""
+        """Records a result and prints it."""
         self.note(name, value, unit, **more)
-        beside = f", {more['peer_name']} {more['peer']:.4g}" if "peer" in more else ""
-        print(f"  {name}: {value:.4g} {unit}{beside}", flush=True)
+        baseline = f", {more['peer_name']} {more['peer']:.4g}" if "peer" in more else ""
+        print(f"  {name}: {value:.4g} {unit}{baseline}", flush=True)
 
     def write(self):
         self.path.parent.mkdir(parents=True, exist_ok=True)

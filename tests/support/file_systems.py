@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Small file systems for tests of power loss and of a full disk. They need root, or sudo without a password."""
+"""Small file systems for power-loss and full-disk tests. They require root or passwordless sudo."""
 
 import contextlib
 import os
@@ -27,7 +27,7 @@ def mounted(folder, *arguments):
             _run("chown", f"{os.getuid()}:{os.getgid()}", str(folder))
         yield folder
     except BaseException:
-        # A server of the failed test may still run on it; the mount goes when that ends.
+        # A server of the failed test may still be using the mount, which then disappears when that server exits.
         _run("umount", "--lazy", str(folder))
         raise
     _run("umount", str(folder))
@@ -44,7 +44,7 @@ def make_ext4_image(path, mib):
 
 
 def ext4(folder, image):
-    """The image mounted so that nothing reaches it but what is synchronised: no periodic commits."""
+    """Mounts the image without periodic journal commits, so that only fsynced data reaches it."""
     return mounted(folder, "-o", "loop,commit=600", str(image))
 
 
@@ -59,23 +59,23 @@ def btrfs(folder, image):
 
 
 def make_quota(volume, mib):
-    """A new subvolume that may hold so much; the disk does not tell of it."""
+    """Creates a subvolume with a quota, which the file system's free space does not reflect."""
     _run("btrfs", "quota", "enable", str(volume.parent))
     _run("btrfs", "subvolume", "create", str(volume))
     _run("btrfs", "qgroup", "limit", f"{mib}M", str(volume))
 
 
 def copy_image(image, copy):
-    """A copy of the image as the disk holds it now; what the file system still keeps in memory is not in it."""
+    """Copies the image in its current on-disk state, without the data that the mounted file system has not flushed."""
     subprocess.run(["cp", "--sparse=always", "--reflink=never", str(image), str(copy)], check=True)
 
 
 @contextlib.contextmanager
 def no_periodic_write_back():
-    """Stops the kernel's own flushing of dirty pages for a while, where that can be set."""
+    """Temporarily disables the kernel's periodic write-back of dirty pages, if permitted."""
     knob = Path("/proc/sys/vm/dirty_writeback_centisecs")
     before = knob.read_text()
-    # Where another test has stopped it, that one starts it again; to restore its zero would leave the machine without.
+    # If another test has disabled write-back, that test restores it. Restoring its zero here would leave write-back disabled.
     changed = os.access(knob, os.W_OK) and before.strip() != "0"
     if changed:
         knob.write_text("0")
@@ -91,7 +91,7 @@ def free_bytes(folder):
 
 
 class Filler:
-    """A file that takes away free space, and gives it back."""
+    """A file that consumes free disk space until it is released."""
 
     def __init__(self, folder):
         self._path = Path(folder) / "filler"
@@ -114,10 +114,10 @@ class Filler:
 
 @contextlib.contextmanager
 def folder_in_memory(fallback):
-    """A folder that costs no disk writes, for tests of answers and not of durability; `fallback` where there is none."""
+    """Yields a directory in RAM, for tests that do not depend on durability, or `fallback` if there is none."""
     shared = Path("/dev/shm")
     if not (shared.is_dir() and os.access(shared, os.W_OK) and free_bytes(shared) > 2 << 30):
         yield Path(fallback)
         return
-    with tempfile.TemporaryDirectory(prefix="qdrantd-test-", dir=shared) as folder:
-        yield Path(folder)
+    with tempfile.TemporaryDirectory(prefix="qdrantd-test-", dir=shared) as directory:
+        yield Path(directory)

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the fuzz targets of the preset `fuzz`, each for some time, from the inputs beside its source and those of earlier runs.
+"""Runs each fuzz target of the `fuzz` preset for a fixed time, starting from its corpus and the inputs of earlier runs.
 
-What a target finds is left in build/fuzz/found and fails the run. As a unit test, add it to the corpus: `--line FILE` prints it as a line."""
+Failing inputs are saved in build/fuzz/found and fail the run. To make one a regression test, add it to the corpus: `--line FILE` prints it
+as a corpus line.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +22,7 @@ NAMED = {b"n": b"\n", b"r": b"\r", b"t": b"\t"}
 
 
 def bytes_of(line: bytes) -> bytes:
-    """As unescaped() in fuzzing.hpp."""
+    """Decodes a corpus line, like unescaped() in fuzzing.hpp."""
     def plain(match: re.Match[bytes]) -> bytes:
         digits, zeros, sign = match.groups()
         if digits:
@@ -36,18 +38,18 @@ def line_of(data: bytes) -> str:
 
 
 def run(target: pathlib.Path, corpus: pathlib.Path, seconds: int) -> tuple[int, int]:
-    """Executions, and findings."""
+    """Runs one target and returns the numbers of executions and findings."""
     inputs = BUILD / "inputs" / target.name
     found = BUILD / "found" / target.name
-    for folder in (inputs, found):
-        folder.mkdir(parents=True, exist_ok=True)
+    for directory in (inputs, found):
+        directory.mkdir(parents=True, exist_ok=True)
     for line in corpus.read_bytes().splitlines():
         data = bytes_of(line)
         (inputs / hashlib.sha1(data).hexdigest()).write_bytes(data)
     before = set(found.iterdir())
     log = BUILD / f"{target.name}.log"
     with log.open("wb") as output:
-        # The stack is that of a server's thread; a gigabyte for one input is a finding, too.
+        # An input that takes more than 10 seconds or 1 GiB of memory also counts as a finding.
         status = subprocess.run(
             [target, f"-max_total_time={seconds}", "-max_len=4096", "-timeout=10", "-rss_limit_mb=1024",
              "-print_final_stats=1", f"-artifact_prefix={found}/", inputs],
@@ -62,15 +64,15 @@ def run(target: pathlib.Path, corpus: pathlib.Path, seconds: int) -> tuple[int, 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=int, default=60, help="for each target")
-    parser.add_argument("--line", type=pathlib.Path, help="print this file as a line of a corpus, and stop")
-    parser.add_argument("targets", nargs="*", help="all by default")
+    parser.add_argument("--seconds", type=int, default=60, help="duration per target")
+    parser.add_argument("--line", type=pathlib.Path, help="print this file as a corpus line and exit")
+    parser.add_argument("targets", nargs="*", help="targets to run (default: all)")
     arguments = parser.parse_args()
     if arguments.line:
         print(line_of(arguments.line.read_bytes()))
         return 0
     corpora = {path.stem: path for path in sorted((ROOT / "src").rglob("*_fuzz.corpus"))}
-    # Files that targets write are not to reach a disk.
+    # Keep the files that the targets write off the disk.
     if os.access("/dev/shm", os.W_OK):
         os.environ["TMPDIR"] = "/dev/shm"
     failed = 0

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Points over gRPC behind the operations that the server has over REST in `support.differential`.
+"""Point operations over gRPC, with the same interface as the REST adapter in `support.differential`.
 
-Requests go through the official client's own conversion of REST bodies; answers come back in the REST form.
+The official client converts the REST bodies to gRPC requests, and responses are converted back to the REST form.
 """
 
 import struct
@@ -17,7 +17,7 @@ def client_of(server: Any) -> QdrantClient:
 
 
 def as_f32(value: Json) -> Json:
-    """Vectors with every number as 32 bits hold it, whatever text or type it came in."""
+    """Rounds every float in a value to 32-bit precision."""
     if isinstance(value, dict):
         return {key: as_f32(item) for key, item in value.items()}
     if isinstance(value, list):
@@ -26,7 +26,7 @@ def as_f32(value: Json) -> Json:
 
 
 def plain(record: models.Record | dict[str, Json]) -> dict[str, Json]:
-    """A point as REST answers it, with numbers of vectors that compare."""
+    """Returns a point in its REST form, with vectors rounded to 32 bits so that they can be compared."""
     point = record if isinstance(record, dict) else record.model_dump(exclude_none=False)
     return {"id": point["id"], "payload": point.get("payload"), "vector": as_f32(point.get("vector"))}
 
@@ -37,7 +37,7 @@ class GrpcPoints:
         self.collection = collection
 
     def apply(self, kind: str, body: dict[str, Json]) -> models.UpdateResult:
-        """One change, given as the body of its REST call."""
+        """Applies one update, given as the body of its REST request."""
         client, name = self.client, self.collection
         selector = models.Filter.model_validate(body["filter"]) if "filter" in body else body.get("points")
         update_filter = models.Filter.model_validate(body["update_filter"]) if "update_filter" in body else None

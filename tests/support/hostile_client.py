@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that break the rules of HTTP, or of good manners."""
+"""Helpers for clients that violate HTTP or abuse connections."""
 
 import resource
 import select
@@ -9,23 +9,23 @@ from support.waiting import Deadline
 
 
 def raise_descriptor_limit(wanted):
-    """Room for `wanted` connections in this process; fails where the machine does not give it."""
+    """Raises this process's file descriptor limit to allow `wanted` connections. Fails if the hard limit is too low."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     needed = wanted + 200
     if soft < needed:
-        assert hard == resource.RLIM_INFINITY or hard >= needed, f"{needed} descriptors wanted, {hard} allowed"
+        assert hard == resource.RLIM_INFINITY or hard >= needed, f"{needed} descriptors needed, {hard} allowed"
         resource.setrlimit(resource.RLIMIT_NOFILE, (needed, hard))
 
 
 def _ready(connection, events, seconds):
-    """The events that came within the time, or 0. Not select(), which knows no descriptors above 1023."""
-    waiting = select.poll()
-    waiting.register(connection, events)
-    return next((found for _, found in waiting.poll(seconds * 1000)), 0)
+    """Returns the events that occurred in time, or 0. It uses poll() because select() cannot handle descriptors above 1023."""
+    poller = select.poll()
+    poller.register(connection, events)
+    return next((found for _, found in poller.poll(seconds * 1000)), 0)
 
 
 def read_answer(connection, seconds=10.0):
-    """Everything up to the end of the connection, or until the answer is whole; (status or None, body)."""
+    """Reads until the response is complete or the connection closes. Returns (status or None, body)."""
     received = b""
     deadline = Deadline(seconds)
     while not deadline.passed():
@@ -38,7 +38,7 @@ def read_answer(connection, seconds=10.0):
         if not part:
             break
         received += part
-        if _whole(received):
+        if _is_complete(received):
             break
     if not received.startswith(b"HTTP/"):
         return None, received
@@ -46,7 +46,7 @@ def read_answer(connection, seconds=10.0):
     return int(head.split()[1]), body
 
 
-def _whole(received):
+def _is_complete(received):
     head, found, body = received.partition(b"\r\n\r\n")
     if not found:
         return False
@@ -57,7 +57,7 @@ def _whole(received):
 
 
 def send_until_refused(connection, parts, most_bytes):
-    """Sends parts until the server answers, cuts, or `most_bytes` are out; returns the number of bytes sent."""
+    """Sends parts until the server responds or disconnects, or `most_bytes` are exceeded. Returns the number of bytes sent."""
     sent = 0
     for part in parts:
         if _ready(connection, select.POLLIN | select.POLLOUT, 10) != select.POLLOUT:
@@ -73,7 +73,7 @@ def send_until_refused(connection, parts, most_bytes):
 
 
 def is_cut(connection):
-    """Whether the peer has closed the connection; what it sent before is thrown away."""
+    """Returns whether the other side has closed the connection. Pending data is discarded."""
     while True:
         if not _ready(connection, select.POLLIN, 0):
             return False
@@ -85,7 +85,7 @@ def is_cut(connection):
 
 
 def dribble(connection, byte=b"a"):
-    """One more byte; False when the connection is gone."""
+    """Sends one more byte. Returns False if the connection is closed."""
     try:
         connection.send(byte)
         return True

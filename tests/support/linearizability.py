@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Can a history of concurrent operations be explained by one order of single operations that respects real time?
+"""A linearizability checker: finds a sequential order of concurrent operations that explains their results and respects real time.
 
-The search of Wing and Gong (1993) with the memory of Lowe (2017): take the operations one by one, each time one that began
-before every remaining one had ended, and never visit the same (operations taken, state) twice. Histories are checked object
-by object, since linearizability is a local property (Herlihy and Wing, 1990).
+It uses the search of Wing and Gong (1993) with the memoization of Lowe (2017). Each step picks an operation that began before any remaining
+one ended, and no pair of (linearized operations, state) is visited twice. Each object is checked separately, because linearizability is a
+local property (Herlihy and Wing, 1990).
 """
 
 import math
@@ -15,7 +15,7 @@ UNKNOWN = "unknown"
 
 @dataclass
 class Operation:
-    """`outcome` is what the caller saw, or UNKNOWN: such an operation may have taken effect at any time since, or never."""
+    """`outcome` is the result that the caller saw, or UNKNOWN if the operation may have taken effect at any later time or never."""
 
     began: float
     kind: str
@@ -33,7 +33,7 @@ class Operation:
 
 
 def register(state, operation):
-    """A key: write(v), remove, read. Returns the next state, or raises Impossible."""
+    """The model of a key with write(v), remove and read. Returns the next state, or raises Impossible."""
     if operation.kind == "write":
         return operation.argument
     if operation.kind == "remove":
@@ -44,7 +44,7 @@ def register(state, operation):
 
 
 def existence(state, operation):
-    """A collection that is there or not: create -> 200 or 409, drop -> true or false, exists -> bool."""
+    """The model of a collection's existence: create -> 200 or 409, drop -> true or false, exists -> bool."""
     if operation.kind == "create":
         if not operation.open and (operation.outcome == 409) != bool(state):
             raise Impossible
@@ -63,7 +63,7 @@ class Impossible(Exception):
 
 
 def explain(history, model, start=None):
-    """An order that explains the history, as a list, or None where there is none."""
+    """Returns a linearization of the history as a list, or None if there is none."""
     operations = sorted(history, key=lambda one: one.began)
     done_mask = sum(1 << i for i, one in enumerate(operations) if not one.open)
     stack = [(0, start, ())]
@@ -79,10 +79,10 @@ def explain(history, model, start=None):
             if one.began > first_end:
                 break
             try:
-                following = model(state, one)
+                next_state = model(state, one)
             except Impossible:
                 continue
-            step = (taken | 1 << i, following)
+            step = (taken | 1 << i, next_state)
             if step not in seen:
                 seen.add(step)
                 stack.append((*step, (*order, i)))
@@ -90,8 +90,7 @@ def explain(history, model, start=None):
 
 
 def forget_unseen_writes(history):
-    """Leaves out writes of unknown outcome whose value nobody read: whether they happened explains nothing.
-    Values must be unique."""
+    """Drops writes with an unknown outcome whose value was never read, because they cannot affect the result. Values must be unique."""
     read = {one.outcome for one in history if one.kind == "read"}
     return [one for one in history if not (one.kind == "write" and one.open and one.argument not in read)]
 

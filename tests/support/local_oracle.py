@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The official client's in-memory mode behind the same operations as the server.
+"""The official client's local (in-memory) mode as an oracle, with the same interface as the server adapter.
 
-Where it is known to differ from the served behaviour, `differs_on` says so, exactly, and the caller leaves it out.
+`differs_on` identifies the filters that local mode interprets differently from the server, and callers skip this oracle for them.
 """
 
 from qdrant_client import QdrantClient, models
@@ -14,7 +14,7 @@ def _filter(body):
 
 
 def _conditions(body):
-    """Every condition of a filter, at any depth."""
+    """Yields every condition of a filter, at any depth."""
     for clause in ("must", "should", "must_not"):
         listed = body.get(clause) or []
         for one in listed if isinstance(listed, list) else [listed]:
@@ -44,11 +44,11 @@ class LocalOracle:
 
     @staticmethod
     def differs_on(filter):
-        """Whether local mode reads this filter in another way than the server does."""
+        """Returns whether local mode interprets this filter differently from the server."""
         if filter is None:
             return False
         for condition in _conditions(filter):
-            # An array that a path ends at by index is not looked into here; on the server its elements are tried.
+            # If a path ends in an index and resolves to an array, the server tests the array's elements but local mode does not.
             if condition.get("key", "").endswith("]") and {"match", "range"} & condition.keys():
                 return True
         return False
@@ -57,11 +57,11 @@ class LocalOracle:
         client = self._client
         selector = models.Filter.model_validate(body["filter"]) if "filter" in body else body.get("points")
         if kind == "upsert":
-            # Local mode takes deleted points for existing ones where a mode is given, so the mode is applied here.
+            # With an update mode, local mode treats deleted points as existing, so the mode is applied here instead.
             points, mode = body["points"], body.get("update_mode", "upsert")
             if mode != "upsert":
-                held = {p.id for p in client.retrieve(COLLECTION, [p["id"] for p in points], with_payload=False)}
-                points = [p for p in points if (p["id"] in held) == (mode == "update_only")]
+                existing = {p.id for p in client.retrieve(COLLECTION, [p["id"] for p in points], with_payload=False)}
+                points = [p for p in points if (p["id"] in existing) == (mode == "update_only")]
             if points:
                 client.upsert(COLLECTION, points=[models.PointStruct(**p) for p in points],
                               update_filter=_filter(body.get("update_filter")))
@@ -72,7 +72,7 @@ class LocalOracle:
             if not ids:
                 return
             client.set_payload(COLLECTION, payload=body["payload"], points=ids, key=body.get("key"))
-            # Local mode keeps nulls; on the server a null removes its key (data.md 3.8).
+            # Local mode keeps nulls. On the server, a null removes its key.
             nulls = [f'"{key}"' for key, value in body["payload"].items() if value is None]
             if nulls and "key" not in body:
                 client.delete_payload(COLLECTION, keys=nulls, points=ids)
@@ -91,10 +91,10 @@ class LocalOracle:
             assert kind in ("create_index", "delete_index"), kind
 
     def scroll(self, filter=None, limit=10, offset=None, with_payload=True, with_vector=True):
-        points, following = self._client.scroll(
+        points, next_offset = self._client.scroll(
             COLLECTION, scroll_filter=_filter(filter), limit=limit, offset=offset, with_payload=with_payload,
             with_vectors=with_vector)
-        return [{"id": p.id, "payload": p.payload, "vector": p.vector} for p in points], following
+        return [{"id": p.id, "payload": p.payload, "vector": p.vector} for p in points], next_offset
 
     def count(self, filter=None):
         return self._client.count(COLLECTION, count_filter=_filter(filter), exact=True).count

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that change and read metadata through all peers at once, and keep the history of what they saw."""
+"""Clients that concurrently write and read metadata through all peers and record the history of their operations."""
 
 import threading
 import time
@@ -11,10 +11,10 @@ CALL_SECONDS = 2
 
 
 class HistoryClient(threading.Thread):
-    """Works on one peer until `stop`; each object (a key or a collection) has its own history in `histories`.
+    """Sends requests to one peer until `stop` is set. `histories` has one history per object (a key or a collection).
 
-    A peer answers equal changes that wait on it at the same time with one result, so collections are for at most one client
-    of each peer; the values of keys are never equal.
+    A peer coalesces identical concurrent changes into one result, so at most one client per peer may work on collections. Values written to
+    keys are unique.
     """
 
     def __init__(self, number, peer, keys, names, rng, values, stop):
@@ -33,27 +33,27 @@ class HistoryClient(threading.Thread):
                     self._touch_key(self._rng.choice(self._keys))
                 else:
                     self._touch_collection(self._rng.choice(self._names))
-                # A pause as a client has it; also keeps a peer that is down from being asked in a tight loop.
+                # The pause models a real client and avoids a busy loop while the peer is down.
                 self._stop_event.wait(self._rng.uniform(0.0, 0.06))
-        except Exception as error:  # noqa: BLE001: shown by the test, which joins all threads
+        except Exception as error:  # noqa: BLE001: reported by the test, which joins all threads
             self.failure = f"{self._label}: {error!r}"
 
     def _touch_key(self, key):
-        dice, path = self._rng.random(), f"/cluster/metadata/keys/{key}"
-        if dice < 0.5:
+        draw, path = self._rng.random(), f"/cluster/metadata/keys/{key}"
+        if draw < 0.5:
             self._do(key, "read", None, lambda: self._rest.get(path, linearizable=True, timeout=CALL_SECONDS), lambda a: a.result)
-        elif dice < 0.92:
+        elif draw < 0.92:
             value = next(self._values)
             self._do(key, "write", value, lambda: self._rest.put(path, value, wait=True, timeout=CALL_SECONDS), lambda a: "done")
         else:
             self._do(key, "remove", None, lambda: self._rest.delete(path, wait=True, timeout=CALL_SECONDS), lambda a: "done")
 
     def _touch_collection(self, name):
-        dice, path = self._rng.random(), f"/collections/{name}"
-        if dice < 0.4:
+        draw, path = self._rng.random(), f"/collections/{name}"
+        if draw < 0.4:
             self._do(name, "exists", None, lambda: self._rest.get(path + "/exists", linearizable=True, timeout=CALL_SECONDS),
                      lambda a: a.result["exists"])
-        elif dice < 0.75:
+        elif draw < 0.75:
             body = {"vectors": {"size": 2, "distance": "Dot"}}
             self._do(name, "create", None, lambda: self._rest.put(path, body, timeout=CALL_SECONDS), lambda a: a.status)
         else:
@@ -62,16 +62,16 @@ class HistoryClient(threading.Thread):
     def _do(self, thing, kind, argument, call, outcome):
         operation = Operation(time.monotonic(), kind, argument, by=self._label)
         try:
-            answer = call()
+            response = call()
         except NotAnswering:
-            answer = None
+            response = None
         ended = time.monotonic()
-        if answer is not None and (answer.status == 200 or (kind == "create" and answer.status == 409)):
-            operation.outcome, operation.ended = outcome(answer), ended
+        if response is not None and (response.status == 200 or (kind == "create" and response.status == 409)):
+            operation.outcome, operation.ended = outcome(response), ended
         else:
-            assert answer is None or answer.status in (408, 500, 503), f"{kind}({thing}): {answer}"
+            assert response is None or response.status in (408, 500, 503), f"{kind}({thing}): {response}"
             if kind in ("read", "exists"):
-                return  # it saw nothing, and changed nothing
+                return  # a failed read observes and changes nothing
             assert operation.outcome == UNKNOWN
         self.histories[thing].append(operation)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A door in front of a server that refuses some writes, for clients that should cope with it."""
+"""A proxy that rejects some writes, for testing how clients handle failures."""
 
 import http.client
 import threading
@@ -9,10 +9,10 @@ from support.server_process import ServerProcess
 
 
 class MoodyDoor(ThreadingHTTPServer):
-    """Passes requests on to a server; writes get the statuses in `moods` first, then `closed_after` more are let through."""
+    """Forwards requests to a server. The first writes fail with the statuses in `moods`, and writes beyond `closed_after` with 403."""
 
     def __init__(self, server: ServerProcess) -> None:
-        super().__init__(("127.0.0.1", 0), _Passing)
+        super().__init__(("127.0.0.1", 0), _ProxyHandler)
         self.behind = (server.host, server.http_port)
         self.moods: list[int] = []
         self.closed_after: int | None = None
@@ -30,15 +30,15 @@ class MoodyDoor(ThreadingHTTPServer):
             return 0
 
 
-class _Passing(BaseHTTPRequestHandler):
+class _ProxyHandler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     server: MoodyDoor
 
-    def _pass(self) -> None:
+    def _forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
-        mood = self.server.mood() if self.command == "PUT" and "/points" in self.path else 0
-        status, answer = mood, b'{"status":{"error":"not now"}}'
-        if not mood:
+        injected_status = self.server.mood() if self.command == "PUT" and "/points" in self.path else 0
+        status, answer = injected_status, b'{"status":{"error":"not now"}}'
+        if not injected_status:
             connection = http.client.HTTPConnection(*self.server.behind)
             connection.request(self.command, self.path, body, {"content-type": "application/json"})
             response = connection.getresponse()
@@ -49,7 +49,7 @@ class _Passing(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(answer)
 
-    do_GET = do_PUT = do_POST = do_DELETE = _pass
+    do_GET = do_PUT = do_POST = do_DELETE = _forward
 
     def log_message(self, *_: object) -> None:
-        """Tests print nothing for each request."""
+        """Suppresses the request log."""

@@ -49,7 +49,7 @@ def signed_headers(method: str, host: str, target: str, body: bytes) -> dict[str
 
 
 class ObjectStore:
-    """`settings` let a server keep its backups there. `iam` is a SeaweedFS IAM configuration, which enables its STS endpoint."""
+    """`settings` configures a server to store its backups here. `iam` is a SeaweedFS IAM configuration, which enables the STS endpoint."""
 
     host = "127.0.0.1"
     bucket = "backups"
@@ -82,8 +82,8 @@ class ObjectStore:
             raise
 
     def request(self, method: str, path: str, body: bytes = b"") -> int:
-        """The status; 0 while the store does not answer."""
-        assert self._process.poll() is None, f"the object store ended\n{self._log_path.read_text()[-2000:]}"
+        """Returns the HTTP status, or 0 if the store does not respond."""
+        assert self._process.poll() is None, f"the object store exited\n{self._log_path.read_text()[-2000:]}"
         connection = http.client.HTTPConnection(self.host, self.port, timeout=30)
         try:
             connection.request(method, path, body=body, headers=signed_headers(method, f"{self.host}:{self.port}", path, body))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the released versions wrote (tests/golden/upgrade), and what a server must show of it."""
+"""Data written by released versions (tests/golden/upgrade), and the contents that a server must read from it."""
 
 import json
 import lzma
@@ -10,7 +10,7 @@ from typing import Any
 from support.rest_client import RestClient
 
 GOLDEN = Path(__file__).resolve().parents[1] / "golden" / "upgrade"
-# One search for each kind of index and vector that the second release added.
+# One search for each kind of index and vector.
 SEARCHES: dict[str, dict[str, Any]] = {
     "quantized": {"query": [3, 1, 4, 1], "using": "dense"},
     "bytes": {"query": [7, 3], "using": "bytes"},
@@ -24,7 +24,7 @@ SEARCHES: dict[str, dict[str, Any]] = {
 
 
 def described(client: RestClient, names: list[str]) -> dict[str, Any]:
-    """Every point, configuration and index of the collections, and all aliases."""
+    """Returns the points, configuration and indexes of the collections, and all aliases."""
     found: dict[str, Any] = {"aliases": client.get("/aliases").result["aliases"]}
     for name in names:
         collection = client.collection(name)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Several peers that form one cluster, and what a test waits for on all of them at once."""
+"""A group of peers that form one cluster, with helpers that wait for cluster-wide conditions."""
 
 from support.peer_process import PeerProcess
 from support.rest_client import NotAnswering
@@ -9,7 +9,7 @@ FORMING_SECONDS = 30.0
 
 
 class PeerGroup:
-    """`make` makes a PeerProcess (see tests/cluster/conftest.py); options go to every peer."""
+    """`make` creates a PeerProcess (see tests/cluster/conftest.py). The options are passed to every peer."""
 
     def __init__(self, make, count=0, **options):
         self._make = make
@@ -27,10 +27,10 @@ class PeerGroup:
     def __len__(self):
         return len(self.peers)
 
-    # -- life ---------------------------------------------------------------------------------
+    # -- life cycle ---------------------------------------------------------------------------
 
     def add(self, **options):
-        """A peer that joins by the first one; not started yet."""
+        """Adds a peer that bootstraps from the first one, without starting it."""
         merged = {"bootstrap": [self.peers[0].p2p_uri] if self.peers else [], **self._options, **options}
         peer = self._make(kind=merged.pop("kind", PeerProcess), **merged)
         self.peers.append(peer)
@@ -48,13 +48,13 @@ class PeerGroup:
         return [peer for peer in self.peers if peer.running()]
 
     def forget(self, peer):
-        """The peer is no member any more."""
+        """Removes a peer that is no longer a cluster member from the group."""
         self.peers.remove(peer)
 
     # -- conditions ---------------------------------------------------------------------------
 
     def wait_formed(self, peers=None, members=None, seconds=FORMING_SECONDS):
-        """All `peers` (default: all that run) agree on the members, the leader and the term, and vote."""
+        """Waits until all `peers` (default: all running) are voters and agree on the members, the leader and the term."""
         peers = self.running() if peers is None else list(peers)
         expected = len(self.peers) if members is None else members
 
@@ -76,7 +76,7 @@ class PeerGroup:
         return self
 
     def wait_leader(self, peers=None, other_than=None, seconds=20.0):
-        """The peer that all `peers` call their leader."""
+        """Waits until all `peers` agree on a leader, and returns it."""
         peers = self.running() if peers is None else list(peers)
 
         def known():
@@ -95,7 +95,7 @@ class PeerGroup:
         return [peer for peer in self.running() if peer is not leader]
 
     def wait_equal(self, peers=None, seconds=20.0):
-        """All `peers` have applied the same index, and then have the same metadata by hash, list and keys."""
+        """Waits until all `peers` have applied the same index, then asserts that their metadata is identical."""
         peers = self.running() if peers is None else list(peers)
 
         def states():
@@ -114,6 +114,6 @@ class PeerGroup:
             try:
                 view = peer.cluster()
                 lines.append(f"{peer.folder.name}: id {view['peer_id']} members {sorted(view['peers'])} {view['raft_info']}")
-            except (NotAnswering, AssertionError) as silent:
-                lines.append(f"{peer.folder.name}: {silent}")
+            except (NotAnswering, AssertionError) as error:
+                lines.append(f"{peer.folder.name}: {error}")
         return "\n  ".join(["", *lines])

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A network of its own for each peer: namespaces on one bridge, cut and healed by nft rules between peers only, so that
-the test still reaches every peer. Needs root; a machine that cannot do it fails the test."""
+"""One network namespace per peer, joined by a bridge. Requires root.
+
+Partitions are nftables rules that affect only traffic between peers, so the test can still reach every peer.
+"""
 
 import contextlib
 import itertools
@@ -21,7 +23,7 @@ def _run(*command, check=True):
 
 
 class Network:
-    """`hosts` namespaces; host `i` has the address 10.<a>.<b>.<i + 1>."""
+    """A network of `hosts` namespaces, in which host `i` has the address 10.<a>.<b>.<i + 1>."""
 
     def __init__(self, hosts):
         number = next(_numbers)
@@ -41,11 +43,11 @@ class Network:
         _run("ip", "addr", "add", f"{self._net}.254/24", "dev", self._bridge)
         _run("ip", "link", "set", self._bridge, "up")
         for host in self.hosts:
-            name, cable = self.name(host), f"{self._tag}v{host}"
+            name, veth = self.name(host), f"{self._tag}v{host}"
             _run("ip", "netns", "add", name)
-            _run("ip", "link", "add", cable, "type", "veth", "peer", "name", "eth0", "netns", name)
-            _run("ip", "link", "set", cable, "master", self._bridge)
-            _run("ip", "link", "set", cable, "up")
+            _run("ip", "link", "add", veth, "type", "veth", "peer", "name", "eth0", "netns", name)
+            _run("ip", "link", "set", veth, "master", self._bridge)
+            _run("ip", "link", "set", veth, "up")
             _run("ip", "-n", name, "addr", "add", f"{self.address(host)}/24", "dev", "eth0")
             _run("ip", "-n", name, "link", "set", "eth0", "up")
             _run("ip", "-n", name, "link", "set", "lo", "up")
@@ -59,17 +61,17 @@ class Network:
         _run("ip", "link", "del", self._bridge, check=False)
 
     def drop(self, sender, receiver):
-        """What `sender` sends to `receiver` is lost from now on; the other direction stays."""
+        """Drops all packets from `sender` to `receiver`. The other direction is unaffected."""
         _run("ip", "netns", "exec", self.name(receiver), "nft", "add", "rule", "inet", "cut", "input",
              "ip", "saddr", self.address(sender), "drop")
 
     def reject(self, sender: int, receiver: int) -> None:
-        """`receiver` resets every connection from or to `sender`, as a firewall does. The resets themselves pass."""
+        """Makes `receiver` reset every connection from or to `sender`, as a firewall does. The resets themselves are delivered."""
         _run("ip", "netns", "exec", self.name(receiver), "nft", "add", "rule", "inet", "cut", "input",
              "ip", "saddr", self.address(sender), "tcp flags & rst == 0", "reject", "with", "tcp", "reset")
 
     def split(self, one, other):
-        """Nothing passes between the hosts of the two lists."""
+        """Partitions the network between two lists of hosts."""
         for a, b in itertools.product(one, other):
             self.drop(a, b)
             self.drop(b, a)
@@ -81,16 +83,16 @@ class Network:
 
 @contextlib.contextmanager
 def network(hosts):
-    made = Network(hosts)
+    net = Network(hosts)
     try:
-        made._open()
-        yield made
+        net._open()
+        yield net
     finally:
-        made._close()
+        net._close()
 
 
 class NetworkedPeer(PeerProcess):
-    """A peer on host `host` of a network."""
+    """A peer that runs on host `place` of a network."""
 
     def __init__(self, folder, net, place, **options):
         self.host = net.address(place)

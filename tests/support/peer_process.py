@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A peer of a cluster as a process: keeps its ports over restarts, and answers questions about its view of the cluster."""
+"""A cluster peer as a process. It keeps its ports across restarts and exposes its view of the cluster."""
 
 import contextlib
 import json
@@ -12,10 +12,10 @@ from support.rest_client import NotAnswering
 from support.server_process import ServerProcess
 from support.waiting import wait_until
 
-# Below the ports that the system gives to outgoing connections, one of which could take that of a peer that is down.
+# This range is below the ephemeral ports, so that no outgoing connection takes the port of a stopped peer.
 _PORTS = range(12000, 30000)
-_handed_out: set[int] = set()
-# Half the default, so that an election takes one to two seconds.
+_allocated_ports: set[int] = set()
+# This is half the default, so that an election takes one to two seconds.
 TICK_MS = 50
 
 
@@ -23,19 +23,19 @@ def lasting_port():
     """A free port that stays free while its owner is down."""
     while True:
         port = random.SystemRandom().choice(_PORTS)
-        if port in _handed_out:
+        if port in _allocated_ports:
             continue
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
             except OSError:
                 continue
-        _handed_out.add(port)
+        _allocated_ports.add(port)
         return port
 
 
 class PeerProcess(ServerProcess):
-    """`uri` is what it tells others of itself; None lets the member that takes it in derive one."""
+    """`uri` is the address that the peer advertises. With None, the member that admits the peer derives the address."""
 
     def __init__(self, folder, bootstrap=(), uri="own", reinit=False, peer_id=None, **options):
         super().__init__(folder, **options)
@@ -61,7 +61,7 @@ class PeerProcess(ServerProcess):
     def choose_http_port(self):
         return self.lasting_http_port
 
-    # -- life ---------------------------------------------------------------------------------
+    # -- life cycle ---------------------------------------------------------------------------
 
     def launch(self):
         self.arguments = list(self.more_arguments)
@@ -76,26 +76,26 @@ class PeerProcess(ServerProcess):
         return self
 
     def wait_answering(self, seconds=60.0):
-        """Until HTTP is up, whatever the state of the cluster; a peer that ends meanwhile is a failure."""
-        def answers():
+        """Waits until HTTP is up, regardless of the cluster's state. Fails if the peer exits."""
+        def responses():
             self.assert_running()
             try:
                 return self.client.get("/healthz").status == 200
             except NotAnswering:
                 return False
-        wait_until(answers, f"/healthz of {self.folder}", seconds, poll=0.02)
+        wait_until(responses, f"/healthz of {self.folder}", seconds, poll=0.02)
         return self
 
     def wait_ready(self, seconds=60.0):
         super().wait_ready(seconds)
-        # Known from here on, also when the process is gone.
+        # Cache the peer id, so that it is available after the process has exited.
         assert self.id
         return self
 
     def pause(self):
-        """Stops the process where it stands; its connections stay open. On a busy machine its threads go on for a moment after the signal."""
+        """Suspends the process, leaving its connections open. Waits for every thread to stop, which can take a moment on a busy machine."""
         self.process.send_signal(signal.SIGSTOP)
-        wait_until(lambda: self._thread_states() <= {"T", "t"}, lambda: f"it stands still: {self._thread_states()}", 30)
+        wait_until(lambda: self._thread_states() <= {"T", "t"}, lambda: f"all threads are stopped: {self._thread_states()}", 30)
 
     def _thread_states(self):
         states = set()
@@ -107,7 +107,7 @@ class PeerProcess(ServerProcess):
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
 
-    # -- its view -----------------------------------------------------------------------------
+    # -- cluster view -------------------------------------------------------------------------
 
     @property
     def p2p_uri(self):
@@ -126,7 +126,7 @@ class PeerProcess(ServerProcess):
         return self.cluster()["raft_info"]
 
     def metadata_state(self):
-        """Applied index and state hash of the metadata, as one text each."""
+        """Returns the applied index and the state hash of the metadata, both as strings."""
         state = self.client.get("/telemetry", details_level=1).result["cluster"]["status"]["metadata_state"]
         return state["index"], state["hash"]
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the shards of a server are doing, as its log tells at level debug: so that a kill can be aimed, and counted by what it hit."""
+"""Tracks the background work of a server's shards from its debug log, to time kills and count which phases they interrupt."""
 
 import collections
 import re
@@ -7,9 +7,9 @@ import re
 from support.waiting import DeadlinePassed, wait_until
 
 SETTINGS = {"QDRANT__LOG_LEVEL": "DEBUG"}
-# A step, or the first line of a life.
+# Matches a step, or the first line that a server logs at startup.
 STEP = re.compile(r"step folder=(\S+) name=shard\.(\S+)|^(Version): ", re.MULTILINE)
-# Steps that begin a phase, by the work that they belong to; None ends it.
+# Maps each step to its job and the phase that the step begins. None ends the job.
 PHASES = {
     "checkpoint.begin": ("checkpoint", "checkpoint"),
     "checkpoint.mark": ("checkpoint", "log cut"),
@@ -22,7 +22,7 @@ PHASES = {
 
 
 class Phases:
-    """Follows the log of one server over its lives."""
+    """Follows the log of one server across restarts."""
 
     def __init__(self, server):
         self._server = server
@@ -32,12 +32,12 @@ class Phases:
         self.hits = collections.Counter()
 
     def open(self):
-        """Phases that are under way, as far as the log tells."""
+        """Returns the phases in progress according to the log."""
         self._read()
         return set(self._open.values())
 
     def wait_for(self, *wanted, seconds):
-        """True once one of them is under way or was; False after the time, or when the server ended."""
+        """Waits until one of the phases is in progress or has completed, or the server exits. Returns False on timeout."""
         before = collections.Counter(self.ended)
 
         def seen():
@@ -49,7 +49,7 @@ class Phases:
         return True
 
     def count_kill(self, among=("checkpoint", "log cut", "graph build", "vacuum")):
-        """To be called when the server is dead: what was under way was hit."""
+        """Counts the phases that a kill interrupted. Call this after the server has died."""
         hit = self.open() & set(among)
         self.hits.update(hit or {"nothing of these"})
         self._open.clear()
@@ -60,22 +60,22 @@ class Phases:
         with open(self._server.log_path, "rb") as log:
             log.seek(self._read_to)
             data = log.read()
-        whole = data[:data.rfind(b"\n") + 1]
-        self._read_to += len(whole)
-        for folder, step, start in STEP.findall(whole.decode(errors="replace")):
+        complete_lines = data[:data.rfind(b"\n") + 1]
+        self._read_to += len(complete_lines)
+        for directory, step, start in STEP.findall(complete_lines.decode(errors="replace")):
             if start:
                 self._open.clear()
             if step not in PHASES:
                 continue
-            work, phase = PHASES[step]
+            job, phase = PHASES[step]
             if phase is None:
-                self.ended[self._open.pop((folder, work), work)] += 1
+                self.ended[self._open.pop((directory, job), job)] += 1
             else:
-                if (folder, work) in self._open and self._open[(folder, work)] != phase:
-                    self.ended[self._open[(folder, work)]] += 1
-                self._open[(folder, work)] = phase
+                if (directory, job) in self._open and self._open[(directory, job)] != phase:
+                    self.ended[self._open[(directory, job)]] += 1
+                self._open[(directory, job)] = phase
 
     def __str__(self):
         hits = ", ".join(f"{phase} {n}" for phase, n in sorted(self.hits.items()))
         ended = ", ".join(f"{phase} {n}" for phase, n in sorted(self.ended.items()))
-        return f"kills during {hits}; ended by themselves: {ended}"
+        return f"kills during {hits}; completed: {ended}"

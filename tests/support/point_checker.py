@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Judges what clients saw of one point: nothing read that was never written, and one order that explains every strong read.
+"""Checks the history of one point: no read returns a value that was never written, and the strong reads are linearizable.
 
-A point is a register. Its state is None, or (number in the vector, number in the payload): `write` sets both, `change` the
-payload alone, `remove` neither. Numbers are never equal, so every read tells which writes it saw. `read` is strong (linearizable)
-or weak; a weak one may be old, but not invented. The search is that of support/linearizability.py, made for long histories
-of few concurrent operations: it keeps what is taken as "all before, and these of a small window".
+A point is modelled as a register. Its state is None or (number in the vector, number in the payload). `write` sets both numbers, `change`
+sets only the payload, and `remove` deletes the point. Numbers are unique, so every read identifies the writes that it saw. A weak read may
+be stale, but must return a value that was written.
+
+The search is that of support/linearizability.py, adapted to long histories with little concurrency: the set of linearized operations is
+stored as a prefix plus a bit mask over a small window.
 """
 
 import math
@@ -12,14 +14,14 @@ from dataclasses import dataclass, field, replace
 
 from support.linearizability import UNKNOWN, Operation
 
-MISSING = "missing"  # outcome of a change that found no point
-UNSEEN = "unseen"  # stands for all numbers that nobody read
+MISSING = "missing"  # the outcome of a change that found no point
+UNSEEN = "unseen"  # represents all numbers that were never read
 STATES_MAX = 300_000
 
 
 @dataclass
 class PointOperation(Operation):
-    """`argument` is the number; `outcome` of a read is the state; `weak` reads may be old."""
+    """`argument` is the number written, and the `outcome` of a read is the state. A `weak` read may be stale."""
 
     weak: bool = field(default=False, compare=False)
 
@@ -28,26 +30,26 @@ class PointOperation(Operation):
 
 
 class Undecided(Exception):
-    """The search was given up: too many orders are possible."""
+    """The search exceeded its limit on visited states."""
 
 
 def judge(history, states_max=STATES_MAX):
-    """Returns what is wrong with the history of one point, as lines; none when it is right."""
-    faults = _invented(history)
-    if faults:
-        return faults
+    """Returns the violations in the history of one point as lines of text, or an empty list if the history is valid."""
+    violations = _phantom_and_torn_reads(history)
+    if violations:
+        return violations
     strong = [one for one in history if not (one.kind == "read" and one.weak)]
-    if _explained(strong, states_max):
+    if _is_linearizable(strong, states_max):
         return []
     reads = [one for one in strong if one.kind == "read"]
     last = max(reads, key=lambda one: one.began, default=None)
-    if last and _explained([one for one in strong if one.kind != "read" or one.ended < last.began], states_max):
+    if last and _is_linearizable([one for one in strong if one.kind != "read" or one.ended < last.began], states_max):
         return [f"lost or undone: no order explains the last read {last}"]
     return ["no order explains what was seen"]
 
 
 def excerpt(history, lines=40, states_max=STATES_MAX):
-    """The operations around the first moment at which no order explains what was seen up to then, as text."""
+    """Formats the operations around the first moment at which the history is no longer linearizable."""
     ends = sorted(one.ended for one in history if not one.open)
     low, high = 0, len(ends) - 1
     while low < high:
@@ -63,7 +65,7 @@ def excerpt(history, lines=40, states_max=STATES_MAX):
 
 
 def _until(history, end):
-    """What was known at an instant: later ends are unknown outcomes, and reads that ended later are not there."""
+    """Returns the history as known at time `end`: pending writes have unknown outcomes, and pending reads are omitted."""
     known = []
     for one in history:
         if one.ended <= end or (one.open and one.began <= end):
@@ -73,24 +75,24 @@ def _until(history, end):
     return known
 
 
-def _invented(history):
-    """Reads of numbers that nobody had begun to write, and of vectors that came from a payload."""
+def _phantom_and_torn_reads(history):
+    """Finds phantom reads (numbers whose write had not begun) and torn reads (a vector and a payload that do not belong together)."""
     began = {one.argument: one for one in history if one.kind in ("write", "change")}
-    faults = []
+    violations = []
     for read in history:
         if read.kind != "read" or read.outcome is None:
             continue
         vector, payload = read.outcome
         sources = [began.get(vector), began.get(payload)]
         if None in sources or any(one.began > read.ended for one in sources):
-            faults.append(f"phantom: {read}: nobody had written that")
+            violations.append(f"phantom: {read}: that value had not been written")
         elif sources[0].kind != "write" or (payload != vector and sources[1].kind != "change"):
-            faults.append(f"torn: {read}: vector and payload are of different writes")
-    return faults
+            violations.append(f"torn: {read}: vector and payload come from different writes")
+    return violations
 
 
 def _apply(state, operation):
-    """The next state; False where the outcome cannot be."""
+    """Returns the next state, or False if the outcome is impossible in this state."""
     if operation.kind == "write":
         return operation.argument, operation.argument
     if operation.kind == "remove":
@@ -111,9 +113,9 @@ class _Search:
         self.closed = sorted(closed, key=lambda one: one.began)
         opened = [one for one in history if one.open and one.kind in ("write", "change") and one.argument in seen]
         self.opened = sorted(opened, key=lambda one: one.began)
-        # What nobody saw is alike, and taken in the order in which it began: removals of unknown outcome, and writes of
-        # unknown outcome whose number was never read. The latter explain only that a change found a point. Changes of
-        # unknown outcome whose number was never read explain nothing.
+        # Unobserved operations with an unknown outcome are interchangeable, so they are linearized in order of their start. These are
+        # removals, and writes whose number was never read. Such a write can only explain why a change found a point. Unobserved changes
+        # explain nothing and are ignored.
         self.removals = sorted(one.began for one in history if one.open and one.kind == "remove")
         self.unseen = sorted(one.began for one in history if one.open and one.kind == "write" and one.argument not in seen)
         self.states_max = states_max
@@ -129,9 +131,9 @@ class _Search:
             steps = []
             window, first_end = self._window(base, mask)
             for i in window:
-                following = _apply(state, self.closed[i])
-                if following is not False:
-                    steps.append((*self._taken(base, mask, i), opened, removed, made, following))
+                next_state = _apply(state, self.closed[i])
+                if next_state is not False:
+                    steps.append((*self._taken(base, mask, i), opened, removed, made, next_state))
             for i, one in enumerate(self.opened):
                 if one.began > first_end:
                     break
@@ -152,7 +154,7 @@ class _Search:
         return False
 
     def _window(self, base, mask):
-        """Closed operations that may come next, and the first end among those that are left."""
+        """Returns the completed operations that may be linearized next, and the earliest end among the remaining ones."""
         first_end, found = math.inf, []
         for i in range(base, len(self.closed)):
             one = self.closed[i]
@@ -171,14 +173,14 @@ class _Search:
         return base, mask
 
     def _greedy(self, base, mask, opened, removed, made, state):
-        """Takes every read that fits at once: that closes no way."""
+        """Immediately linearizes every read that matches the state, which never rules out a solution."""
         while True:
             window, _ = self._window(base, mask)
-            fitting = [i for i in window if self.closed[i].kind == "read" and self.closed[i].outcome == state]
-            if not fitting:
+            matching = [i for i in window if self.closed[i].kind == "read" and self.closed[i].outcome == state]
+            if not matching:
                 return base, mask, opened, removed, made, state
-            base, mask = self._taken(base, mask, fitting[0])
+            base, mask = self._taken(base, mask, matching[0])
 
 
-def _explained(history, states_max):
+def _is_linearizable(history, states_max):
     return _Search(history, states_max).run()

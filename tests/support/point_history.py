@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that write and read points through all peers at once, and keep the history of what they saw of each point."""
+"""Clients that concurrently write and read points through all peers and record the history of each point."""
 
 import bisect
 import threading
@@ -10,18 +10,18 @@ from support.point_checker import MISSING, PointOperation
 from support.rest_client import NotAnswering, RestClient
 
 CALL_SECONDS = 4
-# A peer without a majority answers default reads from what it has: cut off, and until it has heard from the others again.
-CUT_MARGIN_SECONDS = 6.0
+# A peer without quorum serves default reads from its local state, during a partition and until it hears from the others again.
+PARTITION_MARGIN_SECONDS = 6.0
 REFUSALS = (408, 500, 503)
 
 
 def state_of(records):
-    """The state of the one point that was asked for; its vector and payload say which writes made it."""
+    """Returns the state of the single requested point. Its vector and payload identify the writes that produced it."""
     if not records:
         return None
     record, = records
     vector = record["vector"]
-    # All of the vector is of one write; what cannot be is told as a number that nobody wrote.
+    # The whole vector must come from one write. A mixed vector is reported as a value that was never written.
     number = int(vector[0]) if vector[1] == -vector[0] and vector[2:] == [1.0, 0.5] else f"mixed {vector}"
     return number, record["payload"].get("n")
 
@@ -31,7 +31,7 @@ def vector_of(number):
 
 
 class Clock:
-    """Instants of acknowledged operations, of all clients."""
+    """The timestamps of all clients' acknowledged operations."""
 
     def __init__(self):
         self._lock = threading.Lock()
@@ -50,14 +50,17 @@ class Clock:
             return len(self._writes), len(self._reads)
 
     def longest_gap(self, begin, end):
-        """The longest time between two acknowledged writes, seen from `begin` to `end`."""
+        """Returns the longest interval without an acknowledged write between `begin` and `end`."""
         with self._lock:
             inside = [begin, *self._writes[bisect.bisect(self._writes, begin):bisect.bisect(self._writes, end)], end]
         return max(later - earlier for earlier, later in zip(inside, inside[1:]))
 
 
 class PointClient(threading.Thread):
-    """Works on one peer until `stop`, while `working` is set. `numbers` gives numbers that no other write has; below 2^24, so that a vector holds them."""
+    """Sends requests to one peer while `working` is set, until `stop` is set.
+
+    `numbers` yields a unique number for each write. The numbers must be below 2^24, so that a 32-bit float holds them exactly.
+    """
 
     def __init__(self, name, peer, collection, points, rng, numbers, clock, stop, working=None, changes=True):
         super().__init__(daemon=True, name=name)
@@ -75,26 +78,26 @@ class PointClient(threading.Thread):
                 if self._working and not self._working.wait(0.1):
                     continue
                 if not self.once(self._rng.choice(self._points)):
-                    # Keeps a peer that is down from being asked in a tight loop.
+                    # Avoid a busy loop while the peer is down.
                     self._stop_event.wait(self._rng.uniform(0.02, 0.1))
-        except Exception as error:  # noqa: BLE001: shown by the run, which joins all threads
+        except Exception as error:  # noqa: BLE001: reported by the run, which joins all threads
             self.failure = f"{self.name}: {error!r}"
         finally:
             self._rest.close()
 
     def once(self, point):
-        """One operation; true where it was acknowledged."""
-        dice = self._rng.random()
-        if dice < 0.35:
+        """Performs one random operation and returns whether it was acknowledged."""
+        draw = self._rng.random()
+        if draw < 0.35:
             return self.write(point)
-        if dice < 0.42 and self._changes:
+        if draw < 0.42 and self._changes:
             number = next(self._numbers)
             return self._do(point, "change", number, lambda: self._rest.post(
                 f"{self._path}/payload", {"payload": {"n": number}, "points": [point]}, wait=True, timeout=CALL_SECONDS))
-        if dice < 0.48:
+        if draw < 0.48:
             return self._do(point, "remove", None, lambda: self._rest.post(
                 f"{self._path}/delete", {"points": [point]}, wait=True, timeout=CALL_SECONDS))
-        return self.read(point, strong=dice < 0.74)
+        return self.read(point, strong=draw < 0.74)
 
     def write(self, point):
         number = next(self._numbers)
@@ -110,41 +113,43 @@ class PointClient(threading.Thread):
         by = self.name if kind != "read" else f"{self.name} {'by default' if weak else 'by majority'}"
         operation = PointOperation(time.monotonic(), kind, argument, by=by, weak=weak)
         try:
-            answer = call()
+            response = call()
         except NotAnswering:
-            answer = None
+            response = None
         ended = time.monotonic()
-        good = answer is not None and answer.status == 200
-        if good and kind == "read":
-            operation.outcome, operation.ended = state_of(answer.result), ended
-        elif good:
-            status = answer.result["status"]
-            good = status == "completed"
-            assert good or status in ("acknowledged", "wait_timeout"), f"{kind} of point {point}: {answer}"
-            if good:
+        acknowledged = response is not None and response.status == 200
+        if acknowledged and kind == "read":
+            operation.outcome, operation.ended = state_of(response.result), ended
+        elif acknowledged:
+            status = response.result["status"]
+            acknowledged = status == "completed"
+            assert acknowledged or status in ("acknowledged", "wait_timeout"), f"{kind} of point {point}: {response}"
+            if acknowledged:
                 operation.outcome, operation.ended = "done", ended
-        elif answer is not None and kind == "change" and answer.status == 404:
-            operation.outcome, operation.ended, good = MISSING, ended, True
+        elif response is not None and kind == "change" and response.status == 404:
+            operation.outcome, operation.ended, acknowledged = MISSING, ended, True
         else:
-            assert answer is None or answer.status in REFUSALS, f"{kind} of point {point}: {answer}"
+            assert response is None or response.status in REFUSALS, f"{kind} of point {point}: {response}"
             if kind == "read":
-                return False  # it saw nothing, and changed nothing
-        assert good or operation.outcome == UNKNOWN
+                return False  # a failed read observes and changes nothing
+        assert acknowledged or operation.outcome == UNKNOWN
         self.histories[point].append(operation)
-        if good:
+        if acknowledged:
             self._clock.add(kind, ended)
-        return good
+        return acknowledged
 
 
 def merged(clients, point, cut_off, split=()):
-    """The history of a point. Default reads count as strong, but for those through a peer that was cut off from a majority:
-    `cut_off` holds (peer, begin, end). `split` holds (begin, end) of times in which both sides of a cut wrote: no read sees the
-    other side's before they are merged."""
+    """Returns the combined history of a point.
+
+    Default reads count as strong, unless their peer had no quorum: `cut_off` lists those intervals as (peer, begin, end). `split` lists
+    (begin, end) of each split brain, during which all reads are weak because they miss the other side's writes.
+    """
     history = []
     for client in clients:
         for operation in client.histories[point]:
             if operation.weak:
-                operation.weak = any(client.peer is peer and operation.began <= end + CUT_MARGIN_SECONDS and operation.ended >= begin
+                operation.weak = any(client.peer is peer and operation.began <= end + PARTITION_MARGIN_SECONDS and operation.ended >= begin
                                      for peer, begin, end in cut_off)
             if operation.kind == "read" and any(operation.began <= end and operation.ended >= begin for begin, end in split):
                 operation.weak = True

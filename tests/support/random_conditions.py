@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random payloads and filters with every kind of condition: words, times, places, counts, slices.
+"""Random payloads and filters with every kind of condition: full text, datetime, geo, value counts and slices.
 
-They are made of so few values that they meet often. Every choice comes from the `random.Random` given.
+Values come from small sets, so that conditions often match. All randomness comes from the given `random.Random`.
 """
 
 from random import Random
@@ -10,7 +10,7 @@ from typing import Any
 Json = Any
 
 WORDS = ["red", "Red", "shoe", "shoes", "running", "über", "ÜBER", "x1", "42", "中文", "e-mail", "don't"]
-GAPS = [" ", " ", ", ", "-", "_", "  ", "/", "\n", ". "]
+SEPARATORS = [" ", " ", ", ", "-", "_", "  ", "/", "\n", ". "]
 DAYS = ["2024-01-01", "2024-01-02T03:04:05Z", "2024-01-02T03:04:05.0000009Z", "2024-01-02 05:04:05+02:00", "2024-1-2 3:4:5",
         "1969-12-31T23:59:59.9999995Z", "1970-01-01T00:00:00Z", "2024-01-02T03:04", "no day", "2024-13-01"]
 BOUNDS = ["2024-01-02T03:04:05Z", "2024-01-02T03:04:05.0000001Z", "2024-01-01", "1969-12-31T23:59:59.999999Z", "2023-06-01T00:00:00+02:00"]
@@ -27,10 +27,10 @@ class RandomConditions:
 
     def text(self, most: int = 4) -> str:
         words = [self.rng.choice(WORDS) for _ in range(self.rng.randrange(most + 1))]
-        return "".join(word + self.rng.choice(GAPS) for word in words) if self.rng.random() < 0.3 else self.rng.choice(GAPS).join(words)
+        return "".join(word + self.rng.choice(SEPARATORS) for word in words) if self.rng.random() < 0.3 else self.rng.choice(SEPARATORS).join(words)
 
     def degrees(self, most: int) -> float:
-        """On a grid, so that points lie on borders, or anywhere."""
+        """Returns a coordinate that is usually on a grid, so that points often lie on boundaries."""
         return self.rng.choice([self.rng.randrange(-most // 10, most // 10 + 1) * 10, self.rng.randrange(-2, 3) * 10,
                                 round(self.rng.uniform(-20, 20), 2)])
 
@@ -111,13 +111,13 @@ class RandomConditions:
         return {"is_null": self.rng.random() < 0.5}
 
     def _field(self, paths: list[str]) -> dict[str, Json]:
-        """Mostly on a field whose values are of the clause's kind."""
+        """Returns a field condition, usually on a field whose type suits the clause."""
         clause = self._clause()
         (name, operand), = clause.items()
         texts = any(isinstance(bound, str) for bound in operand.values()) if isinstance(operand, dict) else False
         kind = "g" if name.startswith("geo") else ("d" if texts else "n") if name == "range" else "t"
-        fitting = [path for path in paths if path.replace("[]", "").replace("[0]", "").split(".")[-1] == kind]
-        return {"key": self.rng.choice(fitting if fitting and self.rng.random() < 0.75 else paths), **clause}
+        suitable = [path for path in paths if path.replace("[]", "").replace("[0]", "").split(".")[-1] == kind]
+        return {"key": self.rng.choice(suitable if suitable and self.rng.random() < 0.75 else paths), **clause}
 
     def _inner(self) -> dict[str, Json]:
         if self.rng.random() < 0.1:

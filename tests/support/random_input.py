@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random points, filters and operations in the REST form, small enough to collide often.
+"""Random points, filters and operations in REST form, drawn from small sets so that they often collide.
 
-Every choice comes from the `random.Random` given, so a seed replays a run.
+All randomness comes from the given `random.Random`, so a seed reproduces a run.
 """
 
 import uuid
 
 WORDS = ["red", "green", "blue", "Red", "1", "", "naïve", "中", "a b"]
-# Paths that hold something in generated payloads, and some that never do.
+# Most of these paths occur in generated payloads, and some never do.
 SCALAR_PATHS = ["k", "n", "f", "b", "o.x", "o.y", "o.z.w", "a[].x", "a[].y", "a[0].x", "a.x", "a[].t[]",
                 "a[].t", "m[]", "m[][]", "m[0]", '"with.dot"', '"two words"', "ключ", "absent", "o.absent.deep"]
 WHOLE_PATHS = ["k", "n", "f", "b", "o", "o.z", "a", "a[].t", "m", "m[1]", "absent", "o.y"]
@@ -20,8 +20,8 @@ INDEXES = [("k", "keyword"), ("n", "integer"), ("f", "float"), ("b", "bool"), ("
 class RandomInput:
     """`vectors` maps each vector name ("" = unnamed) to its dimension.
 
-    `judged` says of a filter whether every oracle reads it as the server does; filters that select what to change are
-    drawn until it holds, so that the states never part.
+    `judged` returns whether every oracle interprets a filter as the server does. Filters for updates are redrawn until it returns true, so
+    that the states never diverge.
     """
 
     def __init__(self, rng, vectors, judged=lambda filter: True, id_count=60):
@@ -48,7 +48,7 @@ class RandomInput:
         return self.rng.choice([self.number, self.real, self.word, lambda: self.rng.random() < 0.5, lambda: None])()
 
     def _mostly(self, make):
-        """A value of the usual kind, a list of such, or something odd."""
+        """Returns a value of the field's usual type, a list of such values, or an unusual value."""
         draw = self.rng.random()
         if draw < 0.62:
             return make()
@@ -88,7 +88,7 @@ class RandomInput:
         return [round(self.rng.uniform(-2, 2), 3) for _ in range(dimension)]
 
     def named_vectors(self, at_least_one=False):
-        """The `vector` of a point: some or all of the configured ones."""
+        """Returns the `vector` field of a point, with some or all of the configured vectors."""
         if set(self.vectors) == {""}:
             if at_least_one or self.rng.random() < 0.93:
                 return self.vector(self.vectors[""])
@@ -200,20 +200,20 @@ class RandomInput:
                 return made
 
     def _selector(self, known):
-        """Ids that are `known` to exist, or a filter."""
+        """Returns a selector with ids from `known`, or with a filter."""
         if known and self.rng.random() < 0.65:
             chosen = self.rng.sample(known, min(len(known), self.rng.randint(1, 5)))
             return {"points": chosen}
         return {"filter": self.selecting_filter()}
 
     def operation(self, known):
-        """(kind, body) of one change; `known` are ids that exist now."""
+        """Returns (kind, body) of one update. `known` lists the ids that currently exist."""
         rng = self.rng
         draw = rng.random()
         if draw < 0.34 or not known:
             body = {"points": [self.point() for _ in range(rng.randint(1, 8))]}
             if rng.random() < 0.4:
-                # Conditions on a point that occurs twice in one request are left undefined: each id once.
+                # Conditional updates are undefined for a point that occurs twice in one request, so use each id once.
                 body = {"points": [self.point(one) for one in self.some_ids(8)]}
                 body["update_mode"] = rng.choice(["upsert", "insert_only", "update_only"])
                 if rng.random() < 0.6:

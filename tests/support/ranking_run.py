@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random operations on a served collection and on the original engine, both with vectors and payload indexes of every kind, and all their reads compared."""
+"""Applies random operations to the server and to Qdrant's embedded engine, with every kind of vector and index, and compares reads."""
 
 import itertools
 import math
@@ -17,8 +17,8 @@ TOLERANCE = 2e-4
 ALL = 100_000
 
 
-def _numbers(vector: Json) -> list[float]:
-    """Of a vector of any kind, in one list."""
+def _flatten(vector: Json) -> list[float]:
+    """Flattens a vector of any kind into one list."""
     if isinstance(vector, edge.SparseVector):
         return [*vector.indices, *vector.values]
     if isinstance(vector, dict):
@@ -26,12 +26,12 @@ def _numbers(vector: Json) -> list[float]:
     return list(itertools.chain(*vector)) if vector and isinstance(vector[0], list) else vector
 
 
-def _alike(a: list[float], b: list[float]) -> bool:
+def _all_close(a: list[float], b: list[float]) -> bool:
     return len(a) == len(b) and all(math.isclose(x, y, rel_tol=TOLERANCE, abs_tol=TOLERANCE) for x, y in zip(a, b))
 
 
 class Comparison:
-    """However many shards the collection has, it must respond as the one shard of the original engine does."""
+    """A collection with any number of shards must return the same results as the embedded engine's single shard."""
 
     def __init__(self, collection: Any, rng: Random) -> None:
         self.collection = collection
@@ -50,78 +50,78 @@ class Comparison:
     def compare(self) -> None:
         self.records = self.original.records()
         self.queries.see(self.records)
-        self._stored()
-        self._ranked()
+        self._compare_points()
+        self._compare_queries()
         for _ in range(2):
-            self._ordered()
-            self._counted()
-        self._grouped()
+            self._compare_order_by()
+            self._compare_facets()
+        self._compare_groups()
 
     def _where(self) -> tuple[Json, Json]:
         filter = self.points.filter()
         return filter, {"filter": filter} if filter else {}
 
-    def _stored(self) -> None:
+    def _compare_points(self) -> None:
         served = {record["id"]: record for record in self.collection.scroll_all(page=1000, with_payload=True, with_vector=True)}
         assert served.keys() == self.records.keys()
         for id, record in served.items():
-            wanted = self.records[id]
-            assert same_json(record["payload"], wanted.payload or {}), id
-            assert record["vector"].keys() == (wanted.vector or {}).keys(), id
+            expected = self.records[id]
+            assert same_json(record["payload"], expected.payload or {}), id
+            assert record["vector"].keys() == (expected.vector or {}).keys(), id
             for name, vector in record["vector"].items():
-                assert _alike(_numbers(vector), _numbers(wanted.vector[name])), (id, name)
+                assert _all_close(_flatten(vector), _flatten(expected.vector[name])), (id, name)
 
-    def _ranked(self) -> None:
+    def _compare_queries(self) -> None:
         for body, request in self.queries.queries():
             if self.points.kinds.get(body.get("using"), ("", 0))[0] == "words" and body["query"].keys() & {"indices", "nearest"}:
-                self._nearest_by_words(body)
+                self._check_sparse_search(body)
                 continue
             try:
-                wanted = self.original.query(request)
-            except Exception:  # noqa: BLE001 - the engine has no type of its own for what a query cannot do
+                expected = self.original.query(request)
+            except Exception:  # noqa: BLE001 - the engine has no specific exception type for an invalid query
                 assert self.collection.query(**body).status == 400, body
                 continue
             found = [(hit["id"], hit["score"]) for hit in self.collection.query(**body).result["points"]]
-            assert_same_hits(found, wanted, body, TOLERANCE)
+            assert_same_hits(found, expected, body, TOLERANCE)
 
-    def _nearest_by_words(self, body: Json) -> None:
-        """The engine's index keeps words of vectors that were replaced, until it is optimized."""
+    def _check_sparse_search(self, body: Json) -> None:
+        """Checks a sparse search without the engine, whose index keeps replaced vectors until it is optimized."""
         name = body["using"]
         found = self.collection.query(**body).result["points"]
-        asked = edge_vector(self.queries.given(name, body["query"].get("nearest", body["query"])))
+        query = edge_vector(self.queries.given(name, body["query"].get("nearest", body["query"])))
         for hit in found:
             vector = self.records[hit["id"]].vector[name]
             weights = dict(zip(vector.indices, vector.values))
-            wanted = sum(value * weights.get(index, 0) for index, value in zip(asked.indices, asked.values))
-            assert math.isclose(hit["score"], wanted, rel_tol=TOLERANCE, abs_tol=TOLERANCE), (hit, body)
+            expected = sum(value * weights.get(index, 0) for index, value in zip(query.indices, query.values))
+            assert math.isclose(hit["score"], expected, rel_tol=TOLERANCE, abs_tol=TOLERANCE), (hit, body)
         assert [hit["score"] for hit in found] == sorted((hit["score"] for hit in found), reverse=True)
 
-    def _ordered(self) -> None:
+    def _compare_order_by(self) -> None:
         key, descending, limit = self.rng.choice(["n", "f", "d"]), self.rng.random() < 0.5, self.rng.choice([1, 4, 17, 1000])
         start = self.rng.choice([None, {"n": 3, "f": 0.5, "d": "2024-01-10T00:00:00Z"}[key]])
         filter, where = self._where()
         order = {"key": key, "direction": "desc" if descending else "asc", **({"start_from": start} if start else {})}
         records = self.collection.scroll(order_by=order, limit=limit, **where).result["points"]
         found = [(record["id"], record["order_value"]) for record in records]
-        wanted = self.original.ordered(key, descending, start, filter, limit)
-        # The engine drops equal values of a point after it has counted them.
-        assert len(wanted) <= len(found) <= limit and [value for _, value in found[:len(wanted)]] == [value for _, value in wanted], (order, filter)
+        expected = self.original.ordered(key, descending, start, filter, limit)
+        # The engine removes a point's duplicate values after applying the limit, so it may return fewer results.
+        assert len(expected) <= len(found) <= limit and [value for _, value in found[:len(expected)]] == [value for _, value in expected], (order, filter)
         by_id = sorted(found, key=lambda one: (isinstance(one[0], str), one[0]), reverse=descending)
         assert found == sorted(by_id, key=lambda one: one[1], reverse=descending)
         again = self.collection.query(query={"order_by": order}, limit=limit, **where).result["points"]
         assert [(hit["id"], hit["order_value"]) for hit in again] == found
 
-    def _counted(self) -> None:
+    def _compare_facets(self) -> None:
         key, limit = self.rng.choice(["k", "n", "b", "u", "o[].k"]), self.rng.choice([1, 3, 100])
         filter, where = self._where()
         counts = [(str(value) if key == "u" else value, count) for value, count in self.original.facet(key, filter, ALL) if count]
-        wanted = sorted(counts, key=lambda one: (-one[1], one[0]))[:limit]
+        expected = sorted(counts, key=lambda one: (-one[1], one[0]))[:limit]
         for exact in (True, False):
-            answer = self.collection.client.post(f"{self.collection.path}/facet", {"key": key, "limit": limit, "exact": exact, **where})
-            assert [(hit["value"], hit["count"]) for hit in answer.result["hits"]] == wanted, (key, filter)
+            response = self.collection.client.post(f"{self.collection.path}/facet", {"key": key, "limit": limit, "exact": exact, **where})
+            assert [(hit["value"], hit["count"]) for hit in response.result["hits"]] == expected, (key, filter)
 
-    def _grouped(self) -> None:
-        """Also samples and pages of what matches."""
+    def _compare_groups(self) -> None:
+        """Compares grouped queries, and also random sampling and pagination."""
         filter, where = self._where()
         matching = [id for id, _ in self.original.query(edge.QueryRequest(ALL, filter=edge_filter(filter)))]
         assert [hit["id"] for hit in self.collection.query(limit=9, offset=2, **where).result["points"]] == matching[2:11]
@@ -137,13 +137,13 @@ class Comparison:
         limit, size = self.rng.choice([1, 3, 50]), self.rng.choice([1, 2, 50])
         body = {"query": vector, "using": name, "group_by": key, "limit": limit, "group_size": size, **where}
         groups = self.collection.client.post(f"{self.collection.path}/points/query/groups", body).result["groups"]
-        assert _alike([group["hits"][0]["score"] for group in groups], [best[0] for best in list(scores.values())[:limit]]), body
+        assert _all_close([group["hits"][0]["score"] for group in groups], [best[0] for best in list(scores.values())[:limit]]), body
         for group in groups:
-            assert _alike([hit["score"] for hit in group["hits"]], scores[group["id"]][:size]), body
+            assert _all_close([hit["score"] for hit in group["hits"]], scores[group["id"]][:size]), body
 
 
 def run_comparison(collection: Any, rng: Random, shards: int, steps: int, between: Callable[[], None] = lambda: None) -> None:
-    """`between` is called now and then between two operations."""
+    """`between` is called occasionally between two operations."""
     assert collection.create({**CONFIG, "shard_number": shards}).result
     for field, schema in INDEXES.items():
         assert collection.create_index(field, schema).result

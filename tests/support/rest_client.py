@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Raw HTTP with JSON bodies, keeping every detail of the answer in sight."""
+"""A plain HTTP client with JSON bodies that exposes every detail of the response."""
 
 import http.client
 import json
@@ -12,11 +12,11 @@ from support.waiting import SLOWDOWN, Refused
 
 
 class NotAnswering(Exception):
-    """The connection failed or was cut before a whole answer came."""
+    """The connection failed or closed before a complete response arrived."""
 
 
 class Answer:
-    """Status, headers and body of one answer."""
+    """The status, headers and body of a response."""
 
     def __init__(self, status, headers, body, request):
         self.status = status
@@ -34,7 +34,7 @@ class Answer:
 
     @property
     def result(self):
-        """The result of a success; fails on an error."""
+        """The `result` field of a successful response. Raises Refused on an error status."""
         if self.status != 200:
             raise Refused(str(self))
         document = self.json
@@ -43,7 +43,7 @@ class Answer:
 
     @property
     def error(self):
-        """The message of an error; fails on a success or on another shape."""
+        """The message of an error response. Fails if the response is not a well-formed error."""
         assert self.status >= 400, str(self)
         document = self.json
         assert "result" not in document, str(self)
@@ -51,7 +51,7 @@ class Answer:
         return document["status"]["error"]
 
     def expect_error(self, status, part):
-        """`part` is found in the message; returns the message."""
+        """Asserts the status and that the error message contains `part`. Returns the message."""
         assert self.status == status, f"expected {status} {part!r}\n{self}"
         assert part in self.error, f"expected {part!r}\n{self}"
         return self.error
@@ -61,14 +61,16 @@ class Answer:
 
 
 class RestClient:
-    """One keep-alive connection per thread. Without `retry`, a request is sent once whatever happens to its connection.
-    `tls` is the context of a client that speaks HTTPS."""
+    """Keeps one keep-alive connection per thread.
+
+    Without `retry`, a request is never resent after a connection failure. `tls` is the SSL context for HTTPS.
+    """
 
     def __init__(self, host, port, timeout=30.0, retry=True, tls=None):
         self.host = host
         self.port = port
         self.timeout = timeout * SLOWDOWN
-        self.api_key = None  # sent with every request, unless that brings its own
+        self.api_key = None  # sent with every request that does not set its own
         self._retry = retry
         self._tls = tls
         self._local = threading.local()
@@ -76,7 +78,7 @@ class RestClient:
     def _connection(self):
         connection = getattr(self._local, "connection", None)
         if connection is not None and connection.sock is not None:
-            # As HTTP libraries do: one that the server closed while it was idle is opened again.
+            # Reopen a connection that the server closed while it was idle, as HTTP libraries do.
             idle = select.poll()
             idle.register(connection.sock, select.POLLIN)
             if idle.poll(0):
@@ -96,7 +98,7 @@ class RestClient:
             self._local.connection = None
 
     def request(self, method, path, body=None, raw=None, headers=None, **query):
-        """`body` is sent as JSON, `raw` (bytes or text) as it is; `query` becomes the query string."""
+        """Sends `body` as JSON, or `raw` (bytes or text) unchanged. `query` becomes the query string."""
         if query:
             words = {k: str(v).lower() if isinstance(v, bool) else v for k, v in query.items()}
             path += ("&" if "?" in path else "?") + urlencode(words)
@@ -106,26 +108,26 @@ class RestClient:
         sent = {**({"api-key": self.api_key} if self.api_key else {}), **(headers or {})}
         if data is not None and not any(name.lower() == "content-type" for name in sent):
             sent["Content-Type"] = "application/json"
-        shown = f"{method} {path} {(data or b'')[:600]!r}"
+        description = f"{method} {path} {(data or b'')[:600]!r}"
         reused = self._retry and getattr(self._local, "connection", None) is not None
         for attempt in range(2):
             connection = self._connection()
             try:
                 connection.request(method, path, body=data, headers=sent)
                 response = connection.getresponse()
-                answer = Answer(response.status, response.headers, response.read(), shown)
+                answer = Answer(response.status, response.headers, response.read(), description)
                 if response.will_close:
                     self.close()
                 return answer
-            except (http.client.RemoteDisconnected, ConnectionResetError, BrokenPipeError) as cut:
+            except (http.client.RemoteDisconnected, ConnectionResetError, BrokenPipeError) as disconnect:
                 self.close()
-                # A kept connection may have been closed by the server while it was idle; try once afresh.
+                # The server may have closed a reused connection while it was idle, so retry once on a new one.
                 if attempt == 1 or not reused:
-                    raise NotAnswering(f"{shown}: {cut!r}") from cut
+                    raise NotAnswering(f"{description}: {disconnect!r}") from disconnect
             except (OSError, http.client.HTTPException) as failed:
                 self.close()
-                raise NotAnswering(f"{shown}: {failed!r}") from failed
-        raise NotAnswering(shown)
+                raise NotAnswering(f"{description}: {failed!r}") from failed
+        raise NotAnswering(description)
 
     def get(self, path, **more):
         return self.request("GET", path, **more)
@@ -146,12 +148,12 @@ class RestClient:
         return CollectionClient(self, name)
 
     def raw_socket(self, timeout=None):
-        """A bare connection, for clients that misbehave."""
+        """Opens a plain TCP connection, for tests of misbehaving clients."""
         return socket.create_connection((self.host, self.port), timeout or self.timeout)
 
 
 class CollectionClient:
-    """Short forms of the calls on one collection; writes wait unless told otherwise."""
+    """Shorthands for the requests on one collection. Writes use wait=true by default."""
 
     def __init__(self, client, name):
         self.client = client
@@ -222,7 +224,7 @@ class CollectionClient:
         return self.client.post(f"{self.path}/points/scroll", body)
 
     def scroll_all(self, page=64, **body):
-        """Every matching record, by following the pages."""
+        """Returns every matching record by following the pagination."""
         records, offset = [], None
         while True:
             request = {"limit": page, **body}

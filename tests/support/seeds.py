@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Seeds of random tests: QDRANTD_SEED, or a fresh one; the replay command is printed where a test fails."""
+"""Seeds for random tests, taken from QDRANTD_SEED or generated. A failing test prints the command that replays it."""
 
 import os
 import random
@@ -7,7 +7,7 @@ import secrets
 
 
 class Seed:
-    """One seed for one test; `rng(name)` gives independent streams that do not depend on thread timing."""
+    """The seed of one test. `rng(name)` returns independent random streams that do not depend on thread timing."""
 
     def __init__(self, node_id, offset=0, value=None):
         given = os.environ.get("QDRANTD_SEED") if value is None else value

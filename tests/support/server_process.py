@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the real binary in a folder of its own, on free ports.
+"""Runs the server binary in its own directory, on free ports.
 
-QDRANTD_BINARY names the binary (default: build/release/qdrantd of this repository).
+QDRANTD_BINARY names the binary (default: build/release/qdrantd in this repository).
 """
 
 import os
@@ -22,7 +22,7 @@ SANITIZER_REPORT = re.compile(
 
 
 class StartFailed(AssertionError):
-    """The process ended, or did not get ready in time; `exit_code` is None where it still ran."""
+    """The process exited or did not become ready in time. `exit_code` is None if it was still running."""
 
     def __init__(self, text, exit_code):
         super().__init__(text)
@@ -36,30 +36,30 @@ def binary_path():
     return path.resolve()
 
 
-_given: set[int] = set()
+_allocated_ports: set[int] = set()
 
 
 def free_port():
-    """One that no other server of this process was given: it may not have bound it yet."""
+    """Returns a free port. No port is returned twice, because its server may not have bound it yet."""
     while True:
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", 0))
             port = probe.getsockname()[1]
-        if port not in _given:
-            _given.add(port)
+        if port not in _allocated_ports:
+            _allocated_ports.add(port)
             return port
 
 
 class ServerProcess:
-    """A server that can be started, stopped, killed and started again on the same data.
+    """A server that can be started, stopped, killed and restarted on the same data.
 
-    `storage` is where its data lives; `settings` are further environment variables; `arguments` go to the program, and
-    `prefix` is a command that starts it, such as one that enters a network namespace.
+    `storage` is its data directory, `settings` are additional environment variables and `arguments` are command-line arguments. `prefix` is
+    a wrapper command, such as one that enters a network namespace.
     """
 
     host = "127.0.0.1"
     prefix: Sequence[str] = ()
-    binary: str | None = None  # another one than QDRANTD_BINARY names
+    binary: str | None = None  # overrides QDRANTD_BINARY
 
     def __init__(self, folder, storage=None, durability=None, settings=None, arguments=()):
         self.folder = Path(folder)
@@ -74,10 +74,10 @@ class ServerProcess:
         self.process = None
         self.client = None
 
-    # -- life ---------------------------------------------------------------------------------
+    # -- life cycle ---------------------------------------------------------------------------
 
     def launch(self):
-        """Starts the process and returns at once."""
+        """Starts the process without waiting for it to become ready."""
         assert self.process is None, "already running"
         self.http_port = self.choose_http_port()
         self.grpc_port = free_port()
@@ -108,7 +108,7 @@ class ServerProcess:
             if self.process.poll() is not None:
                 code = self.process.returncode
                 self._forget()
-                raise StartFailed(f"the server ended with {code} while starting\n{self.log_tail()}", code)
+                raise StartFailed(f"the server exited with {code} while starting\n{self.log_tail()}", code)
             try:
                 return self.client.get("/readyz").status == 200
             except NotAnswering:
@@ -117,44 +117,44 @@ class ServerProcess:
             wait_until(ready, f"/readyz of {self.folder}", seconds, poll=0.005)
         except StartFailed:
             raise
-        except AssertionError as late:
-            raise StartFailed(f"{late}\n{self.log_tail()}", None) from late
+        except AssertionError as timeout:
+            raise StartFailed(f"{timeout}\n{self.log_tail()}", None) from timeout
         return self
 
     def start(self, seconds=60.0):
         return self.launch().wait_ready(seconds)
 
     def kill(self):
-        """SIGKILL, and reaps."""
+        """Sends SIGKILL and reaps the process."""
         if self.process is not None:
             self.process.send_signal(signal.SIGKILL)
             self.process.wait()
             self._forget()
 
     def ask_to_stop(self):
-        """SIGTERM, and returns at once."""
+        """Sends SIGTERM without waiting."""
         self.process.send_signal(signal.SIGTERM)
 
     def stop(self, seconds=30.0):
-        """SIGTERM; returns the exit code; a server that does not end in time is a failure."""
+        """Sends SIGTERM and returns the exit code. Fails if the server does not exit in time."""
         if self.process is None:
             return None
         self.client.close()
         self.process.send_signal(signal.SIGTERM)
         try:
             code = self.process.wait(seconds * SLOWDOWN)
-        except subprocess.TimeoutExpired as late:
+        except subprocess.TimeoutExpired as timeout:
             self.kill()
-            raise AssertionError(f"SIGTERM did not end the server\n{self.log_tail()}") from late
+            raise AssertionError(f"the server did not exit on SIGTERM\n{self.log_tail()}") from timeout
         self._forget()
         return code
 
     def wait_exit(self, seconds=60.0):
-        """Waits for a process that ends by itself; returns its exit code."""
+        """Waits for the process to exit on its own and returns its exit code."""
         try:
             code = self.process.wait(seconds * SLOWDOWN)
-        except subprocess.TimeoutExpired as late:
-            raise AssertionError(f"the server did not end by itself\n{self.log_tail()}") from late
+        except subprocess.TimeoutExpired as timeout:
+            raise AssertionError(f"the server did not exit on its own\n{self.log_tail()}") from timeout
         self._forget()
         return code
 
@@ -163,7 +163,7 @@ class ServerProcess:
             self.client.close()
         self.process = None
 
-    # -- facts --------------------------------------------------------------------------------
+    # -- inspection ---------------------------------------------------------------------------
 
     @property
     def url(self):
@@ -175,28 +175,28 @@ class ServerProcess:
     def assert_running(self):
         assert self.process is not None, "the server was not started"
         code = self.process.poll()
-        assert code is None, f"the server ended with {code}\n{self.log_tail()}"
+        assert code is None, f"the server exited with {code}\n{self.log_tail()}"
 
     def resident_bytes(self):
         return self._memory("VmRSS:")
 
     def begin_peak(self):
-        """peak_bytes() counts from here on."""
+        """Resets the peak that peak_bytes() reports."""
         Path(f"/proc/{self.process.pid}/clear_refs").write_text("5")
 
     def peak_bytes(self):
-        """The most that was resident at one time."""
+        """Returns the peak resident memory."""
         return self._memory("VmHWM:")
 
     def _memory(self, name):
         for line in Path(f"/proc/{self.process.pid}/status").read_text().splitlines():
             if line.startswith(name):
                 return int(line.split()[1]) * 1024
-        raise AssertionError(f"no {name} of the server")
+        raise AssertionError(f"the server's /proc status has no {name}")
 
     def cpu_seconds(self):
-        """Processor time so far, to the nanosecond; ended threads count."""
-        return time.clock_gettime((~self.process.pid << 3) | 2)  # what clock_getcpuclockid(3) gives
+        """Returns the CPU time so far with nanosecond resolution, including that of exited threads."""
+        return time.clock_gettime((~self.process.pid << 3) | 2)  # the clock id from clock_getcpuclockid(3)
 
     def open_descriptors(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Moves and copies shards of a collection for as long as a test runs, so that faults hit transfers."""
+"""Keeps moving and replicating the shards of a collection during a test, so that faults hit transfers."""
 
 import threading
 
@@ -10,7 +10,7 @@ TRANSFER_SECONDS = 30
 
 
 class ShardTransfers(threading.Thread):
-    """Works while `working` is set. Goes on after refusals, which faults make; counts what was started and what ended."""
+    """Runs while `working` is set and counts started and finished transfers. It tolerates the rejections that faults cause."""
 
     def __init__(self, cluster, collection, factor, rng, stop, working):
         super().__init__(daemon=True, name="transfers")
@@ -28,11 +28,11 @@ class ShardTransfers(threading.Thread):
                 if self._working.wait(0.1):
                     self._step()
                 self._stop_event.wait(self._rng.uniform(0.5, 3))
-        except Exception as error:  # noqa: BLE001: shown by the run, which joins all threads
+        except Exception as error:  # noqa: BLE001: reported by the run, which joins all threads
             self.failure = f"transfers: {error!r}"
 
     def view(self):
-        """Shards to the states of their copies by peer, and the transfers; None where no peer answers."""
+        """Returns ({shard: {peer id: state}}, transfers), or None if the chosen peer does not respond with them."""
         try:
             found = self._rng.choice(self._clients).get(self._path)
         except NotAnswering:
@@ -40,10 +40,10 @@ class ShardTransfers(threading.Thread):
         if found.status != 200:
             return None
         shards = {}
-        for copy in found.result["local_shards"]:
-            shards.setdefault(copy["shard_id"], {})[found.result["peer_id"]] = copy["state"]
-        for copy in found.result["remote_shards"]:
-            shards.setdefault(copy["shard_id"], {})[copy["peer_id"]] = copy["state"]
+        for replica in found.result["local_shards"]:
+            shards.setdefault(replica["shard_id"], {})[found.result["peer_id"]] = replica["state"]
+        for replica in found.result["remote_shards"]:
+            shards.setdefault(replica["shard_id"], {})[replica["peer_id"]] = replica["state"]
         return shards, found.result["shard_transfers"]
 
     def _step(self):
@@ -52,17 +52,17 @@ class ShardTransfers(threading.Thread):
             return
         shards, _ = view
         shard = self._rng.choice(sorted(shards))
-        copies = shards[shard]
-        active = sorted(peer for peer, state in copies.items() if state == "Active")
-        missing = [peer for peer in self._peers if peer not in copies]
+        replicas = shards[shard]
+        active = sorted(peer for peer, state in replicas.items() if state == "Active")
+        missing = [peer for peer in self._peers if peer not in replicas]
         if not active:
             return
         if len(active) > self._factor:
-            if self._ask({"drop_replica": {"shard_id": shard, "peer_id": self._rng.choice(active)}}):
+            if self._request({"drop_replica": {"shard_id": shard, "peer_id": self._rng.choice(active)}}):
                 self.ended += 1
         elif missing:
             kind = self._rng.choice(["move_shard", "replicate_shard"])
-            if self._ask({kind: {"shard_id": shard, "from_peer_id": self._rng.choice(active), "to_peer_id": self._rng.choice(missing)}}):
+            if self._request({kind: {"shard_id": shard, "from_peer_id": self._rng.choice(active), "to_peer_id": self._rng.choice(missing)}}):
                 self.started += 1
                 self._wait_ended(shard)
 
@@ -76,14 +76,14 @@ class ShardTransfers(threading.Thread):
             return
         self.ended += 1
 
-    def _ask(self, body):
+    def _request(self, body):
         try:
-            answer = self._rng.choice(self._clients).post(self._path, body, timeout=10)
+            response = self._rng.choice(self._clients).post(self._path, body, timeout=10)
         except NotAnswering:
             return False
-        if answer.status == 200:
+        if response.status == 200:
             return True
         self.refused += 1
-        self.last_refusal = str(answer)
-        assert answer.status in (400, 404, 408, 500, 503), str(answer)
+        self.last_refusal = str(response)
+        assert response.status in (400, 404, 408, 500, 503), str(response)
         return False

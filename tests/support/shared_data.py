@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real embeddings with payloads, queries in words and exact neighbours; generated ones where the real data is absent.
+"""A data set of real embeddings with payloads, text queries and exact neighbours, or a generated substitute.
 
-The real data is looked for in the folder QDRANTD_DATA, else in ../shared/data beside the repository.
+The real data is read from the directory QDRANTD_DATA, or else from ../shared/data next to the repository.
 """
 
 import gzip
@@ -12,7 +12,7 @@ from pathlib import Path
 import numpy as np
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-# A hit is right if its score is at least the k-th exact score minus this: near-duplicates are many.
+# A hit is correct if its score is within this tolerance of the k-th exact score, because near-duplicates are common.
 SCORE_SLACK = 1e-5
 
 
@@ -22,7 +22,7 @@ def normalised(rows):
 
 
 class DataSet:
-    """`vectors` and `queries` are float32 of unit length; `exact_scores[q, k]` is the k-th best cosine."""
+    """`vectors` and `queries` are float32 unit vectors. `exact_scores[q, k]` is the k-th best cosine similarity of query q."""
 
     def __init__(self, name, vectors, queries, texts, exact_scores, payloads):
         self.name = name
@@ -30,13 +30,13 @@ class DataSet:
         self.queries = queries
         self.texts = texts
         self.exact_scores = exact_scores
-        self.payloads = payloads  # JSON text of each row
+        self.payloads = payloads  # the JSON text of each point's payload
 
     def __len__(self):
         return len(self.vectors)
 
     def recall(self, query, ids, k=10):
-        """Share of the k best that `ids` hold for query number `query`; a point named twice counts once."""
+        """Returns the recall@k of `ids` for query number `query`. Duplicate ids count once."""
         found = list(dict.fromkeys(ids))[:k]
         if not found:
             return 0.0
@@ -45,18 +45,18 @@ class DataSet:
 
 
 def data_folder():
-    """The folder of the real data, or None."""
+    """Returns the directory of the real data, or None."""
     named = os.environ.get("QDRANTD_DATA")
-    folder = Path(named) if named else REPOSITORY.parent / "shared" / "data"
-    if (folder / "vectors.f16.npy").is_file():
-        return folder
+    directory = Path(named) if named else REPOSITORY.parent / "shared" / "data"
+    if (directory / "vectors.f16.npy").is_file():
+        return directory
     if named:
-        raise SystemExit(f"QDRANTD_DATA={named} holds no vectors.f16.npy")
+        raise SystemExit(f"QDRANTD_DATA={named} contains no vectors.f16.npy")
     return None
 
 
 def exact_scores(vectors, queries, k):
-    """The k best cosines of each query, best first."""
+    """Returns the k best cosine similarities of each query, best first."""
     best = []
     for start in range(0, len(queries), 100):
         scores = queries[start:start + 100] @ vectors.T
@@ -78,10 +78,10 @@ def load_real(folder, limit=None):
 
 
 def generate(count=20_000, dimension=128, seed=1):
-    """Clusters in a latent space, lifted and blurred, which gives recall curves like those of real embeddings."""
+    """Projects clusters from a latent space and adds noise, which gives recall curves similar to those of real embeddings."""
     draw = np.random.default_rng(seed)
     centres = draw.normal(size=(200, 24))
-    lift = draw.normal(size=(24, dimension))
+    projection = draw.normal(size=(24, dimension))
     colours = ["red", "green", "blue", "yellow", "violet", "white", "black", "grey", "brown", "orange"]
     shapes = ["lamp", "chair", "table", "clock", "cup", "plate", "knife", "boat", "kite", "wheel",
               "shoe", "glove", "drum", "bell", "ladder", "brush", "mirror", "basket", "candle", "key"]
@@ -90,16 +90,16 @@ def generate(count=20_000, dimension=128, seed=1):
     def points(number):
         which = draw.integers(0, len(centres), number)
         latent = centres[which] + 0.45 * draw.normal(size=(number, 24))
-        return normalised(latent @ lift + 0.3 * draw.normal(size=(number, dimension))), which
+        return normalised(latent @ projection + 0.3 * draw.normal(size=(number, dimension))), which
 
     vectors, which = points(count)
-    queries, asked = points(200)
+    queries, query_clusters = points(200)
     payloads = [json.dumps({"name": f"item {i}", "summary": f"a {clusters[c]}", "price": int(draw.integers(1, 1000))})
                 for i, c in enumerate(which)]
-    texts = [f"something like a {clusters[c]}" for c in asked]
+    texts = [f"something like a {clusters[c]}" for c in query_clusters]
     return DataSet("generated data", vectors, queries, texts, exact_scores(vectors, queries, 10), payloads)
 
 
 def load(limit=None):
-    folder = data_folder()
-    return generate(limit or 20_000) if folder is None else load_real(folder, limit)
+    directory = data_folder()
+    return generate(limit or 20_000) if directory is None else load_real(directory, limit)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""JSON web tokens as applications sign them."""
+"""Signs JSON Web Tokens (JWT) as an application would."""
 
 import base64
 import hashlib

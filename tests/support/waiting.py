@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The one place where tests wait: for a condition, with a deadline.
+"""All waiting in tests goes through this module, which waits for a condition with a deadline.
 
-Time limits are stretched by QDRANTD_TEST_SLOWDOWN (default 1), which sanitizer runs set.
+Time limits are multiplied by QDRANTD_TEST_SLOWDOWN (default 1), which sanitizer runs raise.
 """
 
 import os
@@ -25,30 +25,32 @@ class Deadline:
 
 
 class DeadlinePassed(AssertionError):
-    """A condition did not come true in time."""
+    """A condition did not become true in time."""
 
 
 class Refused(AssertionError):
-    """A request was answered with an error where a result was wanted. It ends no wait: the next look may find another answer."""
+    """A request returned an error instead of a result. `wait_until` treats this as a false condition and retries."""
 
 
 def wait_until(condition, what, seconds=30.0, poll=0.01):
-    """Calls `condition` until it returns something true, and returns that; fails after `seconds`. `what` is a text, or a
-    function that makes one."""
+    """Polls `condition` until it returns a true value, and returns that value. Fails after `seconds`.
+
+    `what` describes the condition, as a string or a function that returns one.
+    """
     deadline = Deadline(seconds)
     pause = threading.Event()
     while True:
-        refusal = None
+        rejection = None
         try:
             if value := condition():
                 return value
-        except Refused as refused:
-            refusal = refused
+        except Refused as rejected:
+            rejection = rejected
         if deadline.passed():
-            raise DeadlinePassed(f"not within {seconds * SLOWDOWN:g} s: {what() if callable(what) else what}") from refusal
+            raise DeadlinePassed(f"timed out after {seconds * SLOWDOWN:g} s waiting until: {what() if callable(what) else what}") from rejection
         pause.wait(min(poll, deadline.left() or poll))
 
 
 def let_run(seconds, stop=None):
-    """Lets other threads work for a chosen time, or until the event `stop` is set: a part of a fault schedule."""
+    """Lets other threads run for `seconds` as part of a fault schedule, or until the event `stop` is set."""
     (stop or threading.Event()).wait(seconds)

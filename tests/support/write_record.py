@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What writers know outside of the server: acknowledged states, and states that may or may not have been reached.
+"""The client-side record of writes: the acknowledged state of each point, and the states that it may have reached since.
 
-Every point is written by one thread, one request at a time. So after a crash a point must be exactly in its last
-acknowledged state, or in one of the states that requests without an answer would have given it.
+Each point is written by one thread, one request at a time. After a crash, a point must therefore be in its last acknowledged state or in a
+state that an unacknowledged request would have produced.
 """
 
 import copy
@@ -12,11 +12,11 @@ ABSENT = None
 
 
 class Loss(AssertionError):
-    """The server holds something else than it may."""
+    """The server's data contradicts the record."""
 
 
 class WriteRecord:
-    """States of the points of one collection: {"vector": …, "payload": …}, or ABSENT."""
+    """The states of the points of one collection. A state is {"vector": …, "payload": …} or ABSENT."""
 
     def __init__(self, name):
         self.name = name
@@ -32,7 +32,7 @@ class WriteRecord:
             return copy.deepcopy(self._acknowledged.get(point))
 
     def begin(self, states):
-        """A request that would bring points into these states is about to be sent."""
+        """Records that a request which would put points into these states is about to be sent."""
         with self._lock:
             for point, state in states.items():
                 self._possible.setdefault(point, []).append(copy.deepcopy(state))
@@ -46,7 +46,7 @@ class WriteRecord:
                 self._possible.pop(point, None)
 
     def refuse(self, states):
-        """The server answered with an error; by contract it may still have written some of the points."""
+        """Does nothing, because a request that failed may still have written some of its points."""
 
     def unanswered(self):
         with self._lock:
@@ -57,8 +57,8 @@ class WriteRecord:
             return {p for p, s in self._acknowledged.items() if s is not ABSENT and p not in self._possible}
 
     def compare(self, found):
-        """`found` maps ids to states. Takes it over as the truth; returns a line for every contradiction."""
-        faults = []
+        """Returns one line per contradiction between the record and `found` (id -> state), then adopts `found` as the new record."""
+        violations = []
         with self._lock:
             for point in set(self._acknowledged) | set(self._possible) | set(found):
                 before = self._acknowledged.get(point)
@@ -66,18 +66,18 @@ class WriteRecord:
                 now = found.get(point)
                 if now in allowed:
                     continue
-                faults.append(self._describe(point, now, before, allowed))
+                violations.append(self._describe(point, now, before, allowed))
             self._acknowledged = {point: copy.deepcopy(state) for point, state in found.items()}
             self._possible = {}
-        return faults
+        return violations
 
     def _describe(self, point, now, before, allowed):
         where = f"{self.name}, point {point}"
         if now is ABSENT:
             return f"lost: {where}: was acknowledged as {before}"
-        kept = [state for state in allowed if state is not ABSENT]
-        if not kept:
+        present = [state for state in allowed if state is not ABSENT]
+        if not present:
             return f"phantom: {where}: {now}"
-        if any(s["payload"] == now["payload"] for s in kept) and any(s["vector"] == now["vector"] for s in kept):
+        if any(s["payload"] == now["payload"] for s in present) and any(s["vector"] == now["vector"] for s in present):
             return f"torn: {where}: {now}, neither of {allowed}"
         return f"wrong: {where}: {now}, allowed {allowed}"

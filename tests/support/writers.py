@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Threads that write to a server and keep a record of what was acknowledged, for crash tests."""
+"""Writer threads for crash tests, which record what the server acknowledged."""
 
 import copy
 import itertools
@@ -15,18 +15,18 @@ GROUPS = 5
 
 
 def vector_of(stamp, size):
-    """Exact in single precision, and made from the stamp alone, so that a torn vector shows."""
+    """Derives a vector from the stamp, so that a torn vector is detected. All values are exact in single precision."""
     return [float(stamp % 16_000_000)] + [float((stamp * (31 + i) + i * 7) % 1021) for i in range(size - 1)]
 
 
 class Target:
-    """One collection under writes."""
+    """A collection that the writers write to."""
 
     def __init__(self, name, vectors, shards):
         self.record = WriteRecord(name)
         self.name = name
         self.vectors = vectors
-        # Checkpoints, log cuts, graph builds and vacuum run all the time; the first vector is on the disk.
+        # These settings keep checkpoints, log truncation, HNSW builds and vacuum running. The first vector is stored on disk.
         self.body = {"vectors": {n: {"size": s, "distance": "Dot", "on_disk": n == min(vectors)} for n, s in vectors.items()},
                      "shard_number": shards,
                      "hnsw_config": {"m": 6, "ef_construct": 16, "full_scan_threshold": 10},
@@ -46,10 +46,10 @@ class Target:
         return made[""] if set(made) == {""} else made
 
     def read_all(self, client):
-        """Every point of the collection, each id once; ids map to states."""
+        """Returns {id: state} for all points of the collection, asserting that no id is returned twice."""
         found = {}
         for record in client.collection(self.name).scroll_all(page=500, with_payload=True, with_vector=True):
-            assert record["id"] not in found, f"{self.name}: point {record['id']} comes twice"
+            assert record["id"] not in found, f"{self.name}: point {record['id']} was returned twice"
             found[record["id"]] = {"vector": record["vector"], "payload": record["payload"]}
         return found
 
@@ -59,7 +59,7 @@ def two_targets():
 
 
 class Writers:
-    """OWNERS threads; each changes only points of its own. `stamps` makes every write unlike any other."""
+    """Runs OWNERS threads, each of which modifies only its own points. A unique stamp distinguishes every write."""
 
     def __init__(self, targets, seed):
         self.targets = targets
@@ -69,7 +69,7 @@ class Writers:
         self.failures = []
 
     def start(self, server):
-        """Writes until the server stops answering, or `stop` is called."""
+        """Writes until the server stops responding or `stop` is called."""
         self._stop = threading.Event()
         self._chosen = self.targets
         round_number = next(self._rounds)
@@ -79,7 +79,7 @@ class Writers:
             thread.start()
 
     def leave_alone(self, target):
-        """Writes to the other targets from now on."""
+        """Stops writing to `target`."""
         self._chosen = [other for other in self.targets if other is not target]
 
     def stop(self):
@@ -96,7 +96,7 @@ class Writers:
             self._write(client, owner, self._seed.rng(f"writer {owner} round {round_number}"))
         except NotAnswering:
             pass
-        except BaseException as failure:  # noqa: BLE001 - handed over by stop()
+        except BaseException as failure:  # noqa: BLE001 - reported by stop()
             self.failures.append(failure)
         finally:
             client.close()
@@ -114,88 +114,88 @@ class Writers:
                 continue
             target.record.begin(states)
             try:
-                answer = client.request(method, f"/collections/{target.name}{tail}", body, wait=rng.random() < 0.8)
+                response = client.request(method, f"/collections/{target.name}{tail}", body, wait=rng.random() < 0.8)
             except NotAnswering:
                 target.record.unanswered()
                 raise
-            if answer.status == 200:
+            if response.status == 200:
                 target.record.acknowledge(states)
             else:
-                self.refused(answer)
+                self.refused(response)
 
     def refused(self, answer):
         raise AssertionError(f"a write failed: {answer}")
 
     def _operation(self, target, owner, ids, rng):
-        """(method, path, body, resulting states) of a random change."""
-        held = {i: s for i in ids if (s := target.record.state(i)) is not ABSENT}
+        """Returns (method, path, body, resulting states) of a random update."""
+        existing = {i: s for i in ids if (s := target.record.state(i)) is not ABSENT}
         stamp = next(self._stamps)
         draw = rng.random()
-        if draw < 0.5 or not held:
+        if draw < 0.5 or not existing:
             points, states = [], {}
             for point in rng.sample(ids, rng.randint(1, 6)):
                 payload = {"stamp": stamp, "owner": owner, "group": rng.randrange(GROUPS), "text": "x" * rng.randrange(200)}
                 states[point] = {"vector": target.vector(stamp), "payload": payload}
                 points.append({"id": point, **states[point]})
             return "PUT", "/points", {"points": points}, states
-        some = rng.sample(sorted(held, key=str), min(len(held), rng.randint(1, 4)))
+        sample = rng.sample(sorted(existing, key=str), min(len(existing), rng.randint(1, 4)))
         if draw < 0.6:
-            return "POST", "/points/delete", {"points": some}, {i: ABSENT for i in some}
+            return "POST", "/points/delete", {"points": sample}, {i: ABSENT for i in sample}
         if draw < 0.67:
             group = rng.randrange(GROUPS)
-            gone = {i: ABSENT for i, s in held.items() if s["payload"].get("group") == group and s["payload"].get("owner") == owner}
+            deleted = {i: ABSENT for i, s in existing.items() if s["payload"].get("group") == group and s["payload"].get("owner") == owner}
             both = [{"key": "owner", "match": {"value": owner}}, {"key": "group", "match": {"value": group}}]
-            return "POST", "/points/delete", {"filter": {"must": both}}, gone
+            return "POST", "/points/delete", {"filter": {"must": both}}, deleted
         if draw < 0.73:
             group = rng.randrange(GROUPS)
-            chosen = [i for i, s in held.items() if s["payload"].get("group") == group and s["payload"].get("owner") == owner]
+            chosen = [i for i, s in existing.items() if s["payload"].get("group") == group and s["payload"].get("owner") == owner]
             both = {"must": [{"key": "owner", "match": {"value": owner}}, {"key": "group", "match": {"value": group}}]}
             if rng.random() < 0.5:
-                states = self._changed(held, chosen, {"mark": stamp})
+                states = self._changed(existing, chosen, {"mark": stamp})
                 return "POST", "/points/payload", {"payload": {"mark": stamp}, "filter": both}, states
-            return "POST", "/points/payload/delete", {"keys": ["mark"], "filter": both}, self._without_mark(held, chosen)
+            return "POST", "/points/payload/delete", {"keys": ["mark"], "filter": both}, self._without_mark(existing, chosen)
         if draw < 0.77 and "b" in target.vectors:
-            states = {i: {**held[i], "vector": {n: v for n, v in held[i]["vector"].items() if n != "b"}} for i in some}
-            return "POST", "/points/vectors/delete", {"vector": ["b"], "points": some}, states
+            states = {i: {**existing[i], "vector": {n: v for n, v in existing[i]["vector"].items() if n != "b"}} for i in sample}
+            return "POST", "/points/vectors/delete", {"vector": ["b"], "points": sample}, states
         if draw < 0.8:
-            return "POST", "/points/payload", {"payload": {"mark": stamp}, "points": some}, self._changed(held, some, {"mark": stamp})
+            return "POST", "/points/payload", {"payload": {"mark": stamp}, "points": sample}, self._changed(existing, sample, {"mark": stamp})
         if draw < 0.86:
             new = {"owner": owner, "only": stamp}
-            return "PUT", "/points/payload", {"payload": new, "points": some}, {i: {**held[i], "payload": new} for i in some}
+            return "PUT", "/points/payload", {"payload": new, "points": sample}, {i: {**existing[i], "payload": new} for i in sample}
         if draw < 0.9:
-            return "POST", "/points/payload/delete", {"keys": ["mark"], "points": some}, self._without_mark(held, some)
+            return "POST", "/points/payload/delete", {"keys": ["mark"], "points": sample}, self._without_mark(existing, sample)
         vector = target.vector(stamp)
-        return ("PUT", "/points/vectors", {"points": [{"id": i, "vector": vector} for i in some]},
-                {i: {**held[i], "vector": vector} for i in some})
+        return ("PUT", "/points/vectors", {"points": [{"id": i, "vector": vector} for i in sample]},
+                {i: {**existing[i], "vector": vector} for i in sample})
 
     @staticmethod
-    def _without_mark(held, some):
-        states = copy.deepcopy({i: held[i] for i in some})
+    def _without_mark(existing, sample):
+        states = copy.deepcopy({i: existing[i] for i in sample})
         for state in states.values():
             state["payload"].pop("mark", None)
         return states
 
     @staticmethod
-    def _changed(held, some, extra):
-        return {i: {**held[i], "payload": {**held[i]["payload"], **extra}} for i in some}
+    def _changed(existing, sample, extra):
+        return {i: {**existing[i], "payload": {**existing[i]["payload"], **extra}} for i in sample}
 
 
 def verify(client, targets, rng):
-    """Compares the server with the record, and its ways of reading with each other; returns what is wrong."""
-    faults = []
+    """Compares the server with the record, and the different read APIs with each other. Returns the violations."""
+    violations = []
     for target in targets:
         found = target.read_all(client)
-        faults += target.record.compare(found)
-        faults += _compare_reads(client.collection(target.name), target, found, rng)
-    return faults
+        violations += target.record.compare(found)
+        violations += _compare_reads(client.collection(target.name), target, found, rng)
+    return violations
 
 
 def _compare_reads(collection, target, found, rng):
-    faults = []
+    violations = []
 
     def check(what, got, expected):
         if got != expected:
-            faults.append(f"{target.name}: {what}: {got}, expected {expected}")
+            violations.append(f"{target.name}: {what}: {got}, expected {expected}")
     check("count", collection.count().result["count"], len(found))
     owner = rng.randrange(OWNERS)
     filter = {"must": [{"key": "owner", "match": {"value": owner}}]}
@@ -212,10 +212,10 @@ def _compare_reads(collection, target, found, rng):
         hits = collection.query(query=query, using=using, limit=len(found) + 10, params=params).result["points"]
         wrong = [h for h in hits if h["id"] not in scores or abs(h["score"] - scores[h["id"]]) > 1e-5 * max(1.0, abs(scores[h["id"]]))]
         if wrong:
-            faults.append(f"{target.name}: wrong hits with {params}: {wrong[:3]}")
+            violations.append(f"{target.name}: wrong hits with {params}: {wrong[:3]}")
         if params:
             check("points found by exact search", sorted((h["id"] for h in hits), key=_id_order), sorted(scores, key=_id_order))
-    return faults
+    return violations
 
 
 def _id_order(point):
