@@ -165,4 +165,4 @@ def test_unusable_audit_directory_fails_startup(new_server: Any, tmp_path: Any) 
     with pytest.raises(StartFailed) as failed:
         server.start()
     assert failed.value.exit_code == 101
-    assert "there is no audit log: cannot " in str(failed.value) and "(audit.dir)" in str(failed.value)
+    assert "cannot open the audit log: cannot " in str(failed.value) and "(audit.dir)" in str(failed.value)

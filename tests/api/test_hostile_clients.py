@@ -148,7 +148,7 @@ def test_oversized_response_is_rejected_with_advice(start_server):
         big.upsert([{"id": i, "vector": [1, 2, 3, 4], "payload": {"n": i, "text": "x" * 1_000_000}} for i in range(first, first + 20)]).result
     before = server.resident_bytes()
     server.begin_peak()
-    text = big.scroll(limit=1000).expect_error(400, "the answer is larger than 256 MiB: ask for fewer points at once (`limit`)")
+    text = big.scroll(limit=1000).expect_error(400, "the response is larger than 256 MiB: request fewer points (`limit`)")
     assert "`with_payload`" in text
     assert server.peak_bytes() - before < 700 * MIB
     assert len(big.scroll(limit=1000, with_payload=["n"]).result["points"]) == 300

@@ -126,7 +126,7 @@ def test_service_receives_the_token_of_the_tenant(new_server, service: Embedding
     (401, "bad key", 500, "the inference service answered 401: bad key"),
     (503, "broken", 500, "Service internal error: the inference service answered 503: broken"),
     (200, "{}", 500, "without `embeddings`"),
-    (200, '{"embeddings":[]}', 500, "made 0 vectors of 1 objects"),
+    (200, '{"embeddings":[]}', 500, "returned 0 vectors for 1 objects"),
     (200, '{"embeddings":[[1,2,3]]}', 400, "Vector dimension error: expected dim: 2, got 3"),
 ])
 def test_service_errors_are_passed_to_the_client(status: int, response: str, expected: int, message: str, collection,

@@ -215,7 +215,7 @@ def test_corrupt_snapshots_change_nothing(snapshot_server, rest, populated):
         assert rest.put(url, location).status == 400, word
     assert all_points(populated) == current
     stored.write_bytes(b"no tar at all")
-    rest.put(url, location).expect_error(400, "no readable archive")
+    rest.put(url, location).expect_error(400, "not a readable archive")
 
 
 def test_invalid_locations_are_rejected(snapshot_server, rest, populated):
@@ -481,10 +481,10 @@ def test_failed_restore_at_startup_deletes_nothing(snapshot_server, rest, popula
     for arguments, message in (
             ([f"{stored}:nick"], "nick is an alias of collection copy"),
             ([f"{stored}:nick", "--force-snapshot"], "nick is an alias of collection copy"),
-            ([f"{corrupt}:copy", "--force-snapshot"], "damaged|archive"),
-            ([f"{truncated}:copy", "--force-snapshot"], "damaged|archive"),
+            ([f"{corrupt}:copy", "--force-snapshot"], "corrupt|archive"),
+            ([f"{truncated}:copy", "--force-snapshot"], "corrupt|archive"),
             ([f"{partial}:copy", "--force-snapshot"], "holds 1 of 2 shards"),
-            ([f"{stored}:copy", "--snapshot", f"{corrupt}:other", "--force-snapshot"], "damaged|archive")):
+            ([f"{stored}:copy", "--snapshot", f"{corrupt}:other", "--force-snapshot"], "corrupt|archive")):
         server.arguments = ["--snapshot", *arguments]
         with pytest.raises(StartFailed, match=message):
             server.start()

@@ -104,7 +104,7 @@ def test_renewed_certificates_are_reloaded_without_a_restart(server: TlsServer, 
     assert len(before) == 1
     key = server_certificate.key.read_bytes()
     server_certificate.key.write_bytes(b"broken")
-    wait_until(lambda: "stays in use" in server.log_text(), "the invalid key is logged")
+    wait_until(lambda: "certificate_reload_failed" in server.log_text(), "the invalid key is logged")
     assert serials() == before
     server_certificate.key.write_bytes(key)
     server_certificate.replace(authority.issue("renewed"))
@@ -119,7 +119,7 @@ def test_snapshot_download_verifies_the_server_certificate(server: TlsServer, ne
     assert server.client.put("/collections/again/snapshots/recover", location).result is True
     untrusting = new_server().start()
     rejected = untrusting.client.put("/collections/again/snapshots/recover", location)
-    assert "no authority of the system or of tls.ca_cert signed it" in rejected.error
+    assert "no CA of the system or of tls.ca_cert signed it" in rejected.error
 
 
 def test_mutual_tls_requires_a_trusted_client_certificate(new_server: Any, authority: Authority, server_certificate: Pair, tmp_path: Path) -> None:

@@ -326,7 +326,7 @@ def recovery(cluster, missed, killed=True):
         victim.kill()
     else:
         victim.process.send_signal(signal.SIGSTOP)
-    wait_until(lambda: "do not answer" not in compare_copies(others, "c"), "the other peers respond", 20)
+    wait_until(lambda: "do not respond" not in compare_copies(others, "c"), "the other peers respond", 20)
     upload(others, batches(0, missed, seed=missed))
     cluster.wait_leader(peers=others)
     let_run(3)
@@ -370,7 +370,7 @@ def recoveries(points):
         # The peer misses so many writes that they exceed even the part of the log that is retained for a restart.
         results["recovery_whole_copy_s"] = median_recovery(cluster, points // 10, 3)
         results["return_whole_copy_s"] = median_recovery(cluster, points // 10, 3, killed=False)
-        resyncs = cluster[1].log_text().count("copy_installed")
+        resyncs = cluster[1].log_text().count("snapshot_transfer_finished")
         assert resyncs >= 6 * 2, f"only {resyncs} replicas were recovered by snapshot transfer"
     return results | {f"{kind}_1_percent_against_whole": results[f"{kind}_1_percent_missed_s"] / results[f"{kind}_whole_copy_s"]
                       for kind in ("recovery", "return")}

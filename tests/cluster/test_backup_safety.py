@@ -149,7 +149,7 @@ def test_a_restore_replaces_everything_or_nothing(new_server, tmp_path: Path) ->
 
     part = largest(parts(target))
     flip_bit(part, 100)
-    restore(server, backup, overwrite=True).expect_error(500, "damaged")
+    restore(server, backup, overwrite=True).expect_error(500, "corrupt")
     assert {name: count(server, name) for name in collections(server)} == {"big": 1500, "small": 20}
     assert aliases(server) == {"current": "small", "later": "big"}
     wait_until(lambda: len(collection_directories(server)) == 2, "the staged files are removed")

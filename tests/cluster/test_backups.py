@@ -159,7 +159,7 @@ def test_directory_target_keeps_referenced_parts_and_detects_corruption(new_serv
     largest.write_bytes(bytes([original[0] ^ 1]) + original[1:])
     verified = server.client.post(f"{path}/verify", wait=True).result["verified"]
     assert verified["intact"] is False and verified["damaged_parts"] == 1
-    server.client.post(f"{path}/restore", {"rename": {"a": "b"}}, wait=True).expect_error(500, "damaged")
+    server.client.post(f"{path}/restore", {"rename": {"a": "b"}}, wait=True).expect_error(500, "corrupt")
     assert server.client.get("/collections/b/exists").result["exists"] is False
     # The next backup uploads the part again, which also repairs the earlier backups.
     third = back_up(server)

@@ -276,7 +276,7 @@ def test_unreachable_joining_peer_warns_about_its_address(new_cluster):
     assert abs(time.time() - updated.timestamp()) < 60
 
     def reported():
-        return any("no member has sent" in line and wrong in line and "WARN" in line
+        return any("joining_peer_unreachable" in line and wrong in line and "WARN" in line
                    for line in peer.log_text().splitlines())
     wait_until(reported, "the peer warns about its address")
 

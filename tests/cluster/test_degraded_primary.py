@@ -51,7 +51,7 @@ def assert_degraded_mode_is_reported(survivor: PeerProcess) -> None:
     degraded = [replica for replica in view["local_shards"] if "stand_in" in replica]
     assert degraded and all(replica["stand_in"]["peer_id"] == survivor.id and replica["stand_in"]["operations"] > 0 for replica in degraded), view
     assert {replica["state"] for replica in view["remote_shards"] if replica["shard_id"] in {one["shard_id"] for one in degraded}} == {"Dead"}, view
-    wait_until(lambda: any("alone" in warning["message"] for warning in survivor.client.get("/collections/c").result.get("warnings", [])),
+    wait_until(lambda: any("without quorum" in warning["message"] for warning in survivor.client.get("/collections/c").result.get("warnings", [])),
                lambda: f"a warning: {survivor.client.get('/collections/c').result}", 20)
 
 
@@ -118,7 +118,7 @@ def test_writes_on_both_sides_of_a_partition_are_merged(new_networked_cluster: A
 @pytest.mark.parametrize("setting", ["factor", "refuse"])
 def test_error_explains_why_writes_without_quorum_are_rejected(new_cluster: Any, setting: str) -> None:
     peers, options, reason = {
-        "factor": (3, {}, "2 of 3 peers cannot be reached, as many as there are copies or more"),
+        "factor": (3, {}, "2 of 3 peers cannot be reached, at least as many as there are replicas"),
         "refuse": (2, {"settings": {"QDRANT__CLUSTER__REPLICATION__WITHOUT_MAJORITY": "refuse"}}, "`refuse`"),
     }[setting]
     cluster = new_cluster(peers, **options)

@@ -95,7 +95,7 @@ def test_a_peer_is_drained_under_writes_and_removed(new_cluster, say):
         return progress if progress["replicas_left"] == 1 and progress["obstacles"] else None
     progress = wait_until(stuck, lambda: f"one replica is left: {first.client.get(path).result}", 40, poll=0.1)
     assert progress["status"] == "draining" and progress["obstacles"][0]["collection"] == "everywhere"
-    assert "wants 3 copies of each shard, and only 2 peers can have one" in progress["obstacles"][0]["why"]
+    assert "requires 3 replicas of each shard, and only 2 peers can hold one" in progress["obstacles"][0]["why"]
     first.remove_peer(leaving.id).expect_error(400, f"Cannot remove peer {leaving.id} as there are shards on it")
     assert first.client.patch("/collections/everywhere", {"params": {"replication_factor": 2}}).result is True
     wait_until(lambda: first.client.get(path).result["status"] == "empty", "the peer is empty", 20, poll=0.1)

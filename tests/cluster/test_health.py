@@ -65,7 +65,7 @@ def test_health_follows_peer_failures_and_recovery(new_cluster: Any) -> None:
     assert [one["peer_id"] for one in found["peer_unreachable"]] == [failed.id]
     missing, = found["copies_missing"]
     assert (missing["collection"], missing["shard_id"], missing["copies"], missing["copies_wanted"]) == (NAME, 0, 2, 3)
-    assert missing["message"] == f"Shard 0 of `{NAME}` has 2 of 3 copies." and missing["next"]
+    assert missing["message"] == f"Shard 0 of `{NAME}` has 2 of 3 replicas." and missing["next"]
     since = datetime.fromisoformat(missing["since"])
     assert before - timedelta(seconds=1) <= since <= datetime.now(timezone.utc)
     assert health(observer)[1]["copies_missing"][0]["since"] == missing["since"]

@@ -36,7 +36,7 @@ def test_unreplicated_shards_close_when_idle_and_reopen(new_cluster, seed, say):
     assert max(held) < DESCRIPTORS * 3 / 4, held
     # Closed shards were not mistaken for failed ones, so no primary stepped down.
     text = "".join(peer.log_text() for peer in cluster)
-    assert text.count("is_primary_no_more") == 0
+    assert text.count("stepped_down") == 0
     assert "Too many open files" not in text
 
     source, target = cluster[0], cluster[1]

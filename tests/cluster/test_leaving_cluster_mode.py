@@ -100,7 +100,7 @@ def test_member_of_a_larger_cluster_cannot_start_standalone(new_cluster, new_ser
     first.start()
     assert first.stop() == 0
     assert survivor.launch().wait_exit() == 1
-    assert "has no active copy here" in survivor.log_text()
+    assert "has no active replica here" in survivor.log_text()
     first.reinit = False
     first.start()
     assert first.client.delete("/collections/c").result is True

@@ -61,7 +61,7 @@ def test_stale_replica_is_not_promoted_when_the_last_in_sync_peer_is_removed(new
     def force(peer):
         return others[1].client.post(PATH, {"force_promote_replica": {"shard_id": 0, "peer_id": peer.id, "accept_data_loss": True}})
     rejected = force(short)
-    rejected.expect_error(400, f"has less than the one on peer {long.id}")
+    rejected.expect_error(400, f"is behind the one on peer {long.id}")
     assert force(long).result is True
     wait_copies_equal(cluster, "c", copies=2)
     assert count(others[0]).result["count"] == 1000

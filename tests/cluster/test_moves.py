@@ -119,7 +119,7 @@ def test_a_shard_is_replicated_and_moved_under_load(trio, say):
     load.start()
     assert first.client.post(PATH, transfer("replicate_shard", owner, first, method="stream_records")).result is True
     wait_replicas(trio, [owner, first])
-    assert "copy_installed" in first.log_text()
+    assert "snapshot_transfer_finished" in first.log_text()
     # Move the shard away from its primary.
     assert second.client.post(PATH, transfer("move_shard", owner, second)).result is True
     wait_replicas(trio, [first, second])
@@ -173,7 +173,7 @@ def test_peer_behind_the_truncated_log_gets_a_snapshot_transfer(trio):
     let_run(LOG_TRUNCATION_SECONDS)
     victim.start(30)
     wait_replicas(trio, holders)
-    assert "copy_installed" in victim.log_text()
+    assert "snapshot_transfer_finished" in victim.log_text()
     # The resynced replica serves all data on its own.
     other = next(peer for peer in holders if peer is not victim)
     expected = content(others[0])
@@ -222,7 +222,7 @@ def test_peer_killed_during_a_transfer_leaves_a_clean_state(trio, victim_is):
         assert put(owner, range(start, start + 500), filler=5000).status == 200
     let_run(LOG_TRUNCATION_SECONDS)
     assert other.client.post(PATH, transfer("replicate_shard", owner, target), timeout=30).result is True
-    wait_until(lambda: "copy_made" in owner.log_text(), "the source has created the snapshot", 20, poll=0.002)
+    wait_until(lambda: "snapshot_transfer_prepared" in owner.log_text(), "the source has created the snapshot", 20, poll=0.002)
     victim = target if victim_is == "target" else owner
     victim.kill()
     if victim is target:

@@ -31,8 +31,8 @@ def put(peer, number):
 def primary_shards(peer):
     """Returns the shards for which this peer is primary, according to its log since the last start."""
     now = set()
-    for event, shard in re.findall(r"\b(is_primary|is_primary_no_more)\b.*? folder=\S*/(\d+) ", peer.log_text().rsplit("Version: ", 1)[-1]):
-        (now.add if event == "is_primary" else now.discard)(int(shard))
+    for event, shard in re.findall(r"\b(became_primary|stepped_down)\b.*? directory=\S*/(\d+) ", peer.log_text().rsplit("Version: ", 1)[-1]):
+        (now.add if event == "became_primary" else now.discard)(int(shard))
     return now
 
 

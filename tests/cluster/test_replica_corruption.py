@@ -208,7 +208,7 @@ def test_corrupt_last_in_sync_replica_is_left_untouched(new_cluster):
     # Its replica cannot be recovered, which must not keep it from serving other collections.
     other.start(30)
     info = wait_until(lambda: (now := last.client.get("/collections/c").result)["status"] == "red" and now, "the shard is red", 30)
-    assert "damaged" in str(info["optimizer_status"])
+    assert "corrupt" in str(info["optimizer_status"])
 
     def replicas():
         view = last.client.get("/collections/c/cluster").result

@@ -110,7 +110,7 @@ def test_forced_promotion_requires_accepting_data_loss(trio):
     force = {"force_promote_replica": {"shard_id": 0, "peer_id": lagging}}
     rejected = wait_until(lambda: (a := third.client.post(PATH, force)).status == 400 and "is not in sync" in a.error and a,
                          lambda: f"the error describes the data loss: {third.client.post(PATH, force)}", 30)
-    assert "loses every acknowledged write that it misses" in rejected.error and str(up_to_date) in rejected.error
+    assert "loses every acknowledged write that it lacks" in rejected.error and str(up_to_date) in rejected.error
     assert count(third, consistency="all").status == 503
     force["force_promote_replica"]["accept_data_loss"] = True
     assert third.client.post(PATH, force).result is True

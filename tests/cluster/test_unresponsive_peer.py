@@ -40,7 +40,7 @@ def test_requests_to_an_unresponsive_peer_fail_quickly(remote_shard, say):
     points = coordinator.client.collection(name)
     holder.pause()
     rejected, took = timed(lambda: points.upsert([{"id": 2, "vector": [1, 1]}]))
-    rejected.expect_error(503, f"is on peer {holder.id}, which does not answer; the write may have been carried out")
+    rejected.expect_error(503, f"is on peer {holder.id}, which is not responding; the write may have been carried out")
     say(f"the first write took {took:.2f} s")
     assert took < FAILURE_SECONDS_MAX
     for status, call in ((503, lambda: points.upsert([{"id": 3, "vector": [1, 1]}])), (500, points.scroll), (500, points.count)):

@@ -8,7 +8,7 @@ from support.waiting import DeadlinePassed, wait_until
 
 SETTINGS = {"QDRANT__LOG_LEVEL": "DEBUG"}
 # Matches a step, or the first line that a server logs at startup.
-STEP = re.compile(r"step folder=(\S+) name=shard\.(\S+)|^(Version): ", re.MULTILINE)
+STEP = re.compile(r"step directory=(\S+) name=shard\.(\S+)|^(Version): ", re.MULTILINE)
 # Maps each step to its job and the phase that the step begins. None ends the job.
 PHASES = {
     "checkpoint.begin": ("checkpoint", "checkpoint"),

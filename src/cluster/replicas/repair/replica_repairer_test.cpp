@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests the choice of the next repair step. Repairs across processes are tested in
-// tests/cluster/test_damage.py.
+// tests/cluster/test_replica_corruption.py.
 #include <qdrantd/cluster/replicas/repair/replica_repairer.hpp>
 
 #include <gtest/gtest.h>
