@@ -101,11 +101,11 @@ TEST(TopK, KeepsTheBestAndBreaksTiesById) {
             ids.push_back(columns.id[hit.slot].number());
         return ids;
     };
-    using Ids = std::vector<std::uint64_t>;
-    EXPECT_EQ(best(model::Distance::kDot, 3), (Ids{99, 97, 95}));
-    EXPECT_EQ(best(model::Distance::kEuclid, 3), (Ids{91, 93, 95}));
-    EXPECT_EQ(best(model::Distance::kDot, 7), (Ids{99, 97, 95, 93, 91, 100, 98}));
-    EXPECT_EQ(best(model::Distance::kDot, 0), Ids{});
+    using PlanIds = std::vector<std::uint64_t>;
+    EXPECT_EQ(best(model::Distance::kDot, 3), (PlanIds{99, 97, 95}));
+    EXPECT_EQ(best(model::Distance::kEuclid, 3), (PlanIds{91, 93, 95}));
+    EXPECT_EQ(best(model::Distance::kDot, 7), (PlanIds{99, 97, 95, 93, 91, 100, 98}));
+    EXPECT_EQ(best(model::Distance::kDot, 0), PlanIds{});
     EXPECT_EQ(best(model::Distance::kDot, 50).size(), 10U);
 }
 
