@@ -45,7 +45,7 @@ const strategyDescriptions: Record<Strategy, string> = {
   by_id: 'retrieved points by ID',
 };
 
-export const describeStrategy = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not report its strategy' : (strategyDescriptions[strategy] ?? strategy));
+export const describeStrategy = ({ strategy }: ShardReport) => (strategy === null ? 'runs an older version, which does not report query profiles' : (strategyDescriptions[strategy] ?? strategy));
 
 /** Describes the work of a shard, with one sentence per non-zero counter. */
 export function describeWork(shard: ShardReport): string[] {
