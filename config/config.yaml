@@ -3,6 +3,7 @@
 #
 # Each source overrides the ones before it: built-in defaults, config/config.yaml, config/$RUN_MODE.yaml (default: development),
 # config/local.yaml, the file of --config-path, and variables such as QDRANT__SERVICE__HTTP_PORT=7000 (two underscores between levels).
+# If the file of --config-path does not exist, the server logs an error and starts without it.
 # Relative paths start at the working directory. Unknown keys are logged and ignored. A value of the wrong type prevents the start.
 # A number outside its range is logged and replaced by the nearest allowed value.
 #
@@ -83,7 +84,7 @@ storage:
     release_margin_percent: null
   wal:
     # Default for new collections, at least 1. While less than twice this many MiB are free on the disk, writes that add data are
-    # rejected; deletes and reads continue. No space is preallocated, because the log has no files of its own.
+    # rejected; deletes and reads continue. No space is preallocated, because a shard's log is not stored in separate WAL segments.
     wal_capacity_mb: 32
   # The method that is shown for a transfer whose request names none: stream_records, snapshot or wal_delta; null: snapshot.
   # All methods work the same way.
@@ -115,7 +116,7 @@ storage:
     deleted_threshold: 0.2
     # A shard with fewer points is vacuumed only when all of them are deleted. At least 100.
     vacuum_min_vector_number: 1000
-    # No effect, but shown: a shard is always one segment.
+    # No effect, but shown: each shard has a single segment.
     default_segment_number: 0
     # No effect, but shown.
     max_segment_size_kb: null
@@ -128,7 +129,7 @@ storage:
     # Upper limit for the indexing threads of one shard; 0: no indexing and no vacuum; null: hnsw_index.max_indexing_threads.
     max_optimization_threads: null
     # true defers the visibility of new points until they are indexed, apart from a few that are scanned. With
-    # max_optimization_threads: 0 they stay deferred until indexing is turned on again.
+    # max_optimization_threads: 0 they stay deferred until indexing is turned on again, or until a visible point is deleted or changed.
     prevent_unoptimized: null
   # These override the values of all collections, including existing ones; null: no override.
   optimizers_overwrite:
@@ -183,7 +184,7 @@ service:
   # Largest REST request body in MiB.
   max_request_size_mb: 32
   # Largest gRPC message in MiB, from 1 to 2047. null: 256 or an eighth of the memory, whichever is less, but at least max_request_size_mb.
-  # With null, a max_request_size_mb below 32 also limits gRPC.
+  # With null, a max_request_size_mb below 32 also limits gRPC. Concurrent messages share a memory budget (docs/reference/limits.md).
   grpc_max_request_size_mb: null
   # Threads of the REST API, which also run short searches; 0 or null: one per CPU.
   max_workers: 0

@@ -30,8 +30,8 @@ run "$@"
 status=$?
 if [ "$status" -eq 137 ] && [ "${QDRANT_ALLOW_RECOVERY_MODE:-false}" = true ] && [ ! -e "$marker" ]; then
     echo "The server was killed while it opened its collections. It starts in recovery mode." >&2
-    export QDRANT__STORAGE__RECOVERY_MODE="Qdrant was killed while it loaded its collections, probably for want of memory. \
-Delete collections that are too large, or give it more memory, and restart it."
+    export QDRANT__STORAGE__RECOVERY_MODE="Qdrant was killed while it loaded its collections, probably because it ran out of memory. \
+Delete collections that are too large, or add memory, and restart the server."
     run "$@"
     status=$?
 fi

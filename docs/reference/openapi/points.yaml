@@ -179,7 +179,7 @@ schemas:
       text: string
       image: any The URL or the Base64 content of an image.
       object: any An input in a format of the model.
-      options: object The options of the model.
+      options: object The options of the model, such as `language`, `avg_len` and `match_legacy_tokens` (qdrantd only) for `qdrant/bm25`.
     anyOf:
       - required: [text]
       - required: [image]
