@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks that links resolve and that the indexes of modules, tests, decisions and formats are complete.
 
+Also checks that the troubleshooting page lists exactly the warning and error events that the server can log.
+
 `python3 tests/lint/check_docs.py --write` generates the module table in docs/ARCHITECTURE.md from cmake/Layers.cmake.
 """
 
@@ -9,13 +11,20 @@ from __future__ import annotations
 import pathlib
 import re
 import sys
+from collections.abc import Iterator
 
-from sources import Finding, Tree
+from sources import Finding, Tree, is_test
 
 LINK = re.compile(r"\[[^\]]*\]\(([^)#\s]+)(?:#[^)]*)?\)")
 ARCHITECTURE = "docs/ARCHITECTURE.md"
 TABLE = re.compile(r"(<!-- modules:begin[^\n]*-->\n).*?(<!-- modules:end -->)", re.DOTALL)
 DECISION = re.compile(r"^docs/decisions/(\d{4})-[a-z0-9-]+\.md$")
+TROUBLESHOOTING = "docs/operations/troubleshooting.md"
+EVENT_ROW = re.compile(r"\| (`.+?`) \| (W|E|[WE], [WE]) \|")
+STRING = r'"(?:[^"\\\n]|\\.)*"'
+# Comments and literals are tokens of their own, so that their content is never taken for code.
+CPP_TOKEN = re.compile(rf"""//[^\n]*|R"(\w*)\(.*?\)\1"|{STRING}|'(?:[^'\\\n]|\\.)'|\w+|\S""", re.DOTALL)
+LOG_CALL = re.compile(r"\blog_(?:warn|error|at)\(")
 
 
 def module_table(tree: Tree) -> str:
@@ -85,6 +94,70 @@ def check_test_directories(tree: Tree) -> list[Finding]:
             if f"`tests/{directory}" not in text]
 
 
+def log_calls(text: str) -> Iterator[tuple[int, str, list[str]]]:
+    """Yields the line, the level expression and the tokens of the event argument of each call that may log a warning or an error."""
+    tokens = [token for token in CPP_TOKEN.finditer(text) if not token[0].startswith("//")]
+    for index, token in enumerate(tokens):
+        if not LOG_CALL.match(text, token.start()):
+            continue
+        arguments: list[list[str]] = [[]]
+        depth = 0
+        for word in (following[0] for following in tokens[index + 2:]):
+            depth += (word in ("(", "{")) - (word in (")", "}"))
+            if depth < 0:
+                break
+            if depth == 0 and word == ",":
+                arguments.append([])
+            else:
+                arguments[-1].append(word)
+        level = "".join(arguments.pop(0)) if token[0] == "log_at" else {"log_warn": "kWarn", "log_error": "kError"}[token[0]]
+        yield text.count("\n", 0, token.start()) + 1, level, arguments[1]
+
+
+def levels_of(expression: str) -> set[str]:
+    """Returns "W" and "E" for the levels that the expression names. A variable counts as a warning, because its value is unknown here."""
+    named = re.findall(r"k(Trace|Debug|Info|Warn|Error)\b", expression)
+    return {name[0] for name in named if name in ("Warn", "Error")} if named else {"W"}
+
+
+def logged_events(tree: Tree) -> Iterator[tuple[str, set[str], str, int]]:
+    """Yields each warning or error event of the server with its levels, file and line. Events that are not string literals are skipped."""
+    for name in tree.cpp():
+        if is_test(name) or not LOG_CALL.search(text := tree.text(name)):
+            continue
+        for line, level, argument in log_calls(text):
+            # An event that is formatted as "text: {}" is known by its text.
+            events = [word[1:-1].removesuffix(": {}") for word in argument if word.startswith('"')]
+            levels = [level] * len(events)
+            # In log_at(c ? kWarn : kInfo, target, c ? "a" : "b"), each event has the level of its own branch.
+            condition, _, branches = level.partition("?")
+            if branches and len(events) == 2 and "".join(argument).startswith(condition + "?"):
+                levels = re.split(r"(?<!:):(?!:)", branches, maxsplit=1)
+            for event, expression in zip(events, levels, strict=True):
+                if levels_of(expression):
+                    yield event, levels_of(expression), name, line
+
+
+def check_log_events(tree: Tree) -> list[Finding]:
+    """Checks that the events and levels in the tables of the troubleshooting page equal those in the code."""
+    lines = tree.text(TROUBLESHOOTING).splitlines() if TROUBLESHOOTING in tree.files else []
+    rows = [(number, re.findall(r"`([^`]+)`", row[1]), set(row[2].split(", ")))
+            for number, line in enumerate(lines, 1) if (row := EVENT_ROW.match(line))]
+    documented = {event for _, events, _ in rows for event in events}
+    findings = []
+    logged: dict[str, set[str]] = {}
+    for event, levels, name, line_number in logged_events(tree):
+        logged.setdefault(event, set()).update(levels)
+        if event not in documented:
+            findings.append(Finding(name, line_number, f"the log event {event} is not listed in {TROUBLESHOOTING}"))
+    for number, events, levels in rows:
+        unknown = [event for event in events if event not in logged]
+        findings += [Finding(TROUBLESHOOTING, number, f"the server logs no warning or error named {event}") for event in unknown]
+        if not unknown and (actual := {level for event in events for level in logged[event]}) != levels:
+            findings.append(Finding(TROUBLESHOOTING, number, f"the level must be {', '.join(sorted(actual, reverse=True))}"))
+    return findings
+
+
 def check(tree: Tree) -> list[Finding]:
     findings = []
     for name in tree.files:
@@ -94,7 +167,8 @@ def check(tree: Tree) -> list[Finding]:
         if needed not in tree.files:
             return findings + [Finding(needed, 0, "missing")]
     return (findings + check_table(tree) + check_index(tree, "docs/decisions/")
-            + check_index(tree, "docs/formats/") + check_decisions(tree) + check_test_directories(tree))
+            + check_index(tree, "docs/formats/") + check_decisions(tree) + check_test_directories(tree)
+            + check_log_events(tree))
 
 
 def main() -> int:

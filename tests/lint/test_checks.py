@@ -160,6 +160,38 @@ def test_docs_reports_violation(make_tree, change, wanted):
     assert wanted in texts(check_docs.check(make_tree(DOCS | change)))
 
 
+EVENTS = DOCS | {
+    "src/storage/a.cpp": """
+        log_warn("store", full ? "disk_full" : "disk_free", "path={}, {}", f(a, ')'), b);
+        log_error(
+            "store", "shard_failed", "");
+        log_warn("daemon", fmt::format("In recovery mode: {}", text), "");
+        log_at(over ? LogLevel::kWarn : LogLevel::kInfo, "cluster", over ? "over_quota" : "within_quota", "");
+        log_at(level, "p2p", "peer_lost", "");
+        log_at(LogLevel::kDebug, "p2p", "peer_found", "");
+        log_at(level, "daemon", note.text, "");
+        log_info("store", "opened", "");  // not log_warn("store", "commented", "")
+    """,
+    "src/storage/a_test.cpp": 'log_warn("test", "only_in_a_test", "");\n',
+    check_docs.TROUBLESHOOTING: "| `disk_full`, `disk_free`, `In recovery mode`, `over_quota`, `peer_lost` | W | See `other` |\n"
+                                "| `shard_failed` | E | x |\n| `GET /cluster` | x |\n",
+}
+
+
+def test_docs_pass_when_every_log_event_is_listed(make_tree):
+    assert check_docs.check(make_tree(EVENTS)) == []
+
+
+@pytest.mark.parametrize("change, wanted", [
+    ({"src/storage/b.cpp": '\nlog_warn("store", "new_event", "");\n'}, "src/storage/b.cpp:2: the log event new_event is not listed"),
+    ({"src/storage/b.cpp": 'log_at(level, "p2p", open ? "peer_lost" : "peer_away", "");\n'}, "the log event peer_away is not listed"),
+    ({"src/storage/b.cpp": 'log_warn("store", "shard_failed", "");\n'}, "troubleshooting.md:2: the level must be W, E"),
+    ({"src/storage/a.cpp": 'log_info("store", "shard_failed", "");\n'}, "no warning or error named shard_failed"),
+])
+def test_docs_reports_log_event_that_differs(make_tree, change, wanted):
+    assert wanted in texts(check_docs.check(make_tree(EVENTS | change)))
+
+
 def test_format_reports_bad_layout(make_tree):
     tree = make_tree({"src/storage/a.cpp": SPDX + "int   a  ;\n", ".clang-format": "BasedOnStyle: Google\n"})
     assert "clang-format" in texts(check_compile.check_format(tree, 1))
