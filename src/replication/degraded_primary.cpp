@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes without quorum. One replica acts as a degraded primary, and its writes are later either
-// adopted as the shard's log or merged into it. See docs/replication.md.
+// adopted as the shard's log or merged into it. See docs/internals/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Replica set changes: admission, removal, fencing, leadership transfer, and waiting for the leases
-// of removed replicas. See docs/replication.md.
+// of removed replicas. See docs/internals/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"

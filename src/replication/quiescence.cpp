@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides whether a replica is idle except for heartbeats. See docs/replication.md.
+// Decides whether a replica is idle except for heartbeats. See docs/internals/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Read barriers: record what may have been acknowledged, then wait until it is applied. See
-// docs/replication.md.
+// docs/internals/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"

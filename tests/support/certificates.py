@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Test certificates, generated with openssl as in docs/security.md, and servers that use them."""
+"""Test certificates, generated with openssl as in docs/operations/security.md, and servers that use them."""
 
 import ssl
 import subprocess

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Entries of a shard replica's log, and the identifiers of the replication protocol (see
-// docs/replication.md).
+// docs/internals/replication.md).
 // Ownership: values. A mutation is an opaque, immutable, shared buffer, so entries are cheap to
 // copy.
 // Units: sequence numbers and epochs start at 1; 0 means none.

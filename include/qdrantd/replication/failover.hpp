@@ -2,7 +2,7 @@
 // Failover decisions for one shard, made by the controller on the consensus leader: which replica
 // to promote, which unresponsive replicas to remove, and which proposals to accept. Collect the
 // peers' reports, propose the result of plan_failover(), and filter the replicas' own proposals
-// through allows_proposal(). See docs/replication.md.
+// through allows_proposal(). See docs/internals/replication.md.
 // Thread safety: pure functions.
 // Invariants: only in-sync replicas are promoted, and a fenced one only if all are fenced. A
 // responsive replica that is not fenced stays in the set unless its peer is shutting down.

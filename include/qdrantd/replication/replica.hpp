@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The replication state machine of one shard replica: primary, follower or catching up. It turns
-// inputs into Ready values deterministically and performs no I/O. See docs/replication.md.
+// inputs into Ready values deterministically and performs no I/O. See docs/internals/replication.md.
 //
 // Construct it from the state on disk and in the metadata. Then call tick() periodically, step()
 // for each message, on_replica_set_changed() for each metadata change, and propose() for each
@@ -155,7 +155,7 @@ class Replica {
     /// Makes this replica the sole primary, without consensus, until the replica set changes.
     /// `epoch` must exceed every epoch known here and must never be used by another primary.
     /// Returns kPreconditionFailed if this replica is not in sync, is fenced, or the epoch is not
-    /// new. docs/replication.md says when this call is allowed.
+    /// new. docs/internals/replication.md says when this call is allowed.
     Status become_degraded_primary(Epoch epoch);
     [[nodiscard]] bool degraded_mode() const;
     /// Returns the entries that the shard's primary must merge, once this replica is out of sync.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The replicas of one shard as the consensus metadata stores them, and the rule that changes them.
 // Every peer calls apply() for the committed SetChanges in log order and passes the result to its
-// Replica. See docs/replication.md.
+// Replica. See docs/internals/replication.md.
 // Errors: none; a void change has no effect.
 // Invariants: an epoch has one primary, and the in-sync set never becomes empty. Every change
 // advances the version or the epoch, which voids changes made for older ones. An incarnation is

@@ -7,7 +7,7 @@
 // need not agree, but their rates must be within 20 % of each other.
 // Invariants: a lease lasts kLeaseDuration on the holder's clock from the time of the request.
 // After a removal, a peer is granted nothing until it has applied that removal.
-// Source: docs/replication.md; Gray and Cheriton, "Leases" (1989).
+// Source: docs/internals/replication.md; Gray and Cheriton, "Leases" (1989).
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The status of a degraded primary, which accepts writes without quorum, and the types with which
-// its divergent log is later merged into another replica. See docs/replication.md.
+// its divergent log is later merged into another replica. See docs/internals/replication.md.
 #pragma once
 
 #include <cstddef>

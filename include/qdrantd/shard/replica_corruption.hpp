@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The corruption of one replica: its files do not open, a checksum failed, or it differs from the
 // other replicas. The replica leaves the in-sync set and is resynced from the primary. See
-// docs/replication.md.
+// docs/internals/replication.md.
 #pragma once
 
 #include <qdrantd/base/result.hpp>

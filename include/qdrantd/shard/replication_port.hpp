@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The interface from a replicated shard to the cluster, and the options with which it opens. See
-// docs/replication.md.
+// docs/internals/replication.md.
 // Usage: set ShardOptions::replication, then drive the shard with Shard::receive(), set_replicas()
 // and set_quorum_available().
 // Thread safety: the port is called on the shard's writer strand, and lease_valid() also by

@@ -4,7 +4,7 @@
 // closed or corrupt, so code that removes or replaces a shard directory can quarantine it instead.
 // Thread safety: the free functions block on the disk. A DetachedReplica is not thread-safe.
 // Errors: those of the file system, and kChecksum for corrupt files.
-// Format: docs/formats/shard-store.md, docs/formats/collection-folders.md.
+// Format: docs/formats/shard-store.md, docs/formats/collection-directories.md.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes one read among the replicas of a shard; see docs/replication.md. The in-sync replicas are
+// Routes one read among the replicas of a shard; see docs/internals/replication.md. The in-sync replicas are
 // tried in rounds for a result that reflects every acknowledged write, because none of them can
 // give one during a failover. Only a peer that is partitioned from the majority serves a stale
 // read.

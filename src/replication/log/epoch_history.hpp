@@ -3,7 +3,7 @@
 // the log, and the point at which two logs diverge. The history survives log compaction.
 // Thread safety: none.
 // Invariants: epochs and first sequence numbers both increase.
-// Source: docs/replication.md; Kafka's KIP-101 uses the same idea.
+// Source: docs/internals/replication.md; Kafka's KIP-101 uses the same idea.
 #pragma once
 
 #include <optional>

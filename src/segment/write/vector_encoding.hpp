@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Encodes a vector of any kind as it appears in mutations (docs/formats/effect.md).
+// Encodes a vector of any kind as it appears in mutations (docs/formats/mutation.md).
 // Thread safety: pure functions.
 // Errors: kFormat for malformed bytes. Counts are checked against the remaining input before they
 // are used to allocate memory.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Client for a replicated shard; see docs/replication.md.
+// Client for a replicated shard; see docs/internals/replication.md.
 // Writes go to the primary under one operation id and are retried across failovers until their
 // deadline. Reads go to the local replica if it can prove that it has every acknowledged write, and
 // otherwise to a replica that can, the primary first; during a failover they wait. Only a peer that

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Persists the cluster clock across restarts. The cluster clock ignores corrections of any wall
 // clock, so a peer that restarts during a partition needs its stored offset to order its writes
-// against those of the other side. The format is in docs/formats/collection-folders.md.
+// against those of the other side. The format is in docs/formats/collection-directories.md.
 // How to use: load() at start-up, then tick() several times a second.
 // Thread safety: one thread calls both. The file is written on the executor, which must stop before
 // this object is destroyed.

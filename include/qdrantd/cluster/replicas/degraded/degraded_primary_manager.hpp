@@ -3,7 +3,7 @@
 // degraded_write_policy.hpp. That happens when a write cannot commit, when a read needs an
 // uncommitted tail, or when the replica was degraded primary before a restart. The manager also
 // probes which peers are reachable and routes to a degraded primary on one of them. See
-// docs/replication.md and docs/formats/peer-wire.md.
+// docs/internals/replication.md and docs/formats/peer-wire.md.
 // How to use: register_handlers() during start-up, tick() four times a second on one thread, and
 // wanted() for each stalled write.
 // Thread safety: all methods; none blocks.

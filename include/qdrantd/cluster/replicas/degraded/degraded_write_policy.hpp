@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides which replica of a shard becomes degraded primary while the cluster has no quorum, or why
-// none does; see docs/replication.md.
+// none does; see docs/internals/replication.md.
 // How to use: every partitioned peer (quorum_loss_detector.hpp) calls choose_degraded_primary() for
 // a shard with a stalled write. The chosen peer then checks ineligibility_reason().
 // Thread safety: pure functions.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The failover controller, which runs on the Raft leader; see docs/replication.md. It chooses the
+// The failover controller, which runs on the Raft leader; see docs/internals/replication.md. It chooses the
 // primary of each shard, removes unresponsive replicas from in-sync sets, screens the changes that
 // replicas propose, starts the recovery of dead replicas, and grants serving leases. It is pure:
 // time and all other inputs are arguments.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies points from one shard key to another while both receive writes (`replicate_points`), and
-// activates the target once it has them all; see docs/replication.md. After a full scan, the
+// activates the target once it has them all; see docs/internals/replication.md. After a full scan, the
 // source's log names the points that changed, and their current state is copied until none is left.
 // Writes for the target are held for a few round trips during the final changes. A target that was
 // already active keeps its own points, receives only those that it lacks, and holds no writes.

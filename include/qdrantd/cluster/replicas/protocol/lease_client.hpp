@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A peer's side of the heartbeat exchange with the Raft leader: it chooses the shard reports to
-// send and holds the serving lease; see docs/replication.md.
+// send and holds the serving lease; see docs/internals/replication.md.
 // How to use: every kLeaseRenewalInterval, send the result of make_request() for all local shards.
 // Pass the grant to on_grant(), or call on_report_lost() if no response arrived. Check may_serve()
 // before serving a read.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Repairs corrupt local replicas without an operator; see docs/replication.md. A corrupt replica
+// Repairs corrupt local replicas without an operator; see docs/internals/replication.md. A corrupt replica
 // gives up the primary role, gets its own removal committed, which voids all its acknowledgements,
 // and then replaces its files with a snapshot from the primary. The last in-sync replica is left as
 // it is.

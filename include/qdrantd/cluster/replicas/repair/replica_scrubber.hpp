@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs anti-entropy checks, one shard at a time, on the shards whose primary is local; see
-// docs/replication.md. All in-sync replicas compute a digest after the same operation. If a second
+// docs/internals/replication.md. All in-sync replicas compute a digest after the same operation. If a second
 // check of the same replica set confirms a mismatch, the differing replicas are marked corrupt and
 // so get resynced. The scrubber also computes the digests that other peers request.
 // How to use: register_handlers(), then tick() several times a second.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs snapshot transfers from a primary to replicas that its log no longer reaches; see
-// docs/replication.md.
+// docs/internals/replication.md.
 // How to use: register_handlers(). On the primary's peer, request_resync() makes the other peer
 // download the files, verify them and replace its replica with them. Call stop() while the pools of
 // the shards are still running.
