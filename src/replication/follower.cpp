@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The follower role: validating and appending the primary's entries. See docs/internals/replication.md.
+// The follower role: validating and appending the primary's entries. See
+// docs/internals/replication.md.
 #include <algorithm>
 
 #include "replication/core.hpp"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The peer-level rules of degraded mode: which replica accepts writes without quorum, cluster time,
-// sending a divergent log for merging, and the expiry of write times. See docs/internals/replication.md.
+// sending a divergent log for merging, and the expiry of write times. See
+// docs/internals/replication.md.
 #include <algorithm>
 
 #include <fmt/format.h>

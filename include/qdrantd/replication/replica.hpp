@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The replication state machine of one shard replica: primary, follower or catching up. It turns
-// inputs into Ready values deterministically and performs no I/O. See docs/internals/replication.md.
+// inputs into Ready values deterministically and performs no I/O. See
+// docs/internals/replication.md.
 //
 // Construct it from the state on disk and in the metadata. Then call tick() periodically, step()
 // for each message, on_replica_set_changed() for each metadata change, and propose() for each

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A mutation is the resolved form of an update to one shard: it contains no filter, condition or
 // clock, so replaying it always gives the same state. Mutations are logged, replicated and applied.
-// docs/formats/mutation.md describes the disk and wire format, which is versioned by its first byte.
+// docs/formats/mutation.md describes the disk and wire format, which is versioned by its first
+// byte.
 //
 // Thread safety: plain values.
 // Errors: decoding returns kFormat for malformed input. It never returns kChecksum, because the log

@@ -80,7 +80,8 @@ struct ShardOptions {
     Executor* checkpoints = nullptr;                  // null selects `background`
     Executor* scrub_executor = nullptr;               // runs digest_at(); null selects `background`
     storage::SharedResources* shared = nullptr;
-    /// Set if the shard is replicated (docs/internals/replication.md), and empty on a standalone server.
+    /// Set if the shard is replicated (docs/internals/replication.md), and empty on a standalone
+    /// server.
     std::optional<ReplicationOptions> replication;
 };
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Manages the directories of local collections: <storage>/collections/<uid>-<incarnation>/<shard>
-// (docs/formats/collection-directories.md). A directory whose uid this metadata allocated and no longer
-// lists is removed. One whose uid it never allocated may hold someone's data, and is quarantined
-// until metadata arrives that lists it.
-// Thread safety: restore_quarantined() and remove() from any thread; the other methods from one.
-// Errors: kIo; kChecksum if there is data but the metadata is missing.
+// (docs/formats/collection-directories.md). A directory whose uid this metadata allocated and no
+// longer lists is removed. One whose uid it never allocated may hold someone's data, and is
+// quarantined until metadata arrives that lists it. Thread safety: restore_quarantined() and
+// remove() from any thread; the other methods from one. Errors: kIo; kChecksum if there is data but
+// the metadata is missing.
 #pragma once
 
 #include <cstdint>

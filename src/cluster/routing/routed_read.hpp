@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes one read among the replicas of a shard; see docs/internals/replication.md. The in-sync replicas are
-// tried in rounds for a result that reflects every acknowledged write, because none of them can
-// give one during a failover. Only a peer that is partitioned from the majority serves a stale
-// read.
-// How to use: RoutedRead<T>::start().
-// Thread safety: responses may arrive on any thread.
-// Ownership: kept alive by its attempts and timers.
-// Errors: an error in the request itself is returned at once. kUnavailable if no replica is
-// reachable or none proved in time that it is current; kInternal if replicas failed and the caller
-// did not demand consistency.
+// Routes one read among the replicas of a shard; see docs/internals/replication.md. The in-sync
+// replicas are tried in rounds for a result that reflects every acknowledged write, because none of
+// them can give one during a failover. Only a peer that is partitioned from the majority serves a
+// stale read. How to use: RoutedRead<T>::start(). Thread safety: responses may arrive on any
+// thread. Ownership: kept alive by its attempts and timers. Errors: an error in the request itself
+// is returned at once. kUnavailable if no replica is reachable or none proved in time that it is
+// current; kInternal if replicas failed and the caller did not demand consistency.
 #pragma once
 
 #include <algorithm>

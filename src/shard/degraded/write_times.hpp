@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The time of the last write to each point, which a merge needs for last write wins (see
-// docs/internals/replication.md). Points store no time (decision 0026). A point refers to the operation that
-// wrote it, whose time is in the log, or here once the log has been compacted. Deleted points have
-// tombstone rows. The times of operations that every replica has are forgotten: no divergent log
-// can lack those operations, so they count as older than anything that is merged.
+// docs/internals/replication.md). Points store no time (decision 0026). A point refers to the
+// operation that wrote it, whose time is in the log, or here once the log has been compacted.
+// Deleted points have tombstone rows. The times of operations that every replica has are forgotten:
+// no divergent log can lack those operations, so they count as older than anything that is merged.
 // Usage: call record_removal() in the batch that applies a deletion, preserve_before() before the
 // log is compacted, and rotate() periodically while all replicas are in sync.
 // Thread safety: preserve_before() is thread-safe. The shard's writer calls everything else.

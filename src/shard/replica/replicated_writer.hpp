@@ -2,12 +2,12 @@
 // The writer of a replicated shard, which connects replication::Replica to the shard's storage. It
 // runs on the update queue's strand. Each step takes all pending inputs and then processes Ready
 // until it is empty: it sends messages, writes one durable batch, applies committed entries and
-// responds to clients. Inputs that arrive meanwhile share the next batch. See docs/internals/replication.md.
-// Usage: as ShardWriter. Add inputs to inbox(), and call stop() once the strand has ended.
-// Thread safety: as ShardWriter. report() and wait_until_applied() are thread-safe.
-// Ownership: shares the shard's data and borrows the port.
-// Errors: reported to WriterHooks::on_failure. The Replica is then discarded, and the next
-// install() rebuilds it from the disk alone, without resuming its primary term.
+// responds to clients. Inputs that arrive meanwhile share the next batch. See
+// docs/internals/replication.md. Usage: as ShardWriter. Add inputs to inbox(), and call stop() once
+// the strand has ended. Thread safety: as ShardWriter. report() and wait_until_applied() are
+// thread-safe. Ownership: shares the shard's data and borrows the port. Errors: reported to
+// WriterHooks::on_failure. The Replica is then discarded, and the next install() rebuilds it from
+// the disk alone, without resuming its primary term.
 #pragma once
 
 #include <atomic>

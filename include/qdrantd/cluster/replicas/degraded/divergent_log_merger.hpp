@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merges the writes that local replicas acknowledged without quorum into the shards that now own
 // their points. The source is either a replica outside the in-sync set, which is resynced
-// afterwards, or a quarantined replica, whose files are deleted afterwards. See docs/internals/replication.md
-// and docs/formats/replica-wire.md.
-// How to use: register_handlers() during start-up; tick() several times a second, on one thread.
-// Thread safety: all methods; only stop() blocks.
-// Ownership: borrows the Dependencies until stop(); late responses hold it weakly.
+// afterwards, or a quarantined replica, whose files are deleted afterwards. See
+// docs/internals/replication.md and docs/formats/replica-wire.md. How to use: register_handlers()
+// during start-up; tick() several times a second, on one thread. Thread safety: all methods; only
+// stop() blocks. Ownership: borrows the Dependencies until stop(); late responses hold it weakly.
 // Errors: a failed call is retried, which is harmless; unreadable files are reported to the
 // tracker.
 // Limits: a call carries at most 4 MiB, unless a single point is larger.

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The failover controller, which runs on the Raft leader; see docs/internals/replication.md. It chooses the
-// primary of each shard, removes unresponsive replicas from in-sync sets, screens the changes that
-// replicas propose, starts the recovery of dead replicas, and grants serving leases. It is pure:
-// time and all other inputs are arguments.
-// How to use: create one per election and feed it heartbeats and proposals. Put the result of
-// next() into a single Raft entry and report the outcome with on_applied() or outcome_unknown().
-// Call grant() only after a read barrier that began after the lease request arrived.
-// Thread safety: none.
-// Units: times are on the leader's monotonic clock.
-// Invariants: each shard has at most one pending change from this controller. The grantor holds
-// every removal from before it is proposed until the replica set has moved on, or until the entry
-// is known never to commit.
+// The failover controller, which runs on the Raft leader; see docs/internals/replication.md. It
+// chooses the primary of each shard, removes unresponsive replicas from in-sync sets, screens the
+// changes that replicas propose, starts the recovery of dead replicas, and grants serving leases.
+// It is pure: time and all other inputs are arguments. How to use: create one per election and feed
+// it heartbeats and proposals. Put the result of next() into a single Raft entry and report the
+// outcome with on_applied() or outcome_unknown(). Call grant() only after a read barrier that began
+// after the lease request arrived. Thread safety: none. Units: times are on the leader's monotonic
+// clock. Invariants: each shard has at most one pending change from this controller. The grantor
+// holds every removal from before it is proposed until the replica set has moved on, or until the
+// entry is known never to commit.
 #pragma once
 
 #include <cstdint>

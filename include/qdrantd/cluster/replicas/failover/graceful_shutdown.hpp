@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The replication side of a graceful shutdown; see docs/internals/replication.md. The peer announces the
-// shutdown in its heartbeats, and the failover controller moves its primaries to other peers and
-// removes its replicas from their in-sync sets, so that no write waits for them afterwards.
-// How to use: call leave_replica_sets() while the peer is still serving.
-// Thread safety: one caller, which it blocks.
-// Ownership: borrows the dependencies.
-// Errors: none; shards that could not be transferred are logged.
+// The replication side of a graceful shutdown; see docs/internals/replication.md. The peer
+// announces the shutdown in its heartbeats, and the failover controller moves its primaries to
+// other peers and removes its replicas from their in-sync sets, so that no write waits for them
+// afterwards. How to use: call leave_replica_sets() while the peer is still serving. Thread safety:
+// one caller, which it blocks. Ownership: borrows the dependencies. Errors: none; shards that could
+// not be transferred are logged.
 #pragma once
 
 #include <cstddef>

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Holds back readiness after a restart until each local replica has been healthy once, that is,
-// active and proven to have every acknowledged write; see docs/internals/replication.md. The state in the
-// metadata is not trusted, because the other peers may not have noticed the restart yet. A replica
-// without a source to recover from does not block readiness forever, so that peers can be started
-// one after another.
-// How to use: collect() once the metadata has caught up, then look() until is_complete().
-// Thread safety: calls must not overlap; look() may complete on any thread.
+// active and proven to have every acknowledged write; see docs/internals/replication.md. The state
+// in the metadata is not trusted, because the other peers may not have noticed the restart yet. A
+// replica without a source to recover from does not block readiness forever, so that peers can be
+// started one after another. How to use: collect() once the metadata has caught up, then look()
+// until is_complete(). Thread safety: calls must not overlap; look() may complete on any thread.
 // Ownership: borrows the Dependencies; late responses do not touch them.
 #pragma once
 

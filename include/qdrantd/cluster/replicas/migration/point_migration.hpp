@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copies points from one shard key to another while both receive writes (`replicate_points`), and
-// activates the target once it has them all; see docs/internals/replication.md. After a full scan, the
-// source's log names the points that changed, and their current state is copied until none is left.
-// Writes for the target are held for a few round trips during the final changes. A target that was
-// already active keeps its own points, receives only those that it lacks, and holds no writes.
-// How to use: on the transfer's source peer, call run() on a dedicated thread. After an error, call
-// it again on the same object, which remembers its progress.
-// Thread safety: run() on one thread; stage() on any.
-// Ownership: borrows the Dependencies.
-// Errors: kCancelled once the transfer is no longer listed; other errors are worth a retry.
+// activates the target once it has them all; see docs/internals/replication.md. After a full scan,
+// the source's log names the points that changed, and their current state is copied until none is
+// left. Writes for the target are held for a few round trips during the final changes. A target
+// that was already active keeps its own points, receives only those that it lacks, and holds no
+// writes. How to use: on the transfer's source peer, call run() on a dedicated thread. After an
+// error, call it again on the same object, which remembers its progress. Thread safety: run() on
+// one thread; stage() on any. Ownership: borrows the Dependencies. Errors: kCancelled once the
+// transfer is no longer listed; other errors are worth a retry.
 #pragma once
 
 #include <functional>

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs anti-entropy checks, one shard at a time, on the shards whose primary is local; see
-// docs/internals/replication.md. All in-sync replicas compute a digest after the same operation. If a second
-// check of the same replica set confirms a mismatch, the differing replicas are marked corrupt and
-// so get resynced. The scrubber also computes the digests that other peers request.
-// How to use: register_handlers(), then tick() several times a second.
-// Thread safety: tick() on one thread, the rest on any.
-// Ownership: borrows the Dependencies, which must outlive every response.
+// docs/internals/replication.md. All in-sync replicas compute a digest after the same operation. If
+// a second check of the same replica set confirms a mismatch, the differing replicas are marked
+// corrupt and so get resynced. The scrubber also computes the digests that other peers request. How
+// to use: register_handlers(), then tick() several times a second. Thread safety: tick() on one
+// thread, the rest on any. Ownership: borrows the Dependencies, which must outlive every response.
 // Errors: none; a failed check is repeated.
 #pragma once
 
