@@ -79,12 +79,20 @@ def private_names(text: str) -> set[str]:
     return {first or second for block in UNNAMED_NAMESPACE.findall(text) for first, second in DECLARED_NAME.findall(block)}
 
 
+def module_directory(tree: Tree, name: str) -> str:
+    """The nearest directory above a source that has a CMakeLists.txt."""
+    directory = posixpath.dirname(name)
+    while directory and not (tree.root / directory / "CMakeLists.txt").exists():
+        directory = posixpath.dirname(directory)
+    return directory
+
+
 def form_units(tree: Tree, sources: Sources, names: list[str]) -> list[Unit]:
-    """Groups sources of one directory that have equal options and no private name in common."""
+    """Groups sources of one module that have equal options and no private name in common."""
     groups: dict[tuple[str, tuple[str, ...]], list[tuple[list[str], set[str]]]] = {}
     for name in names:
         declared = private_names(tree.text(name))
-        candidates = groups.setdefault((posixpath.dirname(name), sources.options[name]), [])
+        candidates = groups.setdefault((module_directory(tree, name), sources.options[name]), [])
         group = next((group for group in candidates if not group[1] & declared), None)
         if group is None:
             candidates.append(group := ([], set()))
