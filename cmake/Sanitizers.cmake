@@ -26,3 +26,10 @@ endif()
 set(QD_TEST_ENVIRONMENT
     "TSAN_OPTIONS=suppressions='${CMAKE_SOURCE_DIR}/cmake/tsan.supp' ignore_noninstrumented_modules=1 halt_on_error=1"
     "UBSAN_OPTIONS=print_stacktrace=1")
+
+# The time limit of one test program, in seconds.
+if(QD_SANITIZE STREQUAL "")
+  set(QD_TEST_TIMEOUT 600)
+else()
+  set(QD_TEST_TIMEOUT 3000)
+endif()

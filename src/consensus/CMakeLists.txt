@@ -13,4 +13,4 @@ target_include_directories(consensus_crash_test PRIVATE "${CMAKE_SOURCE_DIR}/src
 target_link_libraries(consensus_crash_test PRIVATE qd_consensus qd_storage_testing qd_warnings GTest::gtest GTest::gtest_main)
 qd_precompile(consensus_crash_test model TEST)
 add_test(NAME consensus_crash_test COMMAND consensus_crash_test)
-set_tests_properties(consensus_crash_test PROPERTIES LABELS crash TIMEOUT 300)
+set_tests_properties(consensus_crash_test PROPERTIES LABELS crash TIMEOUT ${QD_TEST_TIMEOUT} ENVIRONMENT "${QD_TEST_ENVIRONMENT}")

@@ -85,7 +85,7 @@ target_include_directories(shard_crash_test PRIVATE "${CMAKE_SOURCE_DIR}/src" "$
 target_link_libraries(shard_crash_test PRIVATE qd_shard qd_storage_testing qd_warnings GTest::gtest GTest::gtest_main)
 qd_precompile(shard_crash_test model TEST)
 add_test(NAME shard_crash_test COMMAND shard_crash_test)
-set_tests_properties(shard_crash_test PROPERTIES LABELS crash TIMEOUT 300)
+set_tests_properties(shard_crash_test PROPERTIES LABELS crash TIMEOUT ${QD_TEST_TIMEOUT} ENVIRONMENT "${QD_TEST_ENVIRONMENT}")
 
 # Makes a replica diverge, for the tests that use tests/support/damage.py.
 add_executable(alter_payloads testing/alter_payloads.cpp)
