@@ -3,11 +3,14 @@
 // (tests/sim/degraded_world.hpp) with only its own faults. World::settle() checks that every
 // acknowledged write survives, that only a former degraded primary is rebuilt, and that all
 // replicas converge. A turn is 50 ms.
+#include <map>
+
 #include <gtest/gtest.h>
 
 #include "replication/mutant.hpp"
 #include "tests/sim/degraded_world.hpp"
 #include "tests/sim/replication_disk.hpp"
+#include "tests/sim/replication_mutant_names.hpp"
 
 namespace qdrantd::replication::sim::degraded {
 namespace {
@@ -218,13 +221,26 @@ bool reads_miss_degraded_write(std::uint64_t seed, std::uint64_t moment) {
     return false;
 }
 
+// By this turn after the others return, the peer has reported but has no lease yet.
+constexpr std::uint64_t kReportedWithoutLease = 3;
+
 TEST(DegradedScenario, ReplicaWaitsAfterReportBeforeGoingDegraded) {
-    // By this turn, the peer has reported but has no lease yet.
-    constexpr std::uint64_t kMoment = 3;
-    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
-        EXPECT_FALSE(reads_miss_degraded_write(seed, kMoment)) << seed;
-        active_mutant = Mutant::kDegradedRightAfterReport;
-        EXPECT_TRUE(reads_miss_degraded_write(seed, kMoment)) << "the mutant was not detected";
+    for (std::uint64_t seed = 1; seed <= 6; ++seed)
+        EXPECT_FALSE(reads_miss_degraded_write(seed, kReportedWithoutLease)) << seed;
+}
+
+TEST(DegradedScenario, DetectsEveryMutantLeftToScenarios) {
+    // Each scenario returns true if it violates an invariant.
+    const std::map<Mutant, bool (*)()> scenarios = {
+        {Mutant::kDegradedRightAfterReport,
+         [] { return reads_miss_degraded_write(1, kReportedWithoutLease); }},
+    };
+    for (const auto which : kMutantsLeftToScenarios) {
+        SCOPED_TRACE(mutant_name(which));
+        ASSERT_TRUE(scenarios.contains(which)) << "the simulators skip a mutant without a scenario";
+        EXPECT_FALSE(scenarios.at(which)()) << "the scenario fails without the mutant";
+        active_mutant = which;
+        EXPECT_TRUE(scenarios.at(which)()) << "the scenario does not detect the mutant";
         active_mutant = Mutant::kNone;
     }
 }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <qdrantd/replication/describe.hpp>
+#include <qdrantd/replication/failover.hpp>
 #include <qdrantd/replication/lease_release.hpp>
 
 #include "replication/core.hpp"
@@ -43,6 +44,10 @@ std::uint64_t ScriptReplicas::Arguments::named_number(const std::string& name,
                                                       std::uint64_t fallback) const {
     const auto at = named.find(name);
     return at == named.end() ? fallback : to_number(at->second);
+}
+
+TimePoint ScriptReplicas::Arguments::time() const {
+    return TimePoint(std::chrono::milliseconds(named_number("at", 0) + 10'000));
 }
 
 ScriptReplicas::Arguments ScriptReplicas::parse(const std::string& line) {
@@ -166,6 +171,7 @@ void ScriptReplicas::change(const Arguments& arguments) {
     if (set_change.kind == ChangeKind::kPromote || set_change.kind == ChangeKind::kForcePromote)
         set_change.start =
             ProcessStart(set_change.peer.value * 10 + replicas_.at(set_change.peer.value).starts);
+    set_change.epoch_floor = Epoch(arguments.named_number("floor", 0));
     set_change.removed = PeerId(arguments.named_number("removed", 0));
     set_change.lease_ms = static_cast<std::uint32_t>(arguments.named_number("lease", 0));
     if (arguments.named.contains("state"))
@@ -201,10 +207,73 @@ bool ScriptReplicas::dispatch_request(const std::string& command, const Argument
         take_snapshot(arguments);
     } else if (command == "install-snapshot") {
         install_snapshot(arguments.number(0));
+    } else if (command == "degrade") {
+        const Epoch epoch(arguments.named_number("epoch", 0));
+        const auto status =
+            replicas_.at(arguments.number(0)).replica->become_degraded_primary(epoch);
+        if (!status.ok()) print(describe(status.error()));
+    } else if (command == "merge") {
+        merge(arguments);
     } else {
-        return lease(command, arguments);
+        return lease(command, arguments) || leader(command, arguments);
     }
     return true;
+}
+
+/// Runs the commands that stand for decisions of the consensus leader.
+bool ScriptReplicas::leader(const std::string& command, const Arguments& arguments) {
+    const PeerId peer(arguments.number(0));
+    const auto commit_index = sets_.size() - 1;
+    if (command == "check-proposal") {
+        check_proposal(proposals_.at(arguments.number(0)));
+    } else if (command == "elect-leader") {
+        grantor_.emplace(arguments.time(), commit_index);
+    } else if (command == "decide-lease") {
+        auto& node = replicas_.at(peer.value);
+        const auto grant = grantor_.value().on_request(node.lease_request, arguments.time(),
+                                                       commit_index, commit_index);
+        if (grant) node.lease.on_grant(*grant, arguments.time());
+        print(grant ? "granted" : "rejected");
+    } else if (command == "begin-removal") {
+        print(fmt::format("lease={}ms", grantor_.value().on_removal(peer, arguments.time())));
+    } else if (command == "end-removal") {
+        grantor_.value().on_removal_resolved(peer, commit_index);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/// The leader has a current report from every running replica, and none from the others.
+void ScriptReplicas::check_proposal(const SetChange& change) {
+    PeerViews views;
+    for (const auto& [id, node] : replicas_) {
+        if (!node.replica) continue;
+        auto& view = views[PeerId(id)];
+        view.report = node.replica->report();
+        view.reported = true;
+    }
+    const bool allowed = allows_proposal(sets_.back(), views, {}, change);
+    print(fmt::format("{}: {}", describe(change), allowed ? "allowed" : "rejected"));
+}
+
+/// A merge is a state-dependent operation that resolves to entries with their original write times.
+void ScriptReplicas::merge(const Arguments& arguments) {
+    Operation operation;
+    operation.ticket = arguments.number(1);
+    merges_[operation.ticket] = {std::make_shared<const std::string>(arguments.words.at(2)),
+                                 {},
+                                 WriteTime(arguments.named_number("time", 0))};
+    const auto status = replicas_.at(arguments.number(0)).replica->propose(operation);
+    if (!status.ok()) print(describe(status.error()));
+}
+
+void ScriptReplicas::resolve(Node& node, std::uint64_t ticket) {
+    if (const auto it = merges_.find(ticket); it != merges_.end()) {
+        node.replica->merged(ticket, {it->second});
+    } else {
+        node.replica->resolved(ticket, mutations_[ticket]);
+    }
 }
 
 void ScriptReplicas::take_snapshot(const Arguments& arguments) {
@@ -234,7 +303,7 @@ void ScriptReplicas::install_snapshot(std::uint64_t id) {
 bool ScriptReplicas::lease(const std::string& command, const Arguments& arguments) {
     if (command != "request-lease" && command != "grant-lease" && command != "lease") return false;
     auto& node = replicas_.at(arguments.number(0));
-    const auto now = TimePoint(std::chrono::milliseconds(arguments.named_number("at", 0) + 10'000));
+    const auto now = arguments.time();
     if (command == "request-lease") {
         node.lease_request = node.lease.make_request(PeerId(arguments.number(0)), now, node.index);
     } else if (command == "grant-lease") {
@@ -334,7 +403,7 @@ void ScriptReplicas::pump(std::uint64_t id) {
         }
         for (const auto& done : ready.reads)
             print(fmt::format("  {} {} at {}", id, describe(done), node.disk.applied.value));
-        if (ready.resolve) node.replica->resolved(*ready.resolve, mutations_[*ready.resolve]);
+        if (ready.resolve) resolve(node, *ready.resolve);
         if (!ready.write) continue;
         trace(describe(*ready.write));
         node.write = ready.write;
@@ -444,6 +513,9 @@ bool ScriptReplicas::show(const std::string& command, const Arguments& arguments
                 text += " [" + describe(entry) + "]";
             print(text);
         }
+    } else if (command == "write-times") {
+        for (const auto& entry : replicas_.at(arguments.number(0)).disk.log)
+            print(fmt::format("{} time={}", describe(entry), entry.time.value));
     } else if (command == "content") {
         for (std::size_t i = 0; i < arguments.words.size(); ++i) {
             const auto& disk = replicas_.at(arguments.number(i)).disk;

@@ -43,6 +43,8 @@ class ScriptReplicas {
         [[nodiscard]] std::uint64_t number(std::size_t at) const;
         [[nodiscard]] std::uint64_t named_number(const std::string& name,
                                                  std::uint64_t fallback) const;
+        /// Returns the time that the argument `at=MS` names.
+        [[nodiscard]] TimePoint time() const;
     };
     static Arguments parse(const std::string& line);
     void print(const std::string& line) { out_ += line + "\n"; }
@@ -59,6 +61,10 @@ class ScriptReplicas {
     void propose(const Arguments& arguments);
     void read(const Arguments& arguments);
     bool lease(const std::string& command, const Arguments& arguments);
+    bool leader(const std::string& command, const Arguments& arguments);
+    void check_proposal(const SetChange& change);
+    void merge(const Arguments& arguments);
+    void resolve(Node& node, std::uint64_t ticket);
     void take_snapshot(const Arguments& arguments);
     void install_snapshot(std::uint64_t id);
     void apply_set(std::uint64_t id, std::size_t through);
@@ -76,6 +82,8 @@ class ScriptReplicas {
     std::vector<Message> in_flight_;
     std::vector<Message> held_;
     std::map<std::uint64_t, Mutation> mutations_;  // For state-dependent operations, by ticket.
+    std::map<std::uint64_t, MergedEntry> merges_;  // By ticket.
+    std::optional<LeaseGrantor> grantor_;
     std::string out_;
     bool quiet_ = false;
     std::size_t message_entries_ = 1024;

@@ -20,7 +20,7 @@ int main(int argc, char** argv) {
         // A merge is a state-dependent operation, so that mutant affects it too.
         return which == Mutant::kDependentTooEarly ||
                (replication::sim::is_degraded_mode_mutant(which) &&
-                !replication::sim::is_redundant_guard(which));
+                !replication::sim::is_exempt_from_simulation(which));
     };
     sim.run = [](const sim::SeedRun& run) {
         replication::active_mutant = static_cast<Mutant>(run.mutant);

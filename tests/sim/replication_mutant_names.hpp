@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names of the replication mutants, for the command line and for reports.
+// The names of the replication mutants, for the command line and for reports, and the lists of
+// those that deterministic tests detect instead of the simulators.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <string>
 
@@ -93,14 +95,41 @@ inline bool is_degraded_mode_mutant(Mutant which) {
     return which >= Mutant::kMarkerAfterWrite && which < Mutant::kCount;
 }
 
-/// These mutants break rules that other rules back up, so the simulation cannot detect them.
-/// Scripts and unit tests do.
-inline bool is_redundant_guard(Mutant which) {
-    return which == Mutant::kEpochIgnored || which == Mutant::kFencedBecomesPrimary ||
-           which == Mutant::kAckNamesLogEnd || which == Mutant::kCommitUnbounded ||
-           which == Mutant::kRemoveWithoutSurvivor || which == Mutant::kDivergedAcceptsSnapshot ||
-           which == Mutant::kDivergedAcceptsPromotion ||
-           which == Mutant::kFencedBecomesDegradedPrimary || which == Mutant::kTimesForgetMerged;
+/// Mutants that the simulators need not detect, because a script does. replication_script_test
+/// fails if one of them has no script.
+inline constexpr std::array kMutantsLeftToScripts = {
+    // Another rule backs up the rule that these mutants break, or no simulator exercises it.
+    Mutant::kEpochIgnored,
+    Mutant::kFencedBecomesPrimary,
+    Mutant::kAckNamesLogEnd,
+    Mutant::kCommitUnbounded,
+    Mutant::kRemoveWithoutSurvivor,
+    Mutant::kDivergedAcceptsSnapshot,
+    Mutant::kDivergedAcceptsPromotion,
+    Mutant::kFencedBecomesDegradedPrimary,
+    Mutant::kTimesForgetMerged,
+    // These mutants need an interleaving that random faults produce too rarely.
+    Mutant::kEpochForgotten,
+    Mutant::kAckOfOldEpoch,
+    Mutant::kGrantWhileRemoving,
+    Mutant::kNewLeaderForgets,
+    Mutant::kLeaseWaitLostInRestart,
+    Mutant::kDivergedAcceptsEntries,
+    Mutant::kMergeAcknowledgedEarly,
+};
+
+/// Mutants that the simulators need not detect, because a scenario does. degraded_scenario_test
+/// fails if one of them has no scenario.
+inline constexpr std::array kMutantsLeftToScenarios = {Mutant::kDegradedRightAfterReport};
+
+/// Returns whether `--mutants` skips this mutant.
+inline bool is_exempt_from_simulation(Mutant which) {
+    return std::ranges::count(kMutantsLeftToScripts, which) > 0 ||
+           std::ranges::count(kMutantsLeftToScenarios, which) > 0;
+}
+
+inline const char* mutant_name(Mutant which) {
+    return kMutantNames.at(static_cast<std::size_t>(which));
 }
 
 /// Returns kNone if there is no such name.

@@ -17,7 +17,7 @@ int main(int argc, char** argv) {
     sim.mutant_names = replication::sim::kMutantNames;
     sim.must_detect = [](std::size_t i) {
         const auto which = static_cast<Mutant>(i);
-        return !replication::sim::is_redundant_guard(which) &&
+        return !replication::sim::is_exempt_from_simulation(which) &&
                !replication::sim::is_degraded_mode_mutant(which);
     };
     sim.run = [](const sim::SeedRun& run) {
