@@ -125,6 +125,8 @@ stage_packages() {
 stage_deep-sim() {
     (verb_sim --seeds 20000)
     (verb_sim --replication --seeds 5000)
+    build_targets release degraded_sim
+    "$root/build/release/tests/sim/degraded_sim" --seeds 5000
 }
 # Counts the instructions of hot paths, which is independent of machine load.
 stage_instructions() {

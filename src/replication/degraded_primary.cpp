@@ -88,7 +88,7 @@ void Core::merged(std::uint64_t ticket, std::vector<MergedEntry> entries) {
         primary_term_->waiting.front().ticket != ticket)
         return;
     primary_term_->resolving = false;
-    const auto operation = std::move(primary_term_->waiting.front());
+    auto operation = std::move(primary_term_->waiting.front());
     primary_term_->waiting.pop_front();
     primary_term_->waiting_since.pop_front();
     if (degraded_) {
@@ -111,8 +111,10 @@ void Core::merged(std::uint64_t ticket, std::vector<MergedEntry> entries) {
         respond({ticket, log_.last().seq, true, 0}, WriteStatus::kDone);
     } else {
         // A deposed primary merges against stale state, but can never commit this entry.
-        append_local(operation.id, nullptr);
-        primary_term_->waiters.add({ticket, log_.last().seq, true, ticks_});
+        // Queued retries must share it: the response lets the sender rejoin and the write times
+        // expire, so a retry that was decided later could overwrite newer writes.
+        operation.wait = true;
+        log_operation(operation);
     }
     maybe_commit();
     drain_waiting();

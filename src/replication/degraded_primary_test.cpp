@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+
 #include "replication/testing/test_replica.hpp"
 
 namespace qdrantd::replication {
@@ -262,6 +264,28 @@ TEST(Merge, CompletesOnceFollowingEntryIsApplied) {
     EXPECT_EQ(node.responses.size(), 1U);
     node.step(node.appended(2, 4));
     EXPECT_EQ(node.responses.size(), 2U);
+}
+
+TEST(Merge, QueuedRetriesShareTheEntryOfTheFirstRequest) {
+    TestReplica node(1, set_of({1, 2}));
+    node.step(node.appended(2, 1));
+    ASSERT_TRUE(node.propose(5, nullptr, {9, 1}).ok());
+    ASSERT_TRUE(node.propose(6, nullptr, {9, 1}).ok());
+    ASSERT_TRUE(node.propose(7, "x", {7, 1}).ok());
+    ASSERT_TRUE(node.propose(8, nullptr, {9, 1}).ok());
+    node.replica.merged(5, {{mutation("m"), {8, 3}, WriteTime(400)}});
+    node.settle();
+    EXPECT_TRUE(node.responses.empty());
+    // The log holds the merged write at 2, the merge's own entry at 3 and the client's write at 4.
+    node.step(node.appended(2, 4));
+    const std::vector<WriteResponse> expected = {{5, WriteStatus::kDone, OpSeq(3)},
+                                                 {6, WriteStatus::kDone, OpSeq(3)},
+                                                 {7, WriteStatus::kDone, OpSeq(4)},
+                                                 {8, WriteStatus::kDone, OpSeq(3)}};
+    EXPECT_TRUE(std::ranges::is_permutation(node.responses, expected));
+    // No retry is left to be decided after the write times have expired.
+    EXPECT_TRUE(node.replica.core().primary_term()->waiting.empty());
+    EXPECT_EQ(node.replica.core().log().last().seq, OpSeq(4));
 }
 
 TEST(Merge, LaterWritesGetLaterTimesThanMergedOnes) {
