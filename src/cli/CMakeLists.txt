@@ -7,7 +7,7 @@ qd_module(cli
     formats/npy_records.cpp
     commands/backups.cpp
     commands/bench.cpp
-    formats/cell_types.cpp
+    formats/column_profile.cpp
     client/collection_spec.cpp
     commands/collections.cpp
     completion.cpp
@@ -43,7 +43,7 @@ qd_module(cli
     formats/formula_escape.cpp
   TESTS
     arguments_test.cpp
-    formats/cell_types_test.cpp
+    formats/column_profile_test.cpp
     formats/csv_test.cpp
     commands/diagnosis_test.cpp
     formats/filter_syntax_test.cpp
@@ -52,6 +52,6 @@ qd_module(cli
     client/rest_client_test.cpp
     io/text_input_test.cpp
   FUZZ csv_fuzz.cpp
-  FUZZED formats/cell_types.cpp formats/csv_layout.cpp formats/csv_reader.cpp formats/formula_escape.cpp formats/json.cpp io/text_format.cpp formats/point_json.cpp
+  FUZZED formats/column_profile.cpp formats/csv_layout.cpp formats/csv_reader.cpp formats/formula_escape.cpp formats/json.cpp io/text_format.cpp formats/point_json.cpp
   TEST_LINK simdjson::simdjson
   LINK PRIVATE simdjson::simdjson ZLIB::ZLIB OpenSSL::Crypto CLI11::CLI11)

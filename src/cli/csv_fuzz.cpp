@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fuzzes the CSV reader, column type inference and layout detection.
-#include "cli/formats/cell_types.hpp"
+#include "cli/formats/column_profile.hpp"
 #include "cli/formats/csv_layout.hpp"
 #include "cli/formats/csv_reader.hpp"
 #include "tests/support/fuzzing.hpp"

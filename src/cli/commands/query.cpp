@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "cli/client/collection_spec.hpp"
-#include "cli/formats/cell_types.hpp"
+#include "cli/formats/column_profile.hpp"
 #include "cli/formats/filter_syntax.hpp"
 #include "cli/formats/npy_file.hpp"
 #include "cli/formats/point_json.hpp"

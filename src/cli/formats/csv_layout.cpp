@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/formats/cell_types.hpp"
+#include "cli/formats/column_profile.hpp"
 #include "cli/formats/csv_reader.hpp"
 #include "cli/formats/formula_escape.hpp"
 #include "cli/formats/point_json.hpp"

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/formats/cell_types.hpp"
+#include "cli/formats/column_profile.hpp"
 #include "cli/formats/json.hpp"
 
 namespace qdrantd::cli {

@@ -14,7 +14,7 @@
 
 #include <qdrantd/base/result.hpp>
 
-#include "cli/formats/cell_types.hpp"
+#include "cli/formats/column_profile.hpp"
 
 namespace qdrantd::cli {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/formats/cell_types.hpp"
+#include "cli/formats/column_profile.hpp"
 
 #include <gtest/gtest.h>
 
