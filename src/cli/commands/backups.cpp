@@ -51,8 +51,8 @@ Result<std::string> name_to_restore(RestClient& server, const RestoreOptions& op
         if (missing.empty()) return name;
     }
     return Error{ErrorCode::kNotFound,
-                 "there is no complete backup of the collections to restore; name one of those "
-                 "that `qdrantd backup list` shows"};
+                 "no complete backup contains the collections to restore; check their names and "
+                 "`qdrantd backup list`"};
 }
 
 void add_collection_names(JsonObjectBuilder& body, const std::vector<std::string>& collections) {
@@ -118,7 +118,7 @@ Result<int> create_backup(const Context& context, const std::vector<std::string>
     QD_ASSIGN(const auto started, server.post("/backups", body.done()));
     QD_ASSIGN(const auto backup, wait_for_job(server, started["result"]["name"].text(), "make"));
     return print_result(context, backup,
-                        fmt::format("{}: {} in {}, of which {} is new", backup["name"].text(),
+                        fmt::format("{}: {} in {}; {} uploaded", backup["name"].text(),
                                     format_bytes(to_count(backup["size"])),
                                     pluralize(backup["collections"].items().size(), "collection"),
                                     format_bytes(to_count(backup["new_bytes"]))));

@@ -184,7 +184,8 @@ TEST_F(FindingsTest, LastReplicaIsAtRisk) {
     EXPECT_EQ(finding.severity, Severity::kAtRisk);
     EXPECT_EQ(finding.peer, kA);
     EXPECT_EQ(finding.message,
-              "Shard 0 of `docs` has 1 of 2 replicas. Without peer 1 the shard cannot be used.");
+              "Shard 0 of `docs` has 1 of 2 replicas. If peer 1 also fails, the shard becomes "
+              "unavailable.");
     EXPECT_EQ(finding.next, "The replica on peer 2 is being resynced.");
     EXPECT_EQ(finding.action, "");
 }

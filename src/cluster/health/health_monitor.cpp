@@ -26,8 +26,8 @@ std::string summary_of(const ClusterHealth& health, bool clustered) {
     const auto more = health.found() - 1;
     const auto& worst = health.findings.front().message;
     if (more == 0) return worst;
-    return fmt::format("{} There {} more.", worst,
-                       more == 1 ? "is 1 finding" : fmt::format("are {} findings", more));
+    return fmt::format("{} There {}.", worst,
+                       more == 1 ? "is 1 more finding" : fmt::format("are {} more findings", more));
 }
 
 }  // namespace

@@ -243,7 +243,7 @@ std::optional<Finding> evaluate_replica_count(const Availability& availability,
         finding.message +=
             replicas.known() == 1
                 ? fmt::format(" If peer {} is lost, so are the shard's points.", peer)
-                : fmt::format(" Without peer {} the shard cannot be used.", peer);
+                : fmt::format(" If peer {} also fails, the shard becomes unavailable.", peer);
     }
     finding.next = describe_self_repair(availability, placement, replicas);
     finding.action = replication_advice(availability, placement, replicas);
