@@ -67,6 +67,9 @@ def make_quota(volume, mib):
 
 def copy_image(image, copy):
     """Copies the image in its current on-disk state, without the data that the mounted file system has not flushed."""
+    # Another process's mount namespace may keep an earlier image of this name mounted. mount(8) would reuse that file system, with its old
+    # content, unless the copy is a new file.
+    Path(copy).unlink(missing_ok=True)
     subprocess.run(["cp", "--sparse=always", "--reflink=never", str(image), str(copy)], check=True)
 
 
