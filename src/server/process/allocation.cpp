@@ -4,7 +4,7 @@
 #include <qdrantd/base/memory/file_backed_heap.hpp>
 #include <qdrantd/base/memory/mapping_guard.hpp>
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
 
 namespace qdrantd {
 
