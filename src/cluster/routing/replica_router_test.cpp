@@ -59,6 +59,8 @@ class FakeReplica final : public collection::ShardClient {
         } else if (options.stale_allowed) {
             ++stale_reads;
             reply(Result<std::uint64_t>(result_value));
+        } else if (options.deadline.passed()) {
+            reply(Error{ErrorCode::kTimeout, "arrived after the deadline"});
         } else if (!caught_up) {
             reply(Error{ErrorCode::kPreconditionFailed, "not caught up"});
         } else {

@@ -302,7 +302,11 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead<T>> {
             remove_attempt(attempt.number);
             retry_may_succeed_ = retry_may_succeed_ || may_succeed_later;
             attempts_.failures[attempt.peer] = result.error().message;
-            attempts_.last = std::move(result).error();
+            // A last retry that ran out of time must not hide why the earlier attempts failed.
+            const bool keeps_cause = result.error().code == ErrorCode::kTimeout &&
+                                     options_.deadline.passed() && attempts_.last &&
+                                     may_catch_up(*attempts_.last);
+            if (!keeps_cause) attempts_.last = std::move(result).error();
             if (!reply_) return;
         }
         if (options_.deadline.passed()) return finish(last_error());

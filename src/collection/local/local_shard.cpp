@@ -332,10 +332,11 @@ void LocalShard::read_after_barrier(shard::Shard& shard, Deadline deadline,
     const auto caller = std::this_thread::get_id();
     shard.wait_until_applied(deadline, [this, &shard, caller, deadline, shared_reply,
                                         work = std::move(work)](Result<bool> caught_up) mutable {
-        if (!caught_up.ok() || !*caught_up) {
-            (*shared_reply)(barrier_error(shard));
-            return;
-        }
+        // A read that arrives after its deadline says nothing about the replica; it times out
+        // below.
+        const bool arrived_late = std::this_thread::get_id() == caller && deadline.passed();
+        if (!arrived_late && (!caught_up.ok() || !*caught_up))
+            return (*shared_reply)(barrier_error(shard));
         auto run_read = [this, &shard, shared_reply, deadline, work = std::move(work)]() mutable {
             if (deadline.passed()) {
                 (*shared_reply)(Error{ErrorCode::kTimeout,
