@@ -42,6 +42,7 @@ run_pytest() {
     mkdir -p "$findings"
     (cd "$root" &&
         "${wrapper[@]}" env QDRANTD_BINARY="$root/build/$preset/qdrantd" QDRANTD_TEST_SLOWDOWN="$(test_slowdown "$preset")" \
+            QDRANTD_TEST_MEMORY_FACTOR="$([ "$preset" = release ] && echo 1 || echo 32)" \
             ASAN_OPTIONS="log_path='$findings/report'" UBSAN_OPTIONS="log_path='$findings/report' print_stacktrace=1" \
             TSAN_OPTIONS="log_path='$findings/report' suppressions='$root/cmake/tsan.supp' ignore_noninstrumented_modules=1" \
             timeout -k 30 --signal=INT "$seconds" \

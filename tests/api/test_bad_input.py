@@ -12,6 +12,7 @@ import zlib
 import pytest
 
 from support.hostile_client import read_answer, send_until_refused
+from support.server_process import MEMORY_FACTOR
 from support.waiting import wait_until
 
 MIB = 1 << 20
@@ -32,7 +33,7 @@ def canary(request, new_collection, server):
     yield collection
     server.assert_running()
     assert collection.scroll_all(with_vector=True) == before
-    limit = resident + (allowance.args[0] if allowance else 64) * MIB
+    limit = resident + (allowance.args[0] if allowance else 64) * MIB * MEMORY_FACTOR
     wait_until(lambda: server.resident_bytes() < limit, f"resident memory below {limit} bytes", 15.0)
 
 

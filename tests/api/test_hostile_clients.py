@@ -7,6 +7,7 @@ import time
 import pytest
 
 from support.hostile_client import dribble, is_cut, raise_descriptor_limit
+from support.server_process import MEMORY_FACTOR
 from support.waiting import Deadline, wait_until
 
 MIB = 1 << 20
@@ -60,7 +61,7 @@ def test_thousands_of_idle_connections(start_server):
             assert connection.recv(4096).startswith(b"HTTP/1.1 200")
         per_connection = (server.resident_bytes() - before) / IDLE
         print(f"{IDLE} idle connections: {per_connection / 1024:.1f} KiB resident each")
-        assert per_connection <= 32 * 1024
+        assert per_connection <= 32 * 1024 * MEMORY_FACTOR
         assert not any(is_cut(connection) for connection in connections)
         assert collection.count().result == {"count": 50}
     finally:
@@ -102,7 +103,7 @@ def test_slow_senders_are_disconnected_and_other_clients_are_served(start_server
         slowest = slowest_request(collection, all_disconnected)
         print(f"{SLOW} clients that send the request {where} slowly: maximum latency of another client {slowest * 1000:.0f} ms")
         assert slowest < 5.0
-        assert server.resident_bytes() - before < 64 * MIB
+        assert server.resident_bytes() - before < 64 * MIB * MEMORY_FACTOR
     finally:
         for connection in connections:
             connection.close()
@@ -129,7 +130,7 @@ def test_slow_readers_of_large_responses(start_server, path):
     heads = [connection.recv(4096) for connection in connections]
     growth = server.peak_bytes() - before
     print(f"10 slow readers of 120 MB: peak memory growth {growth / MIB:.0f} MiB, maximum latency of another client {slowest * 1000:.0f} ms")
-    assert growth < 1200 * MIB
+    assert growth < 1200 * MIB * MEMORY_FACTOR
     rejected = [head for head in heads if not head.startswith(b"HTTP/1.1 200")]
     assert 0 < len(rejected) < 10, [head[:40] for head in heads]
     assert all(head.startswith(b"HTTP/1.1 503") and b"\r\nretry-after: 1\r\n" in head for head in rejected), rejected
@@ -150,7 +151,7 @@ def test_oversized_response_is_rejected_with_advice(start_server):
     server.begin_peak()
     text = big.scroll(limit=1000).expect_error(400, "the response is larger than 256 MiB: request fewer points (`limit`)")
     assert "`with_payload`" in text
-    assert server.peak_bytes() - before < 700 * MIB
+    assert server.peak_bytes() - before < 700 * MIB * MEMORY_FACTOR
     assert len(big.scroll(limit=1000, with_payload=["n"]).result["points"]) == 300
     assert len(big.scroll(limit=100).result["points"]) == 100
 
@@ -180,7 +181,7 @@ def test_filters_on_large_payloads(new_server):
         assert [response.result for response in responses] == [{"count": 1}] * 12
         growth = server.peak_bytes() - before
         print(f"12 filters on `{key}` of a 28 MB payload: peak memory growth {growth / MIB:.0f} MiB")
-        assert growth < limit_mib * MIB
+        assert growth < limit_mib * MIB * MEMORY_FACTOR
 
 
 def test_connection_churn(start_server):
@@ -192,7 +193,7 @@ def test_connection_churn(start_server):
                 connection.sendall(b"GET /collections HTTP/1.1\r\n" if round_number % 3 == 1 else b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n")
     assert collection.count().result == {"count": 50}
     assert_descriptors_released(server, descriptors)
-    assert server.resident_bytes() - before < 64 * MIB
+    assert server.resident_bytes() - before < 64 * MIB * MEMORY_FACTOR
 
 
 def test_writers_faster_than_the_disk(start_server):
@@ -233,7 +234,7 @@ def test_writers_faster_than_the_disk(start_server):
     print(f"{len(accepted)} points accepted, {len(rejected)} requests rejected, peak {peak[0] / MIB:.0f} MiB, "
           f"maximum latency of another client {slowest * 1000:.0f} ms")
     assert accepted and slowest < 5.0
-    assert peak[0] < 1024 * MIB
+    assert peak[0] < 1024 * MIB * MEMORY_FACTOR
     flood.upsert([{"id": 1, "vector": [1.0] * 64}]).result
     assert flood.count().result == {"count": len(accepted) + 1}
     server.stop()

@@ -17,6 +17,8 @@ from support.rest_client import NotAnswering, RestClient
 from support.waiting import SLOWDOWN, wait_until
 
 REPOSITORY = Path(__file__).resolve().parents[2]
+# Limits on the server's memory are multiplied by this, because sanitizers keep shadow memory and do not reuse what was freed.
+MEMORY_FACTOR = int(os.environ.get("QDRANTD_TEST_MEMORY_FACTOR", "1"))
 SANITIZER_REPORT = re.compile(
     r"ERROR: AddressSanitizer|ERROR: LeakSanitizer|WARNING: ThreadSanitizer|runtime error:")
 
