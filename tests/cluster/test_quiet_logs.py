@@ -4,6 +4,7 @@
 from typing import Any
 
 from support.copy_digests import wait_copies_equal
+from support.waiting import wait_until
 
 KEY = "a-key-that-all-of-these-peers-know"
 
@@ -31,11 +32,16 @@ def test_planned_operations_log_no_warnings(new_cluster: Any) -> None:
         wait_copies_equal(trio, "c", copies=2)
     assert warnings_and_errors(trio) == []
 
+    query = {"filters": {"method": "list_aliases"}}
+
+    def logged() -> list[str]:
+        return [entry["tracing_id"] for entry in trio[1].client.post("/audit/logs", query).result["entries"]]
+
     for number, peer in enumerate(trio):
         assert peer.client.request("GET", "/aliases", headers={"x-request-id": f"peer{number}"}).status == 200
-    query = {"filters": {"method": "list_aliases"}}
-    entries = trio[1].client.post("/audit/logs", query).result["entries"]
-    assert [entry["tracing_id"] for entry in entries] == ["peer2", "peer1", "peer0"]
+        # A peer may record a request after the client has received the response.
+        wait_until(lambda: f"peer{number}" in logged(), "the request is in the audit log")  # noqa: B023
+    assert logged() == ["peer2", "peer1", "peer0"]
     trio[2].kill()
     # The request fails rather than omit the entries of an unreachable peer.
     trio[1].client.post("/audit/logs", query, timeout=5).expect_error(500, f"the audit log of peer {trio[2].id} is missing")
