@@ -141,11 +141,11 @@ stage_fuzz() {
 }
 stage_asan-build() { QD_KEEP_GOING=1 build_targets asan all; }
 stage_asan-unit() { run_ctest asan '^(unit|script|crash)$' 3600; }
-stage_asan-api() { run_pytest asan asan-api 5400 -m "not deep" tests/api && run_pytest asan asan-extreme 1800 -m deep tests/api/test_extreme_requests.py; }
+stage_asan-api() { run_pytest asan asan-api 5400 -m "not deep and not jemalloc" tests/api && run_pytest asan asan-extreme 1800 -m deep tests/api/test_extreme_requests.py; }
 stage_asan-chaos() { run_pytest asan asan-chaos 1800 -m "not deep" tests/chaos/test_chaos.py; }
 stage_tsan-build() { QD_KEEP_GOING=1 build_targets tsan all; }
 stage_tsan-unit() { run_ctest tsan '^(unit|script|crash)$' 3600; }
-stage_tsan-api() { run_pytest tsan tsan-api 7200 -m "not deep" tests/api; }
+stage_tsan-api() { run_pytest tsan tsan-api 7200 -m "not deep and not jemalloc" tests/api; }
 stage_tsan-chaos() { run_pytest tsan tsan-chaos 1800 -m "not deep" tests/chaos/test_chaos.py; }
 
 # ensure_disk GIB: fails unless that much disk space is available. The existing build directory counts as available.

@@ -8,7 +8,7 @@ import pytest
 
 from support.hostile_client import dribble, is_cut, raise_descriptor_limit
 from support.server_process import MEMORY_FACTOR
-from support.waiting import Deadline, wait_until
+from support.waiting import SLOWDOWN, Deadline, wait_until
 
 MIB = 1 << 20
 IDLE = 5000
@@ -102,7 +102,7 @@ def test_slow_senders_are_disconnected_and_other_clients_are_served(start_server
     try:
         slowest = slowest_request(collection, all_disconnected)
         print(f"{SLOW} clients that send the request {where} slowly: maximum latency of another client {slowest * 1000:.0f} ms")
-        assert slowest < 5.0
+        assert slowest < 5.0 * SLOWDOWN
         assert server.resident_bytes() - before < 64 * MIB * MEMORY_FACTOR
     finally:
         for connection in connections:
@@ -126,7 +126,7 @@ def test_slow_readers_of_large_responses(start_server, path):
         connection.sendall(f"POST /collections/big/points/{path} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
     served = iter(range(200))
     slowest = slowest_request(collection, lambda: next(served, None) is None)
-    assert slowest < 5.0
+    assert slowest < 5.0 * SLOWDOWN
     heads = [connection.recv(4096) for connection in connections]
     growth = server.peak_bytes() - before
     print(f"10 slow readers of 120 MB: peak memory growth {growth / MIB:.0f} MiB, maximum latency of another client {slowest * 1000:.0f} ms")
@@ -233,7 +233,7 @@ def test_writers_faster_than_the_disk(start_server):
     assert not failures, failures[0]
     print(f"{len(accepted)} points accepted, {len(rejected)} requests rejected, peak {peak[0] / MIB:.0f} MiB, "
           f"maximum latency of another client {slowest * 1000:.0f} ms")
-    assert accepted and slowest < 5.0
+    assert accepted and slowest < 5.0 * SLOWDOWN
     assert peak[0] < 1024 * MIB * MEMORY_FACTOR
     flood.upsert([{"id": 1, "vector": [1.0] * 64}]).result
     assert flood.count().result == {"count": len(accepted) + 1}

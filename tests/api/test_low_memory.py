@@ -3,10 +3,13 @@
 
 from typing import Any
 
+import pytest
+
 POINTS = 3000
 SIZE = 64
 
 
+@pytest.mark.jemalloc
 def test_no_populate_keeps_vectors_and_indexes_on_disk(new_server: Any) -> None:
     server = new_server(settings={"QDRANT__STORAGE__PERFORMANCE__UPDATE_RATE_LIMIT": "2"}).start()
     path = "/collections/c"

@@ -4,6 +4,8 @@
 from datetime import datetime
 from typing import Any
 
+import pytest
+
 from support.waiting import wait_until
 
 SIZE = 32
@@ -46,6 +48,7 @@ def test_memory_is_reported_per_component(new_collection: Any, rest: Any) -> Non
     assert report["total"]["cached_bytes"] <= report["total"]["disk_bytes"]
 
 
+@pytest.mark.jemalloc
 def test_payload_index_memory_follows_its_placement(new_collection: Any, rest: Any) -> None:
     collection = populated_collection(new_collection)
     for placement in ({"memory": "cold"}, {"on_disk": True}, {"memory": "pinned"}):
