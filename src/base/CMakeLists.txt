@@ -6,6 +6,8 @@ qd_module(base
     clock.cpp
     concurrency/executor.cpp
     concurrency/gate.cpp
+    concurrency/periodic_task.cpp
+    concurrency/task_queue.cpp
     concurrency/timer.cpp
     fault_point.cpp
     log.cpp
@@ -20,9 +22,12 @@ qd_module(base
     random.cpp
     redaction.cpp
     result.cpp
+    wire_codec.cpp
   TESTS
     common_test.cpp
+    concurrency/bounded_tasks_test.cpp
     concurrency/continuation_test.cpp
+    concurrency/fan_out_test.cpp
     log_test.cpp
     memory/byte_budget_test.cpp
     memory/mapping_guard_test.cpp

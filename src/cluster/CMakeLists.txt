@@ -38,7 +38,6 @@ qd_module(cluster
     requests/fenced_services.cpp
   TESTS
     audit_search_test.cpp
-    requests/bounded_calls_test.cpp
     integration/divergent_log_merger_test.cpp
     membership/cluster_member_test.cpp
     sharding/collection_cluster_test.cpp

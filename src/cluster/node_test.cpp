@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/node.hpp>
 
 #include <thread>
@@ -44,23 +45,23 @@ class NodeTest : public ::testing::Test {
         model::CreateCollection request;
         request.vectors.single = true;
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             node.collections().create(name, request, TestPeer::default_deadline(),
                                       std::move(reply));
         });
     }
     static Result<std::vector<std::string>> names(Node& node) {
-        return await_reply<std::vector<std::string>>(
+        return sync_wait<std::vector<std::string>>(
             [&](auto reply) { node.collections().list(std::move(reply)); });
     }
     static Result<std::uint64_t> count(Node& node, const std::string& name) {
-        return await_reply<std::uint64_t>(
+        return sync_wait<std::uint64_t>(
             [&](auto reply) { node.points().count(name, {}, {}, std::move(reply)); });
     }
     static bool becomes_ready(Node& node) {
         const auto deadline = TestPeer::default_deadline();
         while (!deadline.passed()) {
-            const auto ready = await_reply<bool>([&](auto reply) {
+            const auto ready = sync_wait<bool>([&](auto reply) {
                 node.cluster().ready(TestPeer::default_deadline(), std::move(reply));
             });
             if (ready.ok() && *ready) return true;

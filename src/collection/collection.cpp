@@ -11,7 +11,7 @@
 #include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/collection/shard_map.hpp>
 
-#include "collection/bounded_tasks.hpp"
+#include <qdrantd/base/concurrency/bounded_tasks.hpp>
 #include "collection/local/local_shard.hpp"
 #include "collection/read/facet_merge.hpp"
 #include "collection/read/info_merge.hpp"

@@ -1,8 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(consensus
-  SOURCES applier.cpp change_barrier.cpp durable_meta.cpp event_log.cpp meta_store.cpp node.cpp node_membership.cpp proposals.cpp record.cpp report.cpp
-          runner.cpp standalone_meta.cpp start.cpp store_watermark.cpp
-  TESTS consensus_test.cpp meta_store_test.cpp testing/node_cluster.cpp node_random_test.cpp node_test.cpp proposals_test.cpp
+  SOURCES
+    applier.cpp
+    change_barrier.cpp
+    durable_meta.cpp
+    event_log.cpp
+    meta_store.cpp
+    node.cpp
+    node_membership.cpp
+    proposals.cpp
+    record.cpp
+    report.cpp
+    runner.cpp
+    standalone_meta.cpp
+    start.cpp
+    store_watermark.cpp
+  TESTS
+    consensus_test.cpp
+    meta_store_test.cpp
+    testing/node_cluster.cpp
+    node_random_test.cpp
+    node_test.cpp
+    proposals_test.cpp
         standalone_meta_test.cpp
   BENCHES consensus_bench.cpp)
 target_compile_definitions(consensus_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")

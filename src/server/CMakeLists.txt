@@ -1,8 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(server
-  SOURCES audit_setup.cpp config/command_line.cpp config/config_tree.cpp config/ignored_settings.cpp log_setup.cpp process/open_files.cpp peer_network.cpp config/peer_uri.cpp runtime_log_control.cpp config/s3_settings.cpp config/settings.cpp
-          config/settings_reader.cpp process/start_marker.cpp start_plan.cpp process/stop_signals.cpp tls_setup.cpp wiring.cpp config/yaml_file.cpp
-  TESTS runtime_log_control_test.cpp process/open_files_test.cpp config/settings_test.cpp config/command_line_test.cpp start_plan_test.cpp process/stop_signals_test.cpp
+  SOURCES
+    audit_setup.cpp
+    config/command_line.cpp
+    config/config_tree.cpp
+    config/ignored_settings.cpp
+    log_setup.cpp
+    process/open_files.cpp
+    peer_network.cpp
+    config/peer_uri.cpp
+    runtime_log_control.cpp
+    config/s3_settings.cpp
+    config/settings.cpp
+    config/settings_reader.cpp
+    process/start_marker.cpp
+    start_plan.cpp
+    process/stop_signals.cpp
+    tls_setup.cpp
+    wiring.cpp
+    config/yaml_file.cpp
+  TESTS
+    runtime_log_control_test.cpp
+    process/open_files_test.cpp
+    config/settings_test.cpp
+    config/command_line_test.cpp
+    start_plan_test.cpp
+    process/stop_signals_test.cpp
   FUZZ settings_fuzz.cpp
   FUZZED config/config_tree.cpp config/ignored_settings.cpp log_setup.cpp config/peer_uri.cpp config/s3_settings.cpp config/settings.cpp config/settings_reader.cpp config/yaml_file.cpp
   LINK PRIVATE yaml-cpp CLI11::CLI11)

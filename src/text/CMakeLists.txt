@@ -10,6 +10,10 @@ qd_module(text
     stemmer.cpp
     stopwords.cpp
     normalization.cpp
-  TESTS analyzer_test.cpp bm25_test.cpp encoding_test.cpp hostile_text_test.cpp
+  TESTS
+    analyzer_test.cpp
+    bm25_test.cpp
+    encoding_test.cpp
+    hostile_text_test.cpp
   LINK PRIVATE ICU::uc ${QD_STEMMER}
   TEST_LINK GTest::gmock)

@@ -1,9 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(vector
-  SOURCES distance.cpp kernel_table.cpp kernels_avx2.cpp kernels_avx512.cpp kernels_avx512bw.cpp
-          kernels_avxvnni.cpp kernels_sse2.cpp page_arena.cpp
-          rotation.cpp vector_codec.cpp disk_prefetcher.cpp vector_storage.cpp
-  TESTS kernel_table_test.cpp vector_codec_test.cpp disk_prefetcher_test.cpp vector_storage_test.cpp
+  SOURCES
+    distance.cpp
+    kernel_table.cpp
+    kernels_avx2.cpp
+    kernels_avx512.cpp
+    kernels_avx512bw.cpp
+    kernels_avxvnni.cpp
+    kernels_sse2.cpp
+    page_arena.cpp
+    rotation.cpp
+    vector_codec.cpp
+    disk_prefetcher.cpp
+    vector_storage.cpp
+  TESTS
+    kernel_table_test.cpp
+    vector_codec_test.cpp
+    disk_prefetcher_test.cpp
+    vector_storage_test.cpp
   BENCHES distance_bench.cpp)
 
 # Each instruction set has its own source and flags, and the rest of the program stays at the

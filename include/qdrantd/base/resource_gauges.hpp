@@ -15,7 +15,8 @@ namespace qdrantd {
 
 class QueueGauge {
   public:
-    QueueGauge(std::string_view queue, const ThreadPool& pool)
+    /// `pool` is a ThreadPool or a TaskQueue.
+    QueueGauge(std::string_view queue, const auto& pool)
         : gauge_("qdrantd_queue_length", "Tasks waiting for a thread", {{"queue", queue}},
                  [&pool] { return pool.queued(); }) {}
 

@@ -45,7 +45,11 @@ qd_module(api/grpc
     codec/collection/vectors_config_codec.cpp
     server/readiness_monitor.cpp
     codec/vector_format.cpp
-  TESTS codec/codec_test.cpp codec/collection/collections_test.cpp codec/query/queries_test.cpp server/request_memory_test.cpp
+  TESTS
+    codec/codec_test.cpp
+    codec/collection/collections_test.cpp
+    codec/query/queries_test.cpp
+    server/request_memory_test.cpp
   FUZZ message_fuzz.cpp
   FUZZED
     handlers/contexts.cpp

@@ -76,7 +76,21 @@ qd_module(api/rest
     handlers/truncate_handler.cpp
     handlers/updates_handler.cpp
     server/worker.cpp
-  TESTS handlers/cluster_handler_test.cpp handlers/collection_cluster_handler_test.cpp server/connection_test.cpp codec/query/decode_query_test.cpp codec/json_decode_test.cpp codec/encode_test.cpp codec/monitoring/encode_metrics_test.cpp http/multipart_test.cpp handlers/placement_handler_test.cpp handlers/monitoring/reports_test.cpp codec/requests_test.cpp server/server_test.cpp json/short_float_test.cpp codec/monitoring/telemetry_test.cpp
+  TESTS
+    handlers/cluster_handler_test.cpp
+    handlers/collection_cluster_handler_test.cpp
+    server/connection_test.cpp
+    codec/query/decode_query_test.cpp
+    codec/json_decode_test.cpp
+    codec/encode_test.cpp
+    codec/monitoring/encode_metrics_test.cpp
+    http/multipart_test.cpp
+    handlers/placement_handler_test.cpp
+    handlers/monitoring/reports_test.cpp
+    codec/requests_test.cpp
+    server/server_test.cpp
+    json/short_float_test.cpp
+    codec/monitoring/telemetry_test.cpp
   BENCHES rest_bench.cpp
   FUZZ
     body_fuzz.cpp

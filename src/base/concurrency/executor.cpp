@@ -6,16 +6,26 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <system_error>
+#include <utility>
+
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/log.hpp>
 
 namespace qdrantd {
 
+Error executor_stopped() { return {ErrorCode::kUnavailable, "the server is stopping"}; }
+
+Error executor_full(std::string_view name, std::size_t queued) {
+    return {ErrorCode::kUnavailable,
+            fmt::format("too many requests are waiting ({} for {})", queued, name), 1};
+}
+
 ThreadPool::ThreadPool(Options options) : options_(std::move(options)) {
     QD_ASSERT(options_.threads >= 1);
-    threads_.reserve(options_.threads);
-    for (std::size_t i = 0; i < options_.threads; ++i)
-        threads_.emplace_back([this] { run(); });
+    const std::lock_guard lock(mutex_);
+    start_thread();
+    QD_ASSERT(!threads_.empty());
 }
 
 ThreadPool::~ThreadPool() { stop(); }
@@ -23,13 +33,9 @@ ThreadPool::~ThreadPool() { stop(); }
 Status ThreadPool::post(Task task) {
     {
         const std::lock_guard lock(mutex_);
-        if (stopped_) return Error{ErrorCode::kUnavailable, "the server is stopping"};
-        if (tasks_.size() >= options_.queue_capacity) {
-            return Error{ErrorCode::kUnavailable,
-                         fmt::format("too many requests are waiting ({} for {})", tasks_.size(),
-                                     options_.name),
-                         1};
-        }
+        if (stopped_) return executor_stopped();
+        if (tasks_.size() >= options_.queue_capacity)
+            return executor_full(options_.name, tasks_.size());
         tasks_.push_back(std::move(task));
     }
     ready_.notify_one();
@@ -37,14 +43,19 @@ Status ThreadPool::post(Task task) {
 }
 
 void ThreadPool::stop() {
-    {
-        const std::lock_guard lock(mutex_);
-        stopped_ = true;
-    }
+    std::unique_lock lock(mutex_);
+    stopped_ = true;
     ready_.notify_all();
-    for (auto& thread : threads_) {
+    // The remaining tasks may still start threads, which join the end of the list.
+    for (auto& slot : threads_) {
+        auto thread = std::move(slot);
+        lock.unlock();
         if (thread.joinable()) thread.join();
+        lock.lock();
     }
+    auto retired = std::move(retired_);
+    lock.unlock();
+    if (retired.joinable()) retired.join();
 }
 
 std::size_t ThreadPool::queued() const {
@@ -52,7 +63,24 @@ std::size_t ThreadPool::queued() const {
     return tasks_.size();
 }
 
-void ThreadPool::run() {
+std::size_t ThreadPool::running_threads() const {
+    const std::lock_guard lock(mutex_);
+    return threads_.size();
+}
+
+void ThreadPool::start_thread() {
+    const auto slot = threads_.emplace(threads_.end());
+    try {
+        *slot = std::thread([this, slot] { run(slot); });
+        ++idle_;
+    } catch (const std::system_error& error) {
+        threads_.erase(slot);
+        log_warn("executor", "thread_not_started", "pool={} error={:?}", options_.name,
+                 std::string_view(error.what()));
+    }
+}
+
+void ThreadPool::run(Threads::iterator self) {
     pthread_setname_np(pthread_self(), options_.name.substr(0, 15).c_str());
     if (options_.nice != 0) {
         const auto thread_id = static_cast<id_t>(syscall(SYS_gettid));
@@ -61,17 +89,42 @@ void ThreadPool::run() {
                      options_.nice);
         }
     }
-    for (;;) {
-        Task task;
-        {
-            std::unique_lock lock(mutex_);
-            ready_.wait(lock, [this] { return stopped_ || !tasks_.empty(); });
-            if (tasks_.empty()) return;
-            task = std::move(tasks_.front());
-            tasks_.pop_front();
-        }
+    std::unique_lock lock(mutex_);
+    while (wait_for_task(lock)) {
+        auto task = std::move(tasks_.front());
+        tasks_.pop_front();
+        if (--idle_ <= 1) all_needed_at_ = SystemClock::instance().now();
+        // A thread inherits the priority of its creator and cannot raise it again. Therefore the
+        // pool's own threads start the next one ahead of need, and post() never does.
+        if (idle_ == 0 && threads_.size() < options_.threads) start_thread();
+        lock.unlock();
         task();
+        task = Task();
+        lock.lock();
+        ++idle_;
     }
+    --idle_;
+    if (stopped_) return;
+    auto previous = std::exchange(retired_, std::move(*self));
+    threads_.erase(self);
+    lock.unlock();
+    if (previous.joinable()) previous.join();
+}
+
+bool ThreadPool::wait_for_task(std::unique_lock<std::mutex>& lock) {
+    // Two idle threads stay: one for the next task, and the spare that it would otherwise start.
+    constexpr std::size_t kIdleThreadsKept = 2;
+    while (tasks_.empty()) {
+        if (stopped_) return false;
+        if (idle_ <= kIdleThreadsKept) {
+            ready_.wait(lock);
+            continue;
+        }
+        const auto surplus_at = all_needed_at_ + options_.idle_timeout;
+        if (SystemClock::instance().now() >= surplus_at) return false;
+        ready_.wait_until(lock, surplus_at);
+    }
+    return true;
 }
 
 Status ManualExecutor::post(Task task) {

@@ -27,6 +27,9 @@ qd_module(cluster/backups
     store/s3_store.cpp
     repository/stored_shard.cpp
     repository/verification.cpp
-  TESTS backups_test.cpp jobs/jobs_test.cpp store/s3_test.cpp
+  TESTS
+    backups_test.cpp
+    jobs/jobs_test.cpp
+    store/s3_test.cpp
   FUZZ backup_fuzz.cpp
   FUZZED backup_options.cpp backup_wire.cpp jobs/job_record.cpp repository/manifest.cpp store/s3_responses.cpp)

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
@@ -389,7 +390,7 @@ Status BackupParticipant::restore_one(Session& session, const ShardToRestore& sh
                      fmt::format("shard {} of {} did not open on peer {}", shard.shard.value,
                                  shard.collection, deps_.self.value)};
     }
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         deps_.snapshots->recover_shard(shard.collection, shard.shard, directory, std::move(reply));
     }));
     return {};

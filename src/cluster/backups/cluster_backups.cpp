@@ -8,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
@@ -373,7 +374,7 @@ class BackupCoordinator final : public ClusterBackups {
     /// A read barrier, so that a request is not rejected because of stale metadata.
     void catch_up() const {
         if (deps_.leader() == PeerId()) return;
-        ignore_result(await_reply<std::uint64_t>([this](Reply<std::uint64_t> reply) {
+        ignore_result(sync_wait<std::uint64_t>([this](Reply<std::uint64_t> reply) {
                           deps_.log->barrier(Deadline::after(kCatchUpTime), std::move(reply));
                       }),
                       "without a quorum the job fails at its first change");

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 
@@ -76,7 +77,7 @@ Status LinkedReplicas::prepare_one(const ShardAddress& shard, Links& links) cons
         // Without a quorum, a routed read makes the replica a degraded primary that applies them.
         collection::ReadOptions read;
         read.deadline = Deadline::after(kApplyLogTime);
-        const auto counted = await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+        const auto counted = sync_wait<std::uint64_t>([&](Reply<std::uint64_t> reply) {
             router->count({std::nullopt, false}, read, std::move(reply));
         });
         ignore_result(counted, "the cut fails if entries are still unapplied");
@@ -127,12 +128,12 @@ Status LinkedReplicas::link_if_changed(const ShardAddress& shard, Links& links,
     const auto replica = collection ? collection->here(shard.shard) : nullptr;
     const auto metadata = shard_metadata_of(deps_.log->published()->state, shard);
     if (!replica || !metadata) return not_on_peer(shard, deps_.self);
-    QD_ASSIGN(const auto info, await_reply<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
+    QD_ASSIGN(const auto info, sync_wait<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
                   replica->info(read, std::move(reply));
               }));
     if (!info.failure.empty()) {
         // This call gives the typed error of a shard that is closed or has failed.
-        QD_TRY(await_reply<model::StoredSizes>(
+        QD_TRY(sync_wait<model::StoredSizes>(
             [&](Reply<model::StoredSizes> reply) { replica->sizes(read, std::move(reply)); }));
     }
     // The version is read before linking, so the links are at least as new as it says.

@@ -2,6 +2,7 @@
 qd_module(cluster/calls
   SOURCES
     collection_registry.cpp
+    peer_method.cpp
     wait_reconciled.cpp
     shard_call.cpp
   TESTS

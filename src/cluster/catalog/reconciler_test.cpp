@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/shard/shard_registry.hpp>
 #include <qdrantd/storage/file.hpp>
@@ -44,7 +45,7 @@ class ReconcilerTest : public ::testing::Test {
             std::this_thread::yield();
         ASSERT_TRUE(peer_->reconciler.ready());
         for (const auto& [name, record] : log_.published()->state.collections()) {
-            const auto reconciled = await_reply<bool>([&, uid = record->uid](auto reply) {
+            const auto reconciled = sync_wait<bool>([&, uid = record->uid](auto reply) {
                 peer_->reconciler.when_reconciled(uid, log_.published()->index, Deadline::never(),
                                                   std::move(reply));
             });
@@ -69,7 +70,7 @@ class ReconcilerTest : public ::testing::Test {
             EXPECT_EQ(names_in(collection_directory(*record)), shards);
             for (const auto& [path, schema] : record->schema) {
                 const auto built =
-                    await_reply<model::UpdateResult>([&, p = path, s = schema](auto reply) {
+                    sync_wait<model::UpdateResult>([&, p = path, s = schema](auto reply) {
                         table->collections.at(name)->when_indexed(p, s, Deadline::never(),
                                                                   std::move(reply));
                     });
@@ -98,7 +99,7 @@ class ReconcilerTest : public ::testing::Test {
         return log_.published()->state.collection(name)->uid;
     }
     Result<bool> propose(meta::Change change) {
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
     }
@@ -133,7 +134,7 @@ class ReconcilerTest : public ::testing::Test {
         QD_ASSIGN(const auto collection, peer_->registry.find(name));
         const auto local = collection->here(shard);
         if (!local) return Error{ErrorCode::kNotFound, "not here"};
-        return await_reply<std::uint64_t>(
+        return sync_wait<std::uint64_t>(
             [&](auto reply) { local->count({}, {}, std::move(reply)); });
     }
     /// Makes a random change, which may be invalid.
@@ -230,7 +231,7 @@ TEST_F(ReconcilerTest, RecreatedCollectionStartsEmpty) {
     log_.install_snapshot();
     wait_until_reconciled();
     EXPECT_EQ(*peer_->count("c"), 0U);
-    const auto gone = await_reply<bool>([&](auto reply) {
+    const auto gone = sync_wait<bool>([&](auto reply) {
         peer_->reconciler.when_reconciled(record->uid, log_.published()->index, Deadline::never(),
                                           std::move(reply));
     });
@@ -258,7 +259,7 @@ TEST_F(ReconcilerTest, RemovingFilesDoesNotHoldUpOtherCollections) {
     started.wait();
     model::CollectionPatch patch;
     patch.metadata_json = R"({"a":1})";
-    EXPECT_TRUE(await_reply<bool>([&](auto reply) {
+    EXPECT_TRUE(sync_wait<bool>([&](auto reply) {
                     peer_->collections.patch("other", patch, TestPeer::default_deadline(),
                                              std::move(reply));
                 }).ok());
@@ -354,7 +355,7 @@ TEST_F(ReconcilerTest, RejoiningPeerRestoresOnlyMatchingIncarnations) {
     ASSERT_TRUE(rejoined.start(true).ok());
     EXPECT_TRUE(names_in(storage_ + "/collections").empty());
     const auto make = [&](const std::string& name, std::uint64_t incarnation) {
-        const auto created = await_reply<bool>([&](auto reply) {
+        const auto created = sync_wait<bool>([&](auto reply) {
             new_log.propose(
                 meta::CreateCollection{name, record->config, record->shards, incarnation},
                 Deadline::never(), std::move(reply));
@@ -449,7 +450,7 @@ TEST_F(ReconcilerTest, DoesNotCreateForcePromotedReplicaEmpty) {
     ASSERT_TRUE(propose(meta::RemovePeer{kOther}).ok());
     force_promote("c", ShardId(0), kSelf);
     // Wait until the shard is placed. The reply may or may not report that it failed to open.
-    ignore_result(await_reply<bool>([&](auto reply) {
+    ignore_result(sync_wait<bool>([&](auto reply) {
                       peer_->reconciler.when_reconciled(uid_of("c"), log_.published()->index,
                                                         Deadline::never(), std::move(reply));
                   }),

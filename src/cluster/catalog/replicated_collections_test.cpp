@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/catalog/replicated_collections.hpp"
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
@@ -15,7 +16,7 @@ class TwoPeersTest : public ::testing::Test {
     TwoPeersTest() {
         transport_.logs = {{kFirst, &first_log_}, {kSecond, &second_log_}};
         for (const auto peer : {kFirst, kSecond}) {
-            const auto put = await_reply<bool>([&](auto reply) {
+            const auto put = sync_wait<bool>([&](auto reply) {
                 first_log_.propose(meta::PutPeer{peer, fmt::format("http://{}", peer.value)},
                                    Deadline::never(), std::move(reply));
             });
@@ -62,14 +63,14 @@ TEST_F(TwoPeersTest, CreationIsVisibleOnBothPeersAtReply) {
 TEST_F(TwoPeersTest, RejectsFeatureUntilAllMembersSupportIt) {
     ASSERT_TRUE(first_->create("c").ok());
     const auto add = [this] {
-        return await_reply<model::UpdateResult>([this](auto reply) {
+        return sync_wait<model::UpdateResult>([this](auto reply) {
             first_->collections.create_vector("c", "words", model::SparseVectorParams{}, true,
                                               TestPeer::default_deadline(), std::move(reply));
         });
     };
     EXPECT_EQ(add().error().code, ErrorCode::kPreconditionFailed);
     EXPECT_FALSE(first_log_.published()->state.collection("c")->config.created_at.has_value());
-    ASSERT_TRUE(*await_reply<bool>([this](auto reply) {
+    ASSERT_TRUE(*sync_wait<bool>([this](auto reply) {
         first_log_.propose(
             meta::RaiseFeatureVersion{meta::kCurrentFeatureVersion, {kFirst, kSecond}},
             Deadline::never(), std::move(reply));
@@ -111,7 +112,7 @@ TEST_F(TwoPeersTest, EitherPeerServesAllPoints) {
         EXPECT_NE(info->status, CollectionStatus::kRed) << info->optimizer_error;
         model::ScrollRequest scroll;
         scroll.limit = 1000;
-        const auto page = await_reply<model::ScrollPage>(
+        const auto page = sync_wait<model::ScrollPage>(
             [&](auto reply) { peer->points.scroll("c", scroll, {}, std::move(reply)); });
         ASSERT_TRUE(page.ok());
         ASSERT_EQ(page->points.size(), 100U);
@@ -121,7 +122,7 @@ TEST_F(TwoPeersTest, EitherPeerServesAllPoints) {
         near_seven.root.query = model::NearestInput{model::PointId(7), {}};
         near_seven.root.limit = 99;
         using Lists = std::vector<std::vector<model::ScoredPoint>>;
-        const auto hits = await_reply<Lists>(
+        const auto hits = sync_wait<Lists>(
             [&](auto reply) { peer->queries.query("c", {near_seven}, {}, std::move(reply)); });
         ASSERT_TRUE(hits.ok()) << describe(hits.error());
         EXPECT_EQ(hits->front().size(), 99U);
@@ -136,7 +137,7 @@ TEST_F(TwoPeersTest, ForwardsErrorsOfRemoteShardsUnchanged) {
         missing.selector = std::vector<model::PointId>{model::PointId(id)};
         std::set<std::string> texts;
         for (auto* peer : {first_.get(), second_.get()}) {
-            const auto set = await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
+            const auto set = sync_wait<std::vector<model::UpdateResult>>([&](auto reply) {
                 peer->points.update("c", {missing}, {true, TestPeer::default_deadline()},
                                     std::move(reply));
             });
@@ -173,7 +174,7 @@ TEST_F(TwoPeersTest, IndexCreationWaitsForRemoteShard) {
     ASSERT_TRUE(first_->create("c", 2).ok());
     ASSERT_TRUE(first_->put("c", 1, 100).ok());
     const auto path = model::JsonPath::key("k");
-    const auto created = await_reply<model::UpdateResult>([&](auto reply) {
+    const auto created = sync_wait<model::UpdateResult>([&](auto reply) {
         first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
                                                TestPeer::default_deadline(), std::move(reply));
     });
@@ -189,7 +190,7 @@ TEST_F(TwoPeersTest, IndexCreationWaitsForLaggingPeer) {
     transport_.logs.erase(kSecond);  // the second peer does not catch up by itself
     const auto path = model::JsonPath::key("k");
     const auto create = [&](Deadline deadline) {
-        return await_reply<model::UpdateResult>([&](auto reply) {
+        return sync_wait<model::UpdateResult>([&](auto reply) {
             first_->collections.create_field_index("c", path, {model::FieldType::kInteger}, true,
                                                    deadline, std::move(reply));
         });
@@ -253,7 +254,7 @@ TEST_F(TwoPeersTest, PatchesOfTwoPeersAreBothKept) {
     const auto patch = [](TestPeer& peer, const std::string& metadata) {
         model::CollectionPatch change;
         change.metadata_json = metadata;
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             peer.collections.patch("c", change, TestPeer::default_deadline(), std::move(reply));
         });
     };
@@ -278,13 +279,13 @@ TEST_F(TwoPeersTest, ChangeIgnoresOtherIncarnationOfName) {
     const auto old = first_log_.published()->state.collection("c");
     ASSERT_TRUE(second_->remove("c").ok());
     ASSERT_TRUE(second_->create("c", 1).ok());
-    const auto set = await_reply<bool>([&](auto reply) {
+    const auto set = sync_wait<bool>([&](auto reply) {
         first_log_.propose(
             meta::SetCollectionConfig{"c", old->config_version, old->config, old->incarnation},
             Deadline::never(), std::move(reply));
     });
     EXPECT_FALSE(*set);
-    const auto undone = await_reply<bool>([&](auto reply) {
+    const auto undone = sync_wait<bool>([&](auto reply) {
         first_log_.propose(meta::RemoveCollection{"c", old->incarnation}, Deadline::never(),
                            std::move(reply));
     });
@@ -298,20 +299,20 @@ TEST_F(TwoPeersTest, DoesNotRejectChangesBasedOnStaleMetadata) {
     const auto patch = [&](const std::string& name) {
         model::CollectionPatch change;
         change.metadata_json = R"({"a":1})";
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             second_->collections.patch(name, change, TestPeer::default_deadline(),
                                        std::move(reply));
         });
     };
     const auto index = [&](const std::string& name) {
-        return await_reply<model::UpdateResult>([&](auto reply) {
+        return sync_wait<model::UpdateResult>([&](auto reply) {
             second_->collections.create_field_index(
                 name, model::JsonPath::key("k"), model::FieldSchema{model::FieldType::kInteger},
                 true, TestPeer::default_deadline(), std::move(reply));
         });
     };
     const auto alias = [&](const std::string& target) {
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             first_->collections.update_aliases({CreateAlias{target, "alias"}},
                                                TestPeer::default_deadline(), std::move(reply));
         });
@@ -342,7 +343,7 @@ TEST_F(TwoPeersTest, DoesNotRejectChangesBasedOnStaleMetadata) {
 
 TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
     const auto set_drain_on_first = [this](const std::optional<DrainLabel>& label) {
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             first_log_.propose(set_drain(kFirst, label), Deadline::never(), std::move(reply));
         });
     };
@@ -357,7 +358,7 @@ TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
     keyed.vectors.single = true;
     keyed.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
     keyed.custom_sharding = true;
-    ASSERT_TRUE(await_reply<bool>([&](auto reply) {
+    ASSERT_TRUE(sync_wait<bool>([&](auto reply) {
                     second_->collections.create("keyed", keyed, TestPeer::default_deadline(),
                                                 std::move(reply));
                 }).ok());
@@ -365,7 +366,7 @@ TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
     CreateShardingKey key;
     key.key = model::ShardKey(std::string("tenant"));
     key.placement = std::vector<PeerId>{kFirst};
-    const auto rejected = await_reply<bool>([&](auto reply) {
+    const auto rejected = sync_wait<bool>([&](auto reply) {
         second_->collections.change_cluster("keyed", key, TestPeer::default_deadline(),
                                             std::move(reply));
     });
@@ -375,7 +376,7 @@ TEST_F(TwoPeersTest, PlacementRespectsADrainThatThePeerHasNotAppliedYet) {
 
 TEST_F(TwoPeersTest, RemovedPeerGetsNoShardsAndDeletesItsOwn) {
     ASSERT_TRUE(first_->create("c", 2).ok());
-    const auto removed = await_reply<bool>([&](auto reply) {
+    const auto removed = sync_wait<bool>([&](auto reply) {
         first_log_.propose(meta::RemovePeer{kSecond}, Deadline::never(), std::move(reply));
     });
     ASSERT_TRUE(removed.ok());
@@ -383,7 +384,7 @@ TEST_F(TwoPeersTest, RemovedPeerGetsNoShardsAndDeletesItsOwn) {
     EXPECT_EQ(first_log_.published()->state.collection("d")->shards.size(), 1U);
     const auto record = first_log_.published()->state.collection("c");
     const auto uid = record->uid;
-    const auto first_reconciled = await_reply<bool>([&](auto reply) {
+    const auto first_reconciled = sync_wait<bool>([&](auto reply) {
         first_->reconciler.when_reconciled(uid, first_log_.published()->index, Deadline::never(),
                                            std::move(reply));
     });
@@ -394,7 +395,7 @@ TEST_F(TwoPeersTest, RemovedPeerGetsNoShardsAndDeletesItsOwn) {
         directory_.sub("2") + fmt::format("/collections/{}-{}", uid, record->incarnation);
     ASSERT_FALSE(std::filesystem::is_empty(shards));
     ignore_result(second_log_.catch_up(), "the proposer gets the result");
-    const auto second_reconciled = await_reply<bool>([&](auto reply) {
+    const auto second_reconciled = sync_wait<bool>([&](auto reply) {
         second_->reconciler.when_reconciled(uid, second_log_.published()->index, Deadline::never(),
                                             std::move(reply));
     });
@@ -412,13 +413,13 @@ TEST(ReplicatedCollections, CompletesIndexChangesInOrder) {
     const auto path = model::JsonPath::key("k");
     const model::FieldSchema schema{model::FieldType::kInteger};
     const auto create = [&](bool wait) {
-        return await_reply<model::UpdateResult>([&](auto reply) {
+        return sync_wait<model::UpdateResult>([&](auto reply) {
             peer.collections.create_field_index("c", path, schema, wait, Deadline::never(),
                                                 std::move(reply));
         });
     };
     const auto drop = [&] {
-        return await_reply<model::UpdateResult>([&](auto reply) {
+        return sync_wait<model::UpdateResult>([&](auto reply) {
             peer.collections.delete_field_index("c", path, true, Deadline::never(),
                                                 std::move(reply));
         });
@@ -431,7 +432,7 @@ TEST(ReplicatedCollections, CompletesIndexChangesInOrder) {
         ASSERT_EQ(drop()->status, model::UpdateStatus::kCompleted);
         ASSERT_TRUE(peer.info("c")->payload_schema.empty());
     }
-    EXPECT_EQ(await_reply<model::UpdateResult>([&](auto reply) {
+    EXPECT_EQ(sync_wait<model::UpdateResult>([&](auto reply) {
                   peer.collections.create_field_index("absent", path, schema, true,
                                                       Deadline::never(), std::move(reply));
               })

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 
 namespace qdrantd::cluster {
@@ -40,7 +41,7 @@ class HealthMonitorTest : public ::testing::Test {
         return HealthMonitor::make(std::move(deps));
     }
     static Result<ClusterHealthPtr> check(HealthMonitor& monitor) {
-        return await_reply<ClusterHealthPtr>([&](auto reply) { monitor.ask(std::move(reply)); });
+        return sync_wait<ClusterHealthPtr>([&](auto reply) { monitor.ask(std::move(reply)); });
     }
     static bool is_starting(const ClusterHealth& health) {
         return health.counts[static_cast<std::size_t>(FindingKind::kPeerStarting)] == 1;
@@ -70,7 +71,7 @@ TEST_F(HealthMonitorTest, ServesDiagnosticsToOtherPeers) {
     CallTable table;
     monitor->register_handlers(table);
     const auto call = [&] {
-        return await_reply<std::string>([&](auto reply) {
+        return sync_wait<std::string>([&](auto reply) {
             table.handle(PeerId(2), CallKind::kHealth, "", Deadline::never(), std::move(reply));
         });
     };

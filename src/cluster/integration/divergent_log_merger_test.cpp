@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests how a real replica merges its divergent log into a primary that the test simulates.
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/replicas/degraded/divergent_log_merger.hpp>
 
 #include <atomic>
@@ -61,7 +62,7 @@ class DivergentLogMergerTest : public ::testing::Test {
     }
 
     void commit_change(meta::Change change) {
-        const auto committed = await_reply<bool>([&](auto reply) {
+        const auto committed = sync_wait<bool>([&](auto reply) {
             log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
         EXPECT_TRUE(committed.ok());
@@ -79,7 +80,7 @@ class DivergentLogMergerTest : public ::testing::Test {
         replica->become_degraded_primary(Epoch(1000),
                                          [](const Status& started) { EXPECT_TRUE(started.ok()); });
         EXPECT_TRUE(eventually([&] { return replica->degraded_mode().has_value(); }));
-        const auto written = await_reply<model::UpdateResult>([&](auto reply) {
+        const auto written = sync_wait<model::UpdateResult>([&](auto reply) {
             peer_->registry.find(shard.uid, shard.incarnation)
                 ->here(shard.shard)
                 ->update(model::DeletePoints{std::vector{model::PointId(1)}}, {}, std::move(reply));

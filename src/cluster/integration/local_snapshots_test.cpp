@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/fault_point.hpp>
 
 #include "cluster/fenced_snapshots.hpp"
@@ -70,7 +71,7 @@ class LocalSnapshotsTest : public ::testing::Test {
             }});
     }
     Result<SnapshotDescription> make(const std::string& collection) {
-        return await_reply<SnapshotDescription>([&](auto reply) {
+        return sync_wait<SnapshotDescription>([&](auto reply) {
             snapshots_->create({collection, {}}, std::move(reply));
         });
     }
@@ -78,7 +79,7 @@ class LocalSnapshotsTest : public ::testing::Test {
         return fmt::format("{}/snapshots/{}/{}", storage_, collection, name);
     }
     Result<bool> recover(const std::string& collection, const std::string& path) {
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             snapshots_->recover({collection, {}}, "file://" + path, {}, std::move(reply));
         });
     }
@@ -121,7 +122,7 @@ TEST_F(LocalSnapshotsTest, APeerWithoutALeaseCatchesUpBeforeItResolvesAnAlias) {
     const auto fence = std::make_shared<MetadataFence>(std::move(deps));
     FencedSnapshots fenced(*snapshots_, fence.get());
     const auto list = [](SnapshotService& service) {
-        return await_reply<std::vector<SnapshotDescription>>([&](auto reply) {
+        return sync_wait<std::vector<SnapshotDescription>>([&](auto reply) {
             service.list({"live", {}}, std::move(reply));
         });
     };
@@ -235,7 +236,7 @@ TEST_F(LocalSnapshotsTest, StoresUploadFromAnotherFileSystem) {
     EXPECT_TRUE(uploaded->starts_with(options.temp_path));
     fs::copy_file(path_of("c", snapshot->name), *uploaded);
     TwoDisks disks;
-    const auto recovered = await_reply<bool>([&](auto reply) {
+    const auto recovered = sync_wait<bool>([&](auto reply) {
         snapshots_->recover_upload({"c", {}}, {*uploaded, "kept.snapshot"}, {}, std::move(reply));
     });
     ASSERT_TRUE(recovered.ok()) << describe(recovered.error());

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
 
 #include "cluster/testing/replica_fixture.hpp"
@@ -140,7 +141,7 @@ class ReplicaControlLoopTest : public ::testing::Test {
         two_->replicas.stop();
     }
     void commit_change(meta::Change change) {
-        const auto committed = await_reply<bool>([&](auto reply) {
+        const auto committed = sync_wait<bool>([&](auto reply) {
             first_log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(committed.ok());
@@ -246,17 +247,17 @@ TEST_F(ReplicaControlLoopTest, FollowerRejectsReports) {
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
     PeerHeartbeat heartbeat;
     heartbeat.lease = {kOne, 1, 0};
-    const auto response = await_reply<std::string>([&](auto reply) {
+    const auto response = sync_wait<std::string>([&](auto reply) {
         two_->control_loop.handle_report(kOne, encode(heartbeat), std::move(reply));
     });
     ASSERT_FALSE(response.ok());
     EXPECT_EQ(response.error().code, ErrorCode::kUnavailable);
     // A peer cannot report on behalf of another.
-    const auto forged = await_reply<std::string>([&](auto reply) {
+    const auto forged = sync_wait<std::string>([&](auto reply) {
         one_->control_loop.handle_report(kTwo, encode(heartbeat), std::move(reply));
     });
     EXPECT_FALSE(forged.ok());
-    const auto corrupt = await_reply<std::string>(
+    const auto corrupt = sync_wait<std::string>(
         [&](auto reply) { one_->control_loop.handle_report(kTwo, "?", std::move(reply)); });
     EXPECT_FALSE(corrupt.ok());
 }
@@ -267,7 +268,7 @@ TEST_F(ReplicaControlLoopTest, RejectsReportsAfterStop) {
     one_->control_loop.stop();
     PeerHeartbeat heartbeat;
     heartbeat.lease = {kTwo, 1, 0};
-    const auto response = await_reply<std::string>([&](auto reply) {
+    const auto response = sync_wait<std::string>([&](auto reply) {
         one_->control_loop.handle_report(kTwo, encode(heartbeat), std::move(reply));
     });
     ASSERT_FALSE(response.ok());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/replication/describe.hpp>
 
 #include "cluster/testing/replica_fixture.hpp"
@@ -14,7 +15,7 @@ class ReplicaDirectoryTest : public ::testing::Test {
   protected:
     ReplicaDirectoryTest() {
         for (const auto peer : {kSelf, kOther}) {
-            const auto put = await_reply<bool>([&](auto reply) {
+            const auto put = sync_wait<bool>([&](auto reply) {
                 log_.propose(meta::PutPeer{peer, fmt::format("http://{}", peer.value)},
                              Deadline::never(), std::move(reply));
             });
@@ -40,7 +41,7 @@ class ReplicaDirectoryTest : public ::testing::Test {
     bool commit_change(const GlobalShardId& shard, const replication::SetChange& change) {
         meta::ChangeReplicas entry;
         entry.changes = {{"c", shard.incarnation, shard.shard, change}};
-        const auto done = await_reply<bool>(
+        const auto done = sync_wait<bool>(
             [&](auto reply) { log_.propose(entry, Deadline::never(), std::move(reply)); });
         return done.ok() && *done;
     }
@@ -183,7 +184,7 @@ TEST_F(ReplicaDirectoryTest, ReportsOnlyOpenLocalReplicas) {
     ASSERT_EQ(directory().reports().size(), 1U);
     EXPECT_EQ(directory().reports().front().shard, local);
     EXPECT_EQ(directory().reports().front().report.start, ReplicaPeer::start_of(kSelf));
-    const auto removed = await_reply<bool>([&](auto reply) {
+    const auto removed = sync_wait<bool>([&](auto reply) {
         log_.propose(meta::RemoveCollection{"c"}, Deadline::never(), std::move(reply));
     });
     ASSERT_TRUE(removed.ok());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/membership/cluster_member.hpp"
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/replication/serving_lease.hpp>
 
@@ -82,7 +83,7 @@ class ClusterMemberTest : public ::testing::Test {
         commit_change(meta::PutPeer{kSelf, "http://self:6335"});
     }
     void commit_change(meta::Change change) {
-        const auto committed = await_reply<bool>([&](auto reply) {
+        const auto committed = sync_wait<bool>([&](auto reply) {
             other_log_.propose(std::move(change), Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(committed.ok());
@@ -92,8 +93,8 @@ class ClusterMemberTest : public ::testing::Test {
             kSelf, &consensus_, &transport_, "1.19.0", [this] { return opened_; }, joining});
     }
     bool ready(ClusterMember& member) {
-        const auto result = await_reply<bool>(
-            [&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
+        const auto result =
+            sync_wait<bool>([&](auto reply) { member.ready(Deadline::never(), std::move(reply)); });
         return result.ok() && *result;
     }
 
@@ -154,7 +155,7 @@ TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerH
             reply(remaining);
         });
         const auto started_at = SystemClock::instance().now();
-        const auto done = await_reply<bool>([&](Reply<bool> reply) {
+        const auto done = sync_wait<bool>([&](Reply<bool> reply) {
             others.wait(*log_.published(), Deadline::after(Duration::zero()),
                         [reply = std::move(reply)]() mutable { reply(true); });
         });
@@ -185,7 +186,7 @@ TEST_F(ClusterMemberTest, ReportsPeerUrisAndResponsiveness) {
     EXPECT_EQ(info.peers, (std::map<PeerId, std::string>{{kSelf, "http://self:6335/"},
                                                          {kOther, "http://other:6335/"},
                                                          {PeerId(3), "http://third:6335/"}}));
-    const auto health = await_reply<std::map<PeerId, PeerHealth>>(
+    const auto health = sync_wait<std::map<PeerId, PeerHealth>>(
         [&](auto reply) { member->peers_health(Deadline::never(), std::move(reply)); });
     ASSERT_TRUE(health.ok());
     EXPECT_TRUE(health->at(kSelf).responsive);
@@ -198,18 +199,18 @@ TEST_F(ClusterMemberTest, ReportsPeerUrisAndResponsiveness) {
 TEST_F(ClusterMemberTest, KeysAreSetReadAndRemoved) {
     const auto member = make();
     const auto set = [&](std::optional<std::string> value) {
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             member->set_key("k", value, true, Deadline::never(), std::move(reply));
         });
     };
     const auto get = [&] {
-        return *await_reply<std::optional<std::string>>(
+        return *sync_wait<std::optional<std::string>>(
             [&](auto reply) { member->get_key("k", std::move(reply)); });
     };
     EXPECT_EQ(get(), std::nullopt);
     ASSERT_TRUE(set(R"({"a":1})").ok());
     EXPECT_EQ(get(), R"({"a":1})");
-    EXPECT_EQ(*await_reply<std::vector<std::string>>(
+    EXPECT_EQ(*sync_wait<std::vector<std::string>>(
                   [&](auto reply) { member->list_keys(std::move(reply)); }),
               std::vector<std::string>{"k"});
     ASSERT_TRUE(set("null").ok());
@@ -224,13 +225,13 @@ TEST_F(ClusterMemberTest, HidesAndProtectsReservedKeys) {
     commit_change(reserved);
     ignore_result(log_.catch_up(), "the proposer gets the result");
     EXPECT_TRUE(consensus_.published()->state.cluster_keys().contains(reserved.key));
-    EXPECT_TRUE(await_reply<std::vector<std::string>>([&](auto reply) {
+    EXPECT_TRUE(sync_wait<std::vector<std::string>>([&](auto reply) {
                     member->list_keys(std::move(reply));
                 })->empty());
-    EXPECT_FALSE(await_reply<std::optional<std::string>>([&](auto reply) {
+    EXPECT_FALSE(sync_wait<std::optional<std::string>>([&](auto reply) {
                      member->get_key(reserved.key, std::move(reply));
                  })->has_value());
-    const auto rejected = await_reply<bool>([&](auto reply) {
+    const auto rejected = sync_wait<bool>([&](auto reply) {
         member->set_key(reserved.key, "1", true, Deadline::never(), std::move(reply));
     });
     ASSERT_FALSE(rejected.ok());
@@ -240,7 +241,7 @@ TEST_F(ClusterMemberTest, HidesAndProtectsReservedKeys) {
 TEST_F(ClusterMemberTest, RejectsKeyChangeWithoutWaitIfConsensusStopped) {
     const auto member = make();
     const auto set = [&] {
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             member->set_key("k", "1", false, Deadline::never(), std::move(reply));
         });
     };
@@ -262,10 +263,10 @@ TEST_F(ClusterMemberTest, JoiningPeerListsItself) {
 
 TEST_F(ClusterMemberTest, RemovingUnknownPeerSucceeds) {
     const auto member = make();
-    EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
+    EXPECT_TRUE(*sync_wait<bool>([&](auto reply) {
         member->remove_peer(PeerId(99), false, Deadline::never(), std::move(reply));
     }));
-    EXPECT_TRUE(*await_reply<bool>([&](auto reply) { member->recover(std::move(reply)); }));
+    EXPECT_TRUE(*sync_wait<bool>([&](auto reply) { member->recover(std::move(reply)); }));
     EXPECT_EQ(consensus_.snapshot_requests, 1);
 }
 
@@ -276,7 +277,7 @@ TEST(StandaloneCluster, RejectsWithQdrantErrorText) {
     StandaloneCluster standalone(peer.collections);
     EXPECT_FALSE(standalone.info().enabled);
     const auto rejected =
-        await_reply<bool>([&](auto reply) { standalone.recover(std::move(reply)); });
+        sync_wait<bool>([&](auto reply) { standalone.recover(std::move(reply)); });
     EXPECT_EQ(rejected.error(),
               (Error{ErrorCode::kStandalone, "Qdrant is running in standalone mode"}));
 }

@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
@@ -45,7 +46,7 @@ TEST(FeatureVersionController, RaisesVersionOnceEveryMemberSupportsIt) {
     FakeLog log(std::make_shared<CommittedEntries>());
     OneOtherPeer other;
     for (const auto peer : {kOwnPeer, kOlderPeer}) {
-        EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
+        EXPECT_TRUE(*sync_wait<bool>([&](auto reply) {
             log.propose(meta::PutPeer{peer, fmt::format("http://{}/", peer.value)},
                         Deadline::never(), std::move(reply));
         }));

@@ -2,6 +2,7 @@
 #include "cluster/membership/process_start_registrar.hpp"
 
 #include <gtest/gtest.h>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 
 #include <thread>
 
@@ -46,7 +47,7 @@ TEST(ProcessStartRegistrar, RetriesUntilRegisteredAndAfterBeingOverwritten) {
     registrar->begin();
     // A joining peer is not a member yet and proposes nothing.
     const auto add = [&](meta::Change change) {
-        EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
+        EXPECT_TRUE(*sync_wait<bool>([&](auto reply) {
             applied.propose(std::move(change), Deadline::never(), std::move(reply));
         }));
     };

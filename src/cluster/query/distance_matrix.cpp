@@ -6,7 +6,7 @@
 
 #include <qdrantd/base/random.hpp>
 
-#include "cluster/requests/bounded_calls.hpp"
+#include <qdrantd/base/concurrency/fan_out.hpp>
 
 namespace qdrantd::cluster {
 
@@ -51,7 +51,7 @@ class MatrixRun : public std::enable_shared_from_this<MatrixRun> {
         }
         points_ = std::move(points);
         const auto self = shared_from_this();
-        BoundedCalls<Hits>::run(
+        FanOut<Hits>::run(
             points_.size(),
             [self, options = context_.stage("neighbours")](std::size_t row, Reply<Hits> reply) {
                 self->context_.target->query(self->neighbours_of(row), self->others_than(row),

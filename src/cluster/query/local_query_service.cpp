@@ -8,9 +8,9 @@
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
 
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include "cluster/query/distance_matrix.hpp"
 #include "cluster/query/group_query.hpp"
-#include "cluster/requests/bounded_calls.hpp"
 #include "cluster/requests/read_options.hpp"
 #include "cluster/requests/strict_mode_checker.hpp"
 
@@ -138,7 +138,7 @@ void LocalQueryService::query(const std::string& collection, std::vector<model::
                 // Several searches are better run in parallel on the pool.
                 query_context.options.may_run_inline =
                     plans->size() == 1 && plans->front().steps.size() == 1;
-                BoundedCalls<Hits>::run(
+                FanOut<Hits>::run(
                     plans->size(),
                     [query_context, keys, plans](std::size_t index, Reply<Hits> part) {
                         auto per_query = query_context;

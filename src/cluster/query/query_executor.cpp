@@ -11,8 +11,8 @@
 #include <qdrantd/query/formula.hpp>
 #include <qdrantd/query/fusion.hpp>
 
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include "cluster/query/query_steps.hpp"
-#include "cluster/requests/bounded_calls.hpp"
 
 namespace qdrantd::cluster {
 
@@ -37,7 +37,7 @@ void retrieve_points(const QueryContext& context, std::string_view stage,
         target->retrieve({std::move(ids), selectors.with_payload, selectors.with_vector},
                          std::move(keyed), std::move(part));
     };
-    BoundedCalls<PointRecords>::run(
+    FanOut<PointRecords>::run(
         parts->size(), std::move(retrieve),
         [reply = std::move(reply)](Result<std::vector<PointRecords>> results) mutable {
             if (!results.ok()) return reply(std::move(results).error());

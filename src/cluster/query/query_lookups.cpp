@@ -11,7 +11,7 @@
 #include <qdrantd/query/references.hpp>
 #include <qdrantd/shard/update_size.hpp>
 
-#include "cluster/requests/bounded_calls.hpp"
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include "cluster/requests/read_options.hpp"
 
 namespace qdrantd::cluster {
@@ -95,7 +95,7 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
             order_.push_back(&lookup);
         }
         const auto self = shared_from_this();
-        BoundedCalls<Records>::run(
+        FanOut<Records>::run(
             order_.size(),
             [self](std::size_t index, Reply<Records> reply) {
                 const auto& lookup = *self->order_[index];

@@ -3,6 +3,7 @@
 #include "cluster/query/local_query_service.hpp"
 
 #include <algorithm>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
 
@@ -39,7 +40,7 @@ class QueryServiceTest : public ::testing::Test {
                  {{"", DenseVector{x, static_cast<float>(kPoints) - x}}},
                  model::Payload::trusted(fmt::format(R"({{"g":{},"x":{}}})", id % 7, id))});
         }
-        const auto done = await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
+        const auto done = sync_wait<std::vector<model::UpdateResult>>([&](auto reply) {
             peer_->points.update(name, {std::move(upsert)}, {true, TestPeer::default_deadline()},
                                  std::move(reply));
         });
@@ -59,7 +60,7 @@ class QueryServiceTest : public ::testing::Test {
     }
 
     Result<Hits> run_query(const std::string& name, const model::Query& query) {
-        auto lists = await_reply<std::vector<Hits>>(
+        auto lists = sync_wait<std::vector<Hits>>(
             [&](auto reply) { peer_->queries.query(name, {query}, {}, std::move(reply)); });
         if (!lists.ok()) return lists.error();
         return std::move(lists->front());
@@ -213,7 +214,7 @@ TEST_F(QueryServiceTest, GroupsAreTheBestOfAllShards) {
     query.group_size = 2;
     query.lookup = model::GroupsQuery::Lookup{"one", model::PayloadSelector::all(), {}};
     for (const auto* name : {"one", "three"}) {
-        const auto groups = await_reply<std::vector<model::PointGroup>>(
+        const auto groups = sync_wait<std::vector<model::PointGroup>>(
             [&](auto reply) { peer_->queries.groups(name, query, {}, std::move(reply)); });
         ASSERT_TRUE(groups.ok()) << describe(groups.error());
         ASSERT_EQ(groups->size(), 3U);

@@ -2,6 +2,7 @@
 #include "cluster/sharding/collection_cluster.hpp"
 
 #include <gtest/gtest.h>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
 
@@ -17,12 +18,12 @@ class CollectionClusterTest : public ::testing::Test {
         propose(meta::PutPeer{kSelf, "http://a/"});
     }
     void propose(meta::Change change) {
-        ASSERT_TRUE(await_reply<bool>([&](auto reply) {
+        ASSERT_TRUE(sync_wait<bool>([&](auto reply) {
                         log_.propose(std::move(change), Deadline::never(), std::move(reply));
                     }).ok());
     }
     CollectionClusterInfo info(const std::string& name, bool digests = false) {
-        auto reported = await_reply<CollectionClusterInfo>([&](auto reply) {
+        auto reported = sync_wait<CollectionClusterInfo>([&](auto reply) {
             peer_.collections.cluster_info(name, digests, TestPeer::default_deadline(),
                                            std::move(reply));
         });
@@ -30,14 +31,14 @@ class CollectionClusterTest : public ::testing::Test {
         return reported.ok() ? *reported : CollectionClusterInfo{};
     }
     std::string change(const std::string& name, CollectionClusterOperation operation) {
-        const auto result = await_reply<bool>([&](auto reply) {
+        const auto result = sync_wait<bool>([&](auto reply) {
             peer_.collections.change_cluster(name, std::move(operation),
                                              TestPeer::default_deadline(), std::move(reply));
         });
         return result.ok() ? "" : result.error().message;
     }
     auto keys(const std::string& name) {
-        return await_reply<std::optional<std::vector<model::ShardKey>>>(
+        return sync_wait<std::optional<std::vector<model::ShardKey>>>(
             [&](auto reply) { peer_.collections.shard_keys(name, std::move(reply)); });
     }
     Result<bool> create_custom() {
@@ -45,7 +46,7 @@ class CollectionClusterTest : public ::testing::Test {
         request.vectors.single = true;
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         request.custom_sharding = true;
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             peer_.collections.create("k", request, TestPeer::default_deadline(), std::move(reply));
         });
     }

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
@@ -135,7 +136,7 @@ Status LocalSnapshots::check_open(const SnapshotScope& scope,
         if (!in_scope || !placement.has(deps_.self) || open.contains(placement.shard)) continue;
         const auto closed = collection.here(placement.shard);
         if (closed == nullptr) continue;  // the replica is about to be created
-        QD_TRY(await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+        QD_TRY(sync_wait<std::uint64_t>([&](Reply<std::uint64_t> reply) {
             closed->count({std::nullopt, false}, {}, std::move(reply));
         }));
     }
@@ -294,7 +295,7 @@ void LocalSnapshots::wait_for_shard(const collection::Collection& collection, Sh
         collection::ReadOptions read;
         read.deadline = Deadline::after(std::chrono::seconds(1));
         read.stale_allowed = false;
-        caught_up = await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+        caught_up = sync_wait<std::uint64_t>([&](Reply<std::uint64_t> reply) {
                         replica->count({std::nullopt, false}, read, std::move(reply));
                     }).ok();
     }

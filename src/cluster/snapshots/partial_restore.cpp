@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
@@ -52,7 +53,7 @@ std::set<ShardId> unrestored_shards(const meta::State& state,
 }
 
 Status set_cluster_key(consensus::MetaLog& log, const meta::SetClusterKey& change) {
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         log.propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));
     return {};

@@ -2,6 +2,7 @@
 // The part of LocalSnapshots that creates and recovers partial snapshots.
 #include <filesystem>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 
 namespace qdrantd::cluster {
@@ -39,8 +40,8 @@ std::optional<shard::StateDigest> LocalSnapshots::state_of(const SnapshotScope& 
     const auto replica = collection.ok() ? (*collection)->replica(*scope.shard) : nullptr;
     if (replica == nullptr) return std::nullopt;
     auto digest =
-        await_reply<shard::StateDigest>([&](auto reply) { replica->digest(std::move(reply)); },
-                                        [this] { return check_cancelled(); });
+        sync_wait<shard::StateDigest>([&](auto reply) { replica->digest(std::move(reply)); },
+                                      [this] { return check_cancelled(); });
     return digest.ok() ? std::optional(*digest) : std::nullopt;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <thread>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 
@@ -78,7 +79,7 @@ Status LocalSnapshots::add_local_replicas(const std::string& name, const Unpacke
         }
         if (change.changes.empty()) continue;
         // The change has no effect if a replica set changed meanwhile. The next iteration retries.
-        QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+        QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
             deps_.log->propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
     }
@@ -119,7 +120,7 @@ void LocalSnapshots::remove_surplus_replicas(const std::string& name, const Adde
 
 /// A failure is only logged, because a surplus replica is harmless.
 void LocalSnapshots::remove_replica(const std::string& name, ShardId shard, PeerId peer) {
-    const auto dropped = await_reply<bool>([&](Reply<bool> reply) {
+    const auto dropped = sync_wait<bool>([&](Reply<bool> reply) {
         deps_.collections->change_cluster(name, DropShardReplica{shard, peer},
                                           Deadline::after(kMetadataChangeTimeout),
                                           std::move(reply));

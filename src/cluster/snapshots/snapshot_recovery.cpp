@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/base/url_scheme.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
@@ -438,7 +439,7 @@ Result<bool> LocalSnapshots::try_promote_restored_shards(const std::string& name
             promoted.version.value += 1;
         }
     }
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         deps_.log->propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));
     const auto now = deps_.log->published()->state.collection(name);
@@ -462,7 +463,7 @@ Status LocalSnapshots::adopt(const std::string& name, const ShardDirectories& sh
     const auto record = before->state.collection(name);
     if (!record) return collection_not_found(name);
     // After this, the reconciler knows that the shards are lost and leaves their directories alone.
-    ignore_result(await_reply<bool>([&](Reply<bool> reply) {
+    ignore_result(sync_wait<bool>([&](Reply<bool> reply) {
                       await_reconciled(record->uid, before->index, std::move(reply));
                   }),
                   "whether other shards opened does not matter to these");
@@ -488,7 +489,7 @@ Status LocalSnapshots::adopt(const std::string& name, const ShardDirectories& sh
             promoted.epoch.value += 1;
         }
     }
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         deps_.log->propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));
     const auto after = deps_.log->published();
@@ -505,7 +506,7 @@ Status LocalSnapshots::adopt(const std::string& name, const ShardDirectories& sh
         log_warn("cluster", "lost_shard_restored", "collection={:?} shard={}", name,
                  placement.shard.value);
     }
-    QD_TRY(await_reply<bool>(
+    QD_TRY(sync_wait<bool>(
         [&](Reply<bool> reply) { await_reconciled(record->uid, after->index, std::move(reply)); }));
     for (const auto& [id, directory] : shards)
         QD_TRY(check_adopted(id, collection));
@@ -521,7 +522,7 @@ Status LocalSnapshots::check_adopted(ShardId shard, collection::Collection& coll
             ErrorCode::kUnavailable,
             fmt::format("shard {} was moved off this peer during the recovery", shard.value)};
     }
-    QD_ASSIGN(const auto info, await_reply<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
+    QD_ASSIGN(const auto info, sync_wait<shard::ShardInfo>([&](Reply<shard::ShardInfo> reply) {
                   replica->info({}, std::move(reply));
               }));
     if (!info.failure.empty()) return Error{ErrorCode::kInternal, info.failure};
@@ -531,7 +532,7 @@ Status LocalSnapshots::check_adopted(ShardId shard, collection::Collection& coll
 Result<meta::CollectionPtr> LocalSnapshots::make_collection(const std::string& name,
                                                             const ArchiveHeader& head) {
     const auto deadline = Deadline::after(kMetadataChangeTimeout);
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         deps_.collections->create(name, create_request_of(head), deadline, std::move(reply));
     }));
     auto created = deps_.log->published()->state.collection(name);
@@ -542,7 +543,7 @@ Result<meta::CollectionPtr> LocalSnapshots::make_collection(const std::string& n
             deps_.collections->create_field_index(name, path, schema, false, deadline,
                                                   std::move(reply));
         };
-        const auto indexed = await_reply<model::UpdateResult>(create_index);
+        const auto indexed = sync_wait<model::UpdateResult>(create_index);
         if (indexed.ok()) continue;
         undo_creation(name, *created);
         return indexed.error();
@@ -557,7 +558,7 @@ bool LocalSnapshots::may_hold_points(const std::string& name) const {
     collection::ReadOptions read;
     read.deadline = Deadline::after(kMetadataChangeTimeout);
     read.stale_allowed = false;
-    const auto count = await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+    const auto count = sync_wait<std::uint64_t>([&](Reply<std::uint64_t> reply) {
         (*collection)->count({std::nullopt, true}, read, std::move(reply));
     });
     return !count.ok() || *count > 0;
@@ -571,7 +572,7 @@ void LocalSnapshots::undo_creation(const std::string& name, const meta::Collecti
                  "collection={:?} error=\"it may hold points\"", name);
         return;
     }
-    const auto undone = await_reply<bool>([&](Reply<bool> reply) {
+    const auto undone = sync_wait<bool>([&](Reply<bool> reply) {
         deps_.log->propose(meta::RemoveCollection{name, created.incarnation},
                            Deadline::after(kMetadataChangeTimeout), std::move(reply));
     });
@@ -581,7 +582,7 @@ void LocalSnapshots::undo_creation(const std::string& name, const meta::Collecti
 }
 
 Status LocalSnapshots::remove_collection(const std::string& name) {
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         deps_.collections->remove(name, Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));
     return {};

@@ -3,6 +3,7 @@
 // requests.
 #include <set>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
 
@@ -12,7 +13,7 @@ namespace qdrantd::cluster {
 
 Status LocalSnapshots::restore_at_startup(const StartupSnapshots& snapshots) {
     // A peer that has just joined does not know the existing collections yet.
-    QD_TRY(await_reply<std::uint64_t>(
+    QD_TRY(sync_wait<std::uint64_t>(
         [&](Reply<std::uint64_t> reply) {
             deps_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
         },
@@ -147,7 +148,7 @@ Status LocalSnapshots::restore_storage(const std::string& path, bool force) {
         actions.emplace_back(CreateAlias{target, alias});
     }
     if (actions.empty()) return {};
-    QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
         deps_.collections->update_aliases(
             std::move(actions), Deadline::after(kMetadataChangeTimeout), std::move(reply));
     }));

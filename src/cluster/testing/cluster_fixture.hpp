@@ -12,6 +12,7 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/routing/remote_shard_client.hpp>
@@ -276,16 +277,16 @@ class TestPeer {
         request.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
         request.shard_number = shards;
         request.replication_factor = replicas;
-        return await_reply<bool>([&](auto reply) {
+        return sync_wait<bool>([&](auto reply) {
             collections.create(name, request, default_deadline(), std::move(reply));
         });
     }
     Result<bool> remove(const std::string& name) {
-        return await_reply<bool>(
+        return sync_wait<bool>(
             [&](auto reply) { collections.remove(name, default_deadline(), std::move(reply)); });
     }
     Result<CollectionInfo> info(const std::string& name) {
-        return await_reply<CollectionInfo>(
+        return sync_wait<CollectionInfo>(
             [&](auto reply) { collections.get(name, std::move(reply)); });
     }
     Result<std::vector<model::UpdateResult>> put(const std::string& name, std::uint64_t first,
@@ -296,12 +297,12 @@ class TestPeer {
                                      {{"", model::DenseVector{1, 2}}},
                                      model::Payload::trusted(R"({"k":1})")});
         }
-        return await_reply<std::vector<model::UpdateResult>>([&](auto reply) {
+        return sync_wait<std::vector<model::UpdateResult>>([&](auto reply) {
             points.update(name, {std::move(upsert)}, {true, default_deadline()}, std::move(reply));
         });
     }
     Result<std::uint64_t> count(const std::string& name) {
-        return await_reply<std::uint64_t>(
+        return sync_wait<std::uint64_t>(
             [&](auto reply) { points.count(name, {}, {}, std::move(reply)); });
     }
     static Deadline default_deadline() { return Deadline::after(std::chrono::seconds(60)); }

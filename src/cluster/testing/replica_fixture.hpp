@@ -3,6 +3,7 @@
 // they send to other peers are captured.
 #pragma once
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
@@ -106,7 +107,7 @@ inline GlobalShardId make_shared_shard(FakeLog& log, const std::string& name,
     change.config.params.vectors.single = true;
     change.config.params.vectors.by_name[""] = {.size = 2, .distance = model::Distance::kDot};
     change.shards = {meta::ShardPlacement(ShardId(0), peers)};
-    const auto created = await_reply<bool>(
+    const auto created = sync_wait<bool>(
         [&](auto reply) { log.propose(change, Deadline::never(), std::move(reply)); });
     EXPECT_TRUE(created.ok()) << describe(created.error());
     const auto record = log.published()->state.collection(name);

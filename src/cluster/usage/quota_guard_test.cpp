@@ -2,6 +2,7 @@
 #include "cluster/usage/quota_guard.hpp"
 
 #include <gtest/gtest.h>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 
 #include "cluster/testing/cluster_fixture.hpp"
 #include "cluster/usage/quota_controller.hpp"
@@ -14,7 +15,7 @@ constexpr PeerId kQuotaPeer(1);
 class QuotaGuardTest : public ::testing::Test {
   protected:
     void set(const model::QuotaConfig& config) {
-        EXPECT_TRUE(*await_reply<bool>([&](auto reply) {
+        EXPECT_TRUE(*sync_wait<bool>([&](auto reply) {
             log_.propose(set_quotas(config), Deadline::never(), std::move(reply));
         }));
     }
@@ -77,7 +78,7 @@ TEST_F(QuotaGuardTest, SeedsFromSettingsOnlyIfNeverSet) {
     EXPECT_FALSE(quotas_in(log_.published()->state));
     const auto first = start_controller(seed);
     EXPECT_EQ(quotas_in(log_.published()->state), seed);
-    EXPECT_TRUE(*await_reply<bool>(
+    EXPECT_TRUE(*sync_wait<bool>(
         [&](auto reply) { first->set({}, true, Deadline::never(), std::move(reply)); }));
     start_controller(seed);
     EXPECT_EQ(quotas_in(log_.published()->state), model::QuotaConfig());

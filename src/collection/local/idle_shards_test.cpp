@@ -11,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/concurrency/event_thread.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/random.hpp>
 
 namespace qdrantd::collection {
@@ -24,7 +25,7 @@ std::uint64_t test_seed() {
 }
 
 template <typename T, typename Call>
-Result<T> await_reply(Call call) {
+Result<T> sync_wait(Call call) {
     std::promise<Result<T>> promise;
     auto future = promise.get_future();
     call(Reply<T>([&promise](Result<T> result) { promise.set_value(std::move(result)); }));
@@ -134,12 +135,12 @@ class IdleShardsTest : public ::testing::Test {
         upsert.points.push_back({model::PointId(id),
                                  {{"", model::DenseVector{1, 2}}},
                                  model::Payload::trusted(R"({"k":1})")});
-        return await_reply<model::UpdateResult>([&](auto reply) {
+        return sync_wait<model::UpdateResult>([&](auto reply) {
             collection.update(std::move(upsert), {wait, Deadline::never(), {}}, std::move(reply));
         });
     }
     static Result<std::uint64_t> count(Collection& collection) {
-        return await_reply<std::uint64_t>(
+        return sync_wait<std::uint64_t>(
             [&](auto reply) { collection.count({}, {}, std::move(reply)); });
     }
     /// Returns the number of hits, and whether the search ran on the calling thread.
@@ -152,7 +153,7 @@ class IdleShardsTest : public ::testing::Test {
         ReadOptions options;
         options.may_run_inline = may_run_inline;
         const auto caller = std::this_thread::get_id();
-        return await_reply<std::pair<std::size_t, bool>>([&](auto reply) {
+        return sync_wait<std::pair<std::size_t, bool>>([&](auto reply) {
             collection.query(
                 std::move(request), options,
                 [caller,
@@ -163,7 +164,7 @@ class IdleShardsTest : public ::testing::Test {
         });
     }
     static Result<shard::ShardInfo> info(Collection& collection) {
-        return await_reply<shard::ShardInfo>(
+        return sync_wait<shard::ShardInfo>(
             [&](auto reply) { collection.info(Deadline::never(), std::move(reply)); });
     }
 
@@ -208,7 +209,7 @@ TEST_F(IdleShardsTest, AppliesIndexChangesToClosedShards) {
     fields[path].type = model::FieldType::kInteger;
     for (const auto& collection : all_) {
         collection->set_field_indexes(fields);
-        const auto built = await_reply<model::UpdateResult>([&](auto reply) {
+        const auto built = sync_wait<model::UpdateResult>([&](auto reply) {
             collection->when_indexed(path, fields[path], Deadline::never(), std::move(reply));
         });
         ASSERT_TRUE(built.ok()) << describe(built.error());

@@ -3,6 +3,7 @@
 // merge, unless a later write to the same point wins.
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/replication/merge.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 #include <qdrantd/shard/unmerged_writes.hpp>
@@ -85,7 +86,7 @@ struct DegradedWritesTest : testing::Test {
         replicas.peer(2).port.leased = false;
     }
     Status become_degraded_primary(std::size_t i, Epoch epoch) {
-        return await_reply<void>([&](Reply<void> reply) {
+        return sync_wait<void>([&](Reply<void> reply) {
             replicas.shard(i).become_degraded_primary(epoch, std::move(reply));
         });
     }
@@ -111,7 +112,7 @@ struct DegradedWritesTest : testing::Test {
         ASSERT_TRUE(replicas.change(change));
     }
     Result<MergeOutcome> merge(std::size_t to, std::vector<replication::Entry> entries) {
-        return await_reply<MergeOutcome>([&](Reply<MergeOutcome> reply) {
+        return sync_wait<MergeOutcome>([&](Reply<MergeOutcome> reply) {
             replicas.shard(to).merge(std::move(entries), {50, ++operations},
                                      Deadline::after(std::chrono::seconds(20)), std::move(reply));
         });
@@ -145,10 +146,10 @@ struct DegradedWritesTest : testing::Test {
     void resync_second() {
         replicas.set_state(2, replication::ReplicaState::kCatchingUp);
         EXPECT_TRUE(wait_until([&] {
-            const auto position = await_reply<replication::SnapshotPosition>(
+            const auto position = sync_wait<replication::SnapshotPosition>(
                 [&](auto reply) { replicas.shard(1).pin(PeerId(2), std::move(reply)); });
             return position.ok() &&
-                   await_reply<void>([&](Reply<void> reply) {
+                   sync_wait<void>([&](Reply<void> reply) {
                        replicas.shard(2).begin_install(*position, std::move(reply));
                    }).ok();
         }));
@@ -163,7 +164,7 @@ struct DegradedWritesTest : testing::Test {
         const auto prepared = prepare_snapshot(staged, target);
         ASSERT_TRUE(prepared.ok()) << describe(prepared.error());
         ASSERT_TRUE(install_snapshot(staged, target).ok());
-        const auto ended = await_reply<void>(
+        const auto ended = sync_wait<void>(
             [&](Reply<void> reply) { replicas.shard(2).end_install(true, std::move(reply)); });
         EXPECT_TRUE(ended.ok()) << describe(ended.error());
         std::filesystem::remove_all(staged);

@@ -2,6 +2,7 @@
 // Tests replicas on real stores: acknowledged writes survive, and the replicas stay equal.
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/shard/snapshot.hpp>
 #include <qdrantd/storage/rocksdb_store.hpp>
@@ -529,7 +530,7 @@ TEST(ReplicatedShard, DigestsAtOnePositionMatchDuringWrites) {
     }));
     stop = true;
     writer.join();
-    const auto passed = await_reply<StateDigest>(
+    const auto passed = sync_wait<StateDigest>(
         [&](auto reply) { replicas.shard(1).digest_at(OpSeq(1), std::move(reply)); });
     EXPECT_EQ(passed.error().code, ErrorCode::kUnavailable);
 }
@@ -562,10 +563,10 @@ TEST(ReplicatedShard, CorruptReplicaRunsUntilRemovedAndNeedsASnapshot) {
     ASSERT_TRUE(remove({}));
     ASSERT_TRUE(wait_until([&] { return !corrupt.corruption()->open; }));
     EXPECT_FALSE(corrupt.report().has_value());
-    const auto position = await_reply<replication::SnapshotPosition>(
+    const auto position = sync_wait<replication::SnapshotPosition>(
         [&](auto reply) { replicas.shard(1).pin(PeerId(2), std::move(reply)); });
     ASSERT_TRUE(position.ok());
-    EXPECT_FALSE(await_reply<void>([&](auto reply) {
+    EXPECT_FALSE(sync_wait<void>([&](auto reply) {
                      corrupt.begin_install(*position, std::move(reply));
                  }).ok());
     // The corruption is remembered across a restart.
@@ -588,18 +589,18 @@ TEST(ReplicatedShard, CorruptReplicaRunsUntilRemovedAndNeedsASnapshot) {
     target.new_incarnation = false;
     ASSERT_TRUE(prepare_snapshot(staged, target).ok());
     // An aborted installation changes nothing.
-    ASSERT_TRUE(await_reply<void>([&](auto reply) {
+    ASSERT_TRUE(sync_wait<void>([&](auto reply) {
                     again.begin_install(*position, std::move(reply));
                 }).ok());
     EXPECT_FALSE(
-        await_reply<void>([&](auto reply) { again.end_install(false, std::move(reply)); }).ok());
+        sync_wait<void>([&](auto reply) { again.end_install(false, std::move(reply)); }).ok());
     EXPECT_TRUE(again.corruption().has_value());
-    ASSERT_TRUE(await_reply<void>([&](auto reply) {
+    ASSERT_TRUE(sync_wait<void>([&](auto reply) {
                     again.begin_install(*position, std::move(reply));
                 }).ok());
     ASSERT_TRUE(install_snapshot(staged, target).ok());
     const auto ended =
-        await_reply<void>([&](auto reply) { again.end_install(true, std::move(reply)); });
+        sync_wait<void>([&](auto reply) { again.end_install(true, std::move(reply)); });
     ASSERT_TRUE(ended.ok()) << describe(ended.error());
     EXPECT_FALSE(again.corruption().has_value());
     replicas.shard(1).unpin(PeerId(2));

@@ -9,6 +9,7 @@
 
 #include <unistd.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/replication/failover.hpp>
 #include <qdrantd/shard/write_failure.hpp>
 #include <qdrantd/storage/testing/fault_injection_disk.hpp>
@@ -28,7 +29,7 @@ inline std::string fast_test_directory(const std::string& name) {
 
 /// Calls `start` with a reply and waits for the result.
 template <typename T, typename Start>
-Result<T> await_reply(Start start) {
+Result<T> sync_wait(Start start) {
     std::promise<Result<T>> promise;
     start([&](Result<T> result) { promise.set_value(std::move(result)); });
     return promise.get_future().get();

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Executors. ThreadPool runs tasks on a fixed number of threads behind one bounded queue.
+// Executors. A ThreadPool runs the tasks of one bounded queue. It starts threads as its load
+// requires, up to a limit, and ends those that it has not needed for some time. A component with
+// blocking work of its own uses a TaskQueue instead of a pool.
 // Thread safety: all methods are thread-safe.
 // Errors: a full or stopped executor rejects a task immediately and never runs it.
 #pragma once
@@ -8,12 +10,14 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/base/unique_function.hpp>
 
@@ -33,9 +37,10 @@ class ThreadPool final : public Executor {
   public:
     struct Options {
         std::string name;         // at most 15 characters, shown by the operating system
-        std::size_t threads = 1;  // at least 1
+        std::size_t threads = 1;  // the limit; at least 1
         std::size_t queue_capacity = 1024;
         int nice = 0;  // priority of the threads; 19 is the lowest
+        Duration idle_timeout = std::chrono::seconds(10);
     };
 
     explicit ThreadPool(Options options);
@@ -45,18 +50,30 @@ class ThreadPool final : public Executor {
     /// Rejects new tasks, runs the queued ones and joins the threads. Idempotent.
     void stop();
     [[nodiscard]] std::size_t queued() const;
-    [[nodiscard]] std::size_t threads() const { return options_.threads; }
+    [[nodiscard]] std::size_t running_threads() const;
 
   private:
-    void run();
+    using Threads = std::list<std::thread>;
+
+    void start_thread();
+    void run(Threads::iterator self);
+    /// Returns false if the calling thread is to end.
+    bool wait_for_task(std::unique_lock<std::mutex>& lock);
 
     const Options options_;
     mutable std::mutex mutex_;
     std::condition_variable ready_;
     std::deque<Task> tasks_;
     bool stopped_ = false;
-    std::vector<std::thread> threads_;
+    Threads threads_;
+    std::thread retired_;  // the thread that ended last, which the next one to end joins
+    std::size_t idle_ = 0;
+    TimePoint all_needed_at_;
 };
+
+/// The errors of Executor::post().
+Error executor_stopped();
+Error executor_full(std::string_view name, std::size_t queued);
 
 /// An executor for tests, which runs tasks only on demand.
 class ManualExecutor final : public Executor {

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <functional>
-#include <future>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,23 +26,10 @@ inline Error collection_not_found(std::string_view name) {
     return {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)};
 }
 
-/// Blocks until `call` replies. The reply always arrives, because every service fails its pending
-/// requests when it stops. An error from `check_cancelled` ends the wait early.
-template <typename T, typename Call>
-Result<T> await_reply(Call&& call, const std::function<Status()>& check_cancelled = {}) {
-    auto promise = std::make_shared<std::promise<Result<T>>>();
-    auto future = promise->get_future();
-    call(Reply<T>([promise](Result<T> result) { promise->set_value(std::move(result)); }));
-    while (check_cancelled &&
-           future.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
-        QD_TRY(check_cancelled());
-    return future.get();
-}
-
 /// Runs `work` on `pool`, and replies only if the work fails or cannot be posted. On success, the
 /// work itself must reply or pass the request on.
 template <typename T>
-void post_or_reply_error(ThreadPool& pool, const std::shared_ptr<Reply<T>>& reply,
+void post_or_reply_error(Executor& pool, const std::shared_ptr<Reply<T>>& reply,
                          std::function<Status()> work) {
     const auto posted = pool.post([reply, work = std::move(work)] {
         auto status = work();

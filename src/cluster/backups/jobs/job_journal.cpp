@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 
 namespace qdrantd::cluster {
@@ -25,7 +26,7 @@ bool is_done_in(const std::map<std::uint64_t, JobRecord>& records, std::uint64_t
 }  // namespace
 
 Result<bool> propose_and_wait(consensus::MetaLog& log, meta::Change change, Duration time) {
-    return await_reply<bool>([&](Reply<bool> reply) {
+    return sync_wait<bool>([&](Reply<bool> reply) {
         log.propose(std::move(change), Deadline::after(time), std::move(reply));
     });
 }

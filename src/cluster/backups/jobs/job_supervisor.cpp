@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
@@ -52,7 +53,7 @@ JobSupervisor::Liveness JobSupervisor::probe(PeerId coordinator, std::uint64_t r
     BackupRequest call;
     call.step = BackupStep::kIsCoordinator;
     call.run = run;
-    const auto bytes = await_reply<std::string>([&](Reply<std::string> reply) {
+    const auto bytes = sync_wait<std::string>([&](Reply<std::string> reply) {
         deps_.calls->call(coordinator, CallKind::kBackup, encode(call), Deadline::after(kProbeTime),
                           std::move(reply));
     });

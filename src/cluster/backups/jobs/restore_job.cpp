@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/meta/feature_version.hpp>
@@ -66,7 +67,7 @@ class RestoreRun {
             if (!is_committed()) return status;
         }
         // A change of aliases returns once the other peers have applied it, and with it the commit.
-        const auto applied = await_reply<bool>([&](Reply<bool> reply) {
+        const auto applied = sync_wait<bool>([&](Reply<bool> reply) {
             context_.collections->update_aliases(
                 record_.staged ? std::vector<AliasAction>() : aliases(),
                 Deadline::after(kMetadataChangeTimeout), std::move(reply));
@@ -132,7 +133,7 @@ class RestoreRun {
         QD_TRY(context_.on_progress(0, bytes_));
         const auto name = working_name(item);
         const auto& head = item.stored->head;
-        QD_TRY(await_reply<bool>([&](Reply<bool> reply) {
+        QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
             context_.collections->create(name, create_request_of(head),
                                          Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
@@ -143,7 +144,7 @@ class RestoreRun {
             QD_TRY(save_record());
         }
         for (const auto& index : head.schema) {
-            QD_TRY(await_reply<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
+            QD_TRY(sync_wait<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
                 context_.collections->create_field_index(name, index.first, index.second, false,
                                                          Deadline::after(kMetadataChangeTimeout),
                                                          std::move(reply));
@@ -233,7 +234,7 @@ class RestoreRun {
     /// Replicated live data should not be exchanged for data that exists on one peer only.
     [[nodiscard]] Status wait_for_replicas() const {
         if (context_.peers->is_standalone()) return {};
-        QD_TRY(await_reply<std::uint64_t>([&](Reply<std::uint64_t> reply) {
+        QD_TRY(sync_wait<std::uint64_t>([&](Reply<std::uint64_t> reply) {
             context_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
         }));
         const auto deadline = Deadline::after(

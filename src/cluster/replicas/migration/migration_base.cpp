@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
 
 namespace qdrantd::cluster {
@@ -27,7 +28,7 @@ Status MigrationBase::wait_until_merged(const meta::CollectionPtr& record,
                                         Deadline deadline) const {
     constexpr Duration kResponseTime = std::chrono::seconds(2);
     for (Duration backoff = std::chrono::milliseconds(2);; backoff *= 2) {
-        const auto merged = await_reply<bool>([&](auto reply) {
+        const auto merged = sync_wait<bool>([&](auto reply) {
             base_.unmerged->check_merged(record, Deadline::after(kResponseTime), std::move(reply));
         });
         if (merged.ok()) return {};
@@ -41,7 +42,7 @@ Result<model::ScrollPage> MigrationBase::read_page(collection::ShardClient& sour
                                                    const collection::ReadOptions& options) {
     for (;;) {
         request.limit = std::min<std::uint64_t>(request.limit, page_size_.points());
-        auto page = await_reply<model::ScrollPage>(
+        auto page = sync_wait<model::ScrollPage>(
             [&](auto reply) { source.scroll(request, options, std::move(reply)); });
         if (page.ok()) {
             page_size_.observe(page->points);
@@ -58,7 +59,7 @@ Result<bool> MigrationBase::stale_writes_drained(const ShardAddress& shard, Peer
                                                  const WritesDrainedRequest& fence,
                                                  Deadline deadline) const {
     if (primary == base_.self) {
-        QD_TRY(await_reply<bool>([&](auto reply) {
+        QD_TRY(sync_wait<bool>([&](auto reply) {
             base_.when_reconciled(shard.uid, fence.applied, deadline, std::move(reply));
         }));
         const auto collection = base_.registry->find(shard.uid, shard.incarnation);
@@ -67,7 +68,7 @@ Result<bool> MigrationBase::stale_writes_drained(const ShardAddress& shard, Peer
     std::string body;
     append_address(shard, body);
     append_writes_drained_request(fence, body);
-    QD_ASSIGN(const auto response, await_reply<std::string>([&](auto reply) {
+    QD_ASSIGN(const auto response, sync_wait<std::string>([&](auto reply) {
                   base_.calls->call(primary, CallKind::kWritesDrained, std::move(body), deadline,
                                     std::move(reply));
               }));

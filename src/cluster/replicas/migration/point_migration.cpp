@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/model/wire.hpp>
 
@@ -101,7 +102,7 @@ Status PointMigration::run() {
             case ShardStage::kActiveRead: {
                 // Until a peer has applied this stage, it reads from the source, which has
                 // everything.
-                const auto applied = await_reply<bool>([&](Reply<bool> reply) {
+                const auto applied = sync_wait<bool>([&](Reply<bool> reply) {
                     deps_.when_applied_on_peers(
                         *current.published, Deadline::after(kMigrationProposalTimeout),
                         [reply = std::move(reply)]() mutable { reply(true); });
@@ -142,7 +143,7 @@ Status PointMigration::check_source(const CurrentState& current) {
 
 Result<std::size_t> PointMigration::catch_up() {
     QD_ASSIGN(const auto current, current_state());
-    QD_ASSIGN(const auto end, await_reply<shard::ShardInfo>([&](auto reply) {
+    QD_ASSIGN(const auto end, sync_wait<shard::ShardInfo>([&](auto reply) {
                   current.local_source->info({Deadline::after(kMigrationRequestTimeout)},
                                              std::move(reply));
               }));
@@ -159,7 +160,7 @@ Result<std::size_t> PointMigration::catch_up() {
 
 Status PointMigration::copy_all(const CurrentState& current) {
     const auto count = [&](const Client& client, std::optional<model::Filter> filter) {
-        return await_reply<std::uint64_t>([&](auto reply) {
+        return sync_wait<std::uint64_t>([&](auto reply) {
             client->count({std::move(filter), true}, current.read_options(), std::move(reply));
         });
     };
@@ -173,14 +174,14 @@ Status PointMigration::copy_all(const CurrentState& current) {
         const auto emptied =
             present == 0
                 ? Result<model::UpdateResult>(model::UpdateResult{})
-                : await_reply<model::UpdateResult>([&](auto reply) {
+                : sync_wait<model::UpdateResult>([&](auto reply) {
                       current.target_client->update(
                           model::DeletePoints{model::Filter{}},
                           {true, Deadline::after(kMigrationRequestTimeout), {}}, std::move(reply));
                   });
         if (!emptied.ok()) return emptied.error();
     }
-    QD_ASSIGN(const auto before, await_reply<shard::ShardInfo>([&](auto reply) {
+    QD_ASSIGN(const auto before, sync_wait<shard::ShardInfo>([&](auto reply) {
                   current.local_source->info({Deadline::after(kMigrationRequestTimeout)},
                                              std::move(reply));
               }));
@@ -244,7 +245,7 @@ Status PointMigration::recopy_points(const CurrentState& current,
     if (current.mirrors()) {
         std::vector<model::PointId> deleted(missing.begin(), missing.end());
         // Most of these points may never have reached the target, and would only fill its log.
-        QD_ASSIGN(const auto present, await_reply<std::vector<model::Record>>([&](auto reply) {
+        QD_ASSIGN(const auto present, sync_wait<std::vector<model::Record>>([&](auto reply) {
                       current.target_client->retrieve({deleted, {}, {}}, current.read_options(),
                                                       std::move(reply));
                   }));
@@ -254,7 +255,7 @@ Status PointMigration::recopy_points(const CurrentState& current,
         const auto removed =
             deleted.empty()
                 ? Result<model::UpdateResult>(model::UpdateResult{})
-                : await_reply<model::UpdateResult>([&](auto reply) {
+                : sync_wait<model::UpdateResult>([&](auto reply) {
                       current.target_client->update(
                           model::DeletePoints{deleted},
                           {true, Deadline::after(kMigrationRequestTimeout), {}}, std::move(reply));
@@ -267,7 +268,7 @@ Status PointMigration::recopy_points(const CurrentState& current,
 Status PointMigration::put(const CurrentState& current, std::vector<model::Record> records) {
     for (auto& upsert : split_into_upserts(std::move(records))) {
         if (!current.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
-        QD_ASSIGN(const auto done, await_reply<model::UpdateResult>([&](auto reply) {
+        QD_ASSIGN(const auto done, sync_wait<model::UpdateResult>([&](auto reply) {
                       current.target_client->update(
                           std::move(upsert), {true, Deadline::after(kMigrationRequestTimeout), {}},
                           std::move(reply));
@@ -303,7 +304,7 @@ Status PointMigration::copy_final_changes(std::uint64_t& fence_version) {
     // This no-op write is ordered after every write that was admitted earlier. It deletes no
     // vectors, because other peers would reject an empty list of points.
     const auto source = current.collection->shard(key_.shard);
-    QD_ASSIGN(const auto last, await_reply<model::UpdateResult>([&](auto reply) {
+    QD_ASSIGN(const auto last, sync_wait<model::UpdateResult>([&](auto reply) {
                   source->update(model::DeleteVectors{}, {true, deadline, {}}, std::move(reply));
               }));
     if (!last.operation_id)
@@ -337,7 +338,7 @@ Status PointMigration::step(ShardStage before, ShardStage stage, std::uint64_t m
     QD_ASSIGN(const auto current, current_state());
     meta::SetShardStage change{current.name, shard_.incarnation, key_, before,
                                stage,        min_keys_version};
-    QD_ASSIGN(const bool done, await_reply<bool>([&](auto reply) {
+    QD_ASSIGN(const bool done, sync_wait<bool>([&](auto reply) {
                   deps_.log->propose(std::move(change), Deadline::after(kMigrationProposalTimeout),
                                      std::move(reply));
               }));

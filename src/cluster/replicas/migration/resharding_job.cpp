@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/model/wire.hpp>
@@ -111,7 +112,7 @@ ReshardingJob::ReshardingJob(const Dependencies& dependencies, std::uint64_t uid
 
 template <typename T, typename Call>
 Result<T> ReshardingJob::await_with_retry(Call call) const {
-    return retry<T>([&] { return await_reply<T>(call); });
+    return retry<T>([&] { return sync_wait<T>(call); });
 }
 
 template <typename T, typename Attempt>
@@ -180,7 +181,7 @@ Status ReshardingJob::step(Stage stage) {
     QD_ASSIGN(const auto current, current_state());
     const auto& change = current.change();
     meta::StepResharding entry{current.name, incarnation_, change.version, stage, token_};
-    QD_ASSIGN(const bool done, await_reply<bool>([&](auto reply) {
+    QD_ASSIGN(const bool done, sync_wait<bool>([&](auto reply) {
                   deps_.log->propose(std::move(entry), Deadline::after(kReshardProposalTimeout),
                                      std::move(reply));
               }));
@@ -325,7 +326,7 @@ Result<shard::ChangedPoints> ReshardingJob::changed_since(const CurrentState& cu
     std::string body;
     append_address({uid_, incarnation_, source}, body);
     ByteWriter(body).varint(seq.value);
-    QD_ASSIGN(const auto response, await_reply<std::string>([&](auto reply) {
+    QD_ASSIGN(const auto response, sync_wait<std::string>([&](auto reply) {
                   deps_.calls->call(primary, CallKind::kChangedSince, std::move(body),
                                     Deadline::after(kReshardRequestTimeout), std::move(reply));
               }));
@@ -520,7 +521,7 @@ Status ReshardingJob::wait_for_peers(Requests scope) {
 }
 
 void ReshardingJob::wait_for_lease_expiry(PeerId peer, std::uint64_t index) const {
-    const auto remaining = await_reply<Duration>(
+    const auto remaining = sync_wait<Duration>(
         [&](auto reply) { deps_.lease_remaining(peer, index, std::move(reply)); });
     pause(remaining.ok() ? *remaining : replication::kLeaseDurationWithDrift);
 }
@@ -533,7 +534,7 @@ Result<bool> ReshardingJob::routes_by_current_step(const CurrentState& current, 
     } else {
         std::string body;
         append_address({uid_, incarnation_, ShardId(0)}, body);
-        QD_ASSIGN(const auto response, await_reply<std::string>([&](auto reply) {
+        QD_ASSIGN(const auto response, sync_wait<std::string>([&](auto reply) {
                       deps_.calls->call(peer, CallKind::kRoutingVersions, std::move(body),
                                         Deadline::after(std::chrono::seconds(1)), std::move(reply));
                   }));

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/base/bytes.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
@@ -132,7 +133,7 @@ Result<TransferredSnapshot> ResyncManager::create_snapshot(const GlobalShardId& 
     const auto replica = collection ? collection->replica(shard.shard) : nullptr;
     if (!replica) return Error{ErrorCode::kNotFound, "the shard is not on this peer"};
     auto pinned =
-        await_reply<replication::SnapshotPosition>([&](Reply<replication::SnapshotPosition> reply) {
+        sync_wait<replication::SnapshotPosition>([&](Reply<replication::SnapshotPosition> reply) {
             replica->pin(reader, std::move(reply));
         });
     if (!pinned.ok()) return std::move(pinned).error();

@@ -12,6 +12,7 @@
 #include <memory>
 
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
@@ -44,7 +45,7 @@ class MigrationBase {
 
     /// Blocks until `call(reply)` replies or the server stops.
     template <typename T, typename Call>
-    Result<T> await_reply(Call call) const {
+    Result<T> sync_wait(Call call) const {
         constexpr Duration kCancelCheckInterval = std::chrono::milliseconds(100);
         auto promise = std::make_shared<std::promise<Result<T>>>();
         auto future = promise->get_future();

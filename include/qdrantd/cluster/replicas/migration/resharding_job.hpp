@@ -17,6 +17,7 @@
 #include <optional>
 #include <vector>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/cluster/replicas/migration/migration_base.hpp>
 #include <qdrantd/collection/hash_ring.hpp>
 #include <qdrantd/collection/shard_replica.hpp>
@@ -77,7 +78,7 @@ class ReshardingJob : private MigrationBase {
     /// A peer that is skipped may route by the previous step until its lease expires.
     void wait_for_lease_expiry(PeerId peer, std::uint64_t index) const;
 
-    /// Like await_reply(), but retries while shards or peers are unavailable.
+    /// Like sync_wait(), but retries while shards or peers are unavailable.
     template <typename T, typename Call>
     Result<T> await_with_retry(Call call) const;
     /// Retries `attempt()` under the same conditions.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "collection/bounded_tasks.hpp"
+#include <qdrantd/base/concurrency/bounded_tasks.hpp>
 
 #include <atomic>
 
 #include <gtest/gtest.h>
 
-namespace qdrantd::collection {
+namespace qdrantd {
 namespace {
 
 TEST(BoundedTasks, RunsAllTasksWithinConcurrencyLimit) {
@@ -51,4 +51,4 @@ TEST(BoundedTasks, ReportsFirstErrorAndRunsRejectedTasksInline) {
 }
 
 }  // namespace
-}  // namespace qdrantd::collection
+}  // namespace qdrantd

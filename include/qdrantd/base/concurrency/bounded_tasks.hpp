@@ -13,7 +13,7 @@
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/result.hpp>
 
-namespace qdrantd::collection {
+namespace qdrantd {
 
 class BoundedTasks {
   public:
@@ -61,4 +61,4 @@ class BoundedTasks {
     Status error_;
 };
 
-}  // namespace qdrantd::collection
+}  // namespace qdrantd

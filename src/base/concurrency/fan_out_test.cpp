@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/requests/bounded_calls.hpp"
+#include <qdrantd/base/concurrency/fan_out.hpp>
 
 #include <gtest/gtest.h>
 
-namespace qdrantd::cluster {
+namespace qdrantd {
 namespace {
 
 using Numbers = std::vector<std::size_t>;
 
-TEST(BoundedCalls, ReturnsResultsInCallOrder) {
+TEST(FanOut, ReturnsResultsInCallOrder) {
     std::vector<std::pair<std::size_t, Reply<std::size_t>>> pending;
     std::optional<Result<Numbers>> outcome;
-    BoundedCalls<std::size_t>::run(
+    FanOut<std::size_t>::run(
         20,
         [&](std::size_t index, Reply<std::size_t> reply) {
             pending.emplace_back(index, std::move(reply));
@@ -31,18 +31,18 @@ TEST(BoundedCalls, ReturnsResultsInCallOrder) {
         EXPECT_EQ((**outcome)[i], i * 2);
 }
 
-TEST(BoundedCalls, SynchronousRepliesDoNotRecurse) {
+TEST(FanOut, SynchronousRepliesDoNotRecurse) {
     std::optional<std::size_t> result_count;
-    BoundedCalls<std::size_t>::run(
+    FanOut<std::size_t>::run(
         1'000'000, [](std::size_t, Reply<std::size_t> reply) { reply(1); },
         [&](const Result<Numbers>& numbers) { result_count = numbers->size(); });
     EXPECT_EQ(result_count, 1'000'000U);
 }
 
-TEST(BoundedCalls, StopsAtFirstError) {
+TEST(FanOut, StopsAtFirstError) {
     std::size_t started = 0;
     std::optional<Result<Numbers>> outcome;
-    BoundedCalls<std::size_t>::run(
+    FanOut<std::size_t>::run(
         100,
         [&](std::size_t index, Reply<std::size_t> reply) {
             ++started;
@@ -56,4 +56,4 @@ TEST(BoundedCalls, StopsAtFirstError) {
 }
 
 }  // namespace
-}  // namespace qdrantd::cluster
+}  // namespace qdrantd

@@ -2,7 +2,7 @@
 // Runs the asynchronous calls of one request with bounded concurrency, so that a large request does
 // not starve others. After the first error no more calls start, and that error is the reply once
 // the running calls have finished.
-// How to use: call BoundedCalls<T>::run().
+// How to use: call FanOut<T>::run().
 // Thread safety: calls start and reply on any thread.
 // Ownership: kept alive by its pending calls.
 #pragma once
@@ -17,26 +17,25 @@
 
 #include <qdrantd/base/concurrency/reply.hpp>
 
-namespace qdrantd::cluster {
+namespace qdrantd {
 
 /// The most calls that one request has in flight.
 inline constexpr std::size_t kConcurrentCallsMax = 8;
 
 template <typename T>
-class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
+class FanOut : public std::enable_shared_from_this<FanOut<T>> {
   public:
     using Call = std::function<void(std::size_t index, Reply<T>)>;
 
     /// Replies with one result for each index below `count`, in order.
     static void run(std::size_t count, Call call, Reply<std::vector<T>> reply) {
         if (count == 0) return reply(std::vector<T>{});
-        auto calls = std::shared_ptr<BoundedCalls>(
-            new BoundedCalls(count, std::move(call), std::move(reply)));
+        auto calls = std::shared_ptr<FanOut>(new FanOut(count, std::move(call), std::move(reply)));
         calls->start_more();
     }
 
   private:
-    BoundedCalls(std::size_t count, Call call, Reply<std::vector<T>> reply)
+    FanOut(std::size_t count, Call call, Reply<std::vector<T>> reply)
         : call_(std::move(call)), reply_(std::move(reply)), results_(count) {}
 
     /// Only one thread starts calls at a time. A call may reply before it returns, and starting the
@@ -95,4 +94,4 @@ class BoundedCalls : public std::enable_shared_from_this<BoundedCalls<T>> {
     std::vector<std::optional<T>> results_;
 };
 
-}  // namespace qdrantd::cluster
+}  // namespace qdrantd
