@@ -15,6 +15,10 @@ if(NOT QD_SANITIZE STREQUAL "")
   set(QD_TIER_OPTIONS_cluster -O0)
 endif()
 
+# These modules wait for disks, peers and operators, and never loop over vectors. Inlining takes a third of their compile time.
+set(QD_CONTROL_TARGETS "^qd_(audit|cli|consensus|meta|raft|server|cluster(_(backups|health|placement|replicas|services|snapshots|transfer))?)$")
+set(QD_CONTROL_OPTIONS "SHELL:-mllvm -inline-threshold=0" "SHELL:-mllvm -inlinehint-threshold=0" -fno-vectorize -fno-slp-vectorize)
+
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "qdrantd is built with Clang: use a preset, such as `cmake --preset release`")
 endif()
@@ -46,8 +50,9 @@ function(qd_add_precompiled name)
   # that has them, and everything else in that member comes along.
   add_custom_target(${target}_object DEPENDS "${object}")
   add_library(${target}_code INTERFACE)
-  add_dependencies(${target}_code ${target}_object)
-  target_link_libraries(${target}_code INTERFACE "${object}" fmt::fmt)
+  # The object of the cluster tier holds everything of the lower tiers. A program with this property does not wait for theirs.
+  set(wanted "$<OR:$<STREQUAL:${name},cluster>,$<NOT:$<BOOL:$<TARGET_PROPERTY:QD_CLUSTER_CODE_ONLY>>>>")
+  target_link_libraries(${target}_code INTERFACE "$<${wanted}:${object}>" fmt::fmt)
 endfunction()
 
 # The build outputs that clang-tidy needs.
@@ -82,6 +87,9 @@ function(qd_precompile target tier)
     target_compile_options(${target} PRIVATE ${QD_TEST_OPTIONS})
   else()
     target_compile_options(${target} PRIVATE ${QD_TIER_OPTIONS_${tier}})
+    if(target MATCHES "${QD_CONTROL_TARGETS}")
+      target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${QD_CONTROL_OPTIONS}>")
+    endif()
   endif()
   target_precompile_headers(${target} REUSE_FROM qd_precompiled_${tier})
   target_link_libraries(${target} PRIVATE qd_precompiled_${tier}_code)
