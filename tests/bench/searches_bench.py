@@ -45,6 +45,7 @@ class Case:
         self.data = data
         self.queries = min(queries, len(data.queries))
         self.filter_values = np.arange(len(data)) * STEP % len(data)
+        self.hnsw_ef: Optional[int] = None  # for qdrantd and Qdrant Edge; None is the engine's default
 
     def bound(self, selectivity: float) -> int:
         return max(int(len(self.data) * selectivity), 20)
@@ -87,6 +88,8 @@ def our_server(case: Case) -> Iterator[tuple[Search, Search, Clock]]:
             body: dict[str, Any] = {"query": case.data.queries[query].tolist(), "limit": 10}
             if exact:
                 body["params"] = {"exact": True}
+            elif case.hnsw_ef is not None:
+                body["params"] = {"hnsw_ef": case.hnsw_ef}
             if selectivity is not None:
                 body["filter"] = {"must": [{"key": "n", "range": {"lt": case.bound(selectivity)}}]}
             return [hit["id"] for hit in server.client.post(f"/collections/{name}/points/query", body).result["points"]]
@@ -116,7 +119,7 @@ def qdrant_edge_search(case: Case) -> Iterator[Search]:
         def search(query: int, selectivity: Optional[float], exact: bool) -> Hits:
             condition = None if selectivity is None else edge.Filter(must=[edge.FieldCondition("n", range=edge.RangeFloat(lt=case.bound(selectivity)))])
             request = edge.SearchRequest(edge.Query.Nearest(case.data.queries[query].tolist()), 10, filter=condition,
-                                         params=edge.SearchParams(exact=exact))
+                                         params=edge.SearchParams(exact=exact, hnsw_ef=case.hnsw_ef))
             return [point.id for point in shard.search(request)]
 
         yield search
