@@ -27,11 +27,16 @@ qd_module(base
     common_test.cpp
     concurrency/bounded_tasks_test.cpp
     concurrency/continuation_test.cpp
+    concurrency/executor_test.cpp
     concurrency/fan_out_test.cpp
+    concurrency/periodic_task_test.cpp
+    concurrency/sync_wait_test.cpp
+    concurrency/task_queue_test.cpp
     log_test.cpp
     memory/byte_budget_test.cpp
     memory/mapping_guard_test.cpp
     memory/process_memory_test.cpp
     process_limits_test.cpp
     redaction_test.cpp
+    wire_codec_test.cpp
   LINK PRIVATE spdlog::spdlog PkgConfig::xxhash)

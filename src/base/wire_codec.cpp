@@ -5,6 +5,7 @@ namespace qdrantd {
 
 std::uint64_t WireCodec::transfer(std::uint64_t value, Width width) {
     if (out_ == nullptr) {
+        if (!ok()) return 0;
         if (width == Width::kU8) return in_.u8();
         if (width == Width::kU32) return in_.u32();
         return width == Width::kU64 ? in_.u64() : in_.varint();
@@ -19,7 +20,7 @@ std::uint64_t WireCodec::transfer(std::uint64_t value, Width width) {
 
 void WireCodec::text(std::string& value) {
     if (out_ == nullptr) {
-        value = in_.str();
+        value = ok() ? in_.str() : std::string_view();
     } else {
         ByteWriter(*out_).str(value);
     }
@@ -27,7 +28,7 @@ void WireCodec::text(std::string& value) {
 
 void WireCodec::rest(std::string& bytes) {
     if (out_ == nullptr) {
-        bytes = in_.take(in_.left());
+        bytes = in_.take(ok() ? in_.left() : 0);
     } else {
         out_->append(bytes);
     }

@@ -28,7 +28,7 @@ class WireCodec {
     [[nodiscard]] bool decoding() const { return out_ == nullptr; }
     [[nodiscard]] bool ok() const { return ok_ && in_.ok(); }
     /// Guards trailing fields that older versions do not send. Always true while encoding.
-    [[nodiscard]] bool has_more() const { return !decoding() || !in_.at_end(); }
+    [[nodiscard]] bool has_more() const { return !decoding() || (ok() && !in_.at_end()); }
     /// Rejects the message that is being decoded unless `condition` holds.
     void require(bool condition) { ok_ = ok_ && (condition || !decoding()); }
     void require_end() { require(in_.at_end()); }
@@ -63,6 +63,7 @@ class WireCodec {
     void optional(std::optional<T>& value, const auto& field) {
         bool present = value.has_value();
         u8(present);
+        if (!present && decoding()) value.reset();
         if (present) field(value ? *value : value.emplace());
     }
     /// A varint count, then the elements. Each element takes at least one byte.
@@ -76,6 +77,7 @@ class WireCodec {
             return;
         }
         require(count <= in_.left());
+        items.clear();
         for (; count > 0 && ok(); --count)
             element(items.emplace_back());
     }
@@ -96,6 +98,7 @@ class WireCodec {
             return;
         }
         require(count <= in_.left());
+        items.clear();
         for (; count > 0 && ok(); --count) {
             std::pair<typename Map::key_type, typename Map::mapped_type> item{};
             entry(item.first, item.second);
@@ -129,6 +132,7 @@ class WireCodec {
             number(count, width);
             if (decoding()) field = T(count);
         } else {
+            static_assert(std::is_integral_v<T> || std::is_enum_v<T>);
             const auto value = transfer(static_cast<std::uint64_t>(field), width);
             if (decoding()) field = static_cast<T>(value);
         }

@@ -6,7 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <system_error>
+#include <exception>
 #include <utility>
 
 #include <qdrantd/base/assert.hpp>
@@ -24,7 +24,7 @@ Error executor_full(std::string_view name, std::size_t queued) {
 ThreadPool::ThreadPool(Options options) : options_(std::move(options)) {
     QD_ASSERT(options_.threads >= 1);
     const std::lock_guard lock(mutex_);
-    start_thread();
+    start_spare_thread();
     QD_ASSERT(!threads_.empty());
 }
 
@@ -37,12 +37,15 @@ Status ThreadPool::post(Task task) {
         if (tasks_.size() >= options_.queue_capacity)
             return executor_full(options_.name, tasks_.size());
         tasks_.push_back(std::move(task));
+        // Otherwise the task could wait forever behind running tasks that wait for it.
+        if (start_failed_) start_spare_thread();
     }
     ready_.notify_one();
     return {};
 }
 
 void ThreadPool::stop() {
+    const std::lock_guard stopping(stop_mutex_);
     std::unique_lock lock(mutex_);
     stopped_ = true;
     ready_.notify_all();
@@ -53,6 +56,7 @@ void ThreadPool::stop() {
         if (thread.joinable()) thread.join();
         lock.lock();
     }
+    threads_.clear();
     auto retired = std::move(retired_);
     lock.unlock();
     if (retired.joinable()) retired.join();
@@ -68,13 +72,16 @@ std::size_t ThreadPool::running_threads() const {
     return threads_.size();
 }
 
-void ThreadPool::start_thread() {
-    const auto slot = threads_.emplace(threads_.end());
+void ThreadPool::start_spare_thread() {
+    if (idle_ > 0 || threads_.size() == options_.threads) return;
     try {
-        *slot = std::thread([this, slot] { run(slot); });
+        Threads started(1);
+        started.front() = std::thread([this, slot = started.begin()] { run(slot); });
+        threads_.splice(threads_.end(), started);
         ++idle_;
-    } catch (const std::system_error& error) {
-        threads_.erase(slot);
+        start_failed_ = false;
+    } catch (const std::exception& error) {
+        if (std::exchange(start_failed_, true)) return;
         log_warn("executor", "thread_not_started", "pool={} error={:?}", options_.name,
                  std::string_view(error.what()));
     }
@@ -95,8 +102,8 @@ void ThreadPool::run(Threads::iterator self) {
         tasks_.pop_front();
         if (--idle_ <= 1) all_needed_at_ = SystemClock::instance().now();
         // A thread inherits the priority of its creator and cannot raise it again. Therefore the
-        // pool's own threads start the next one ahead of need, and post() never does.
-        if (idle_ == 0 && threads_.size() < options_.threads) start_thread();
+        // pool's own threads start the next one ahead of need, and post() only retries.
+        start_spare_thread();
         lock.unlock();
         task();
         task = Task();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include <qdrantd/base/concurrency/timer.hpp>
 
@@ -20,30 +21,35 @@ class PeriodicTask::State : public std::enable_shared_from_this<State> {
     }
 
     void stop() {
+        // The task's captures are destroyed by the caller, and not later by a queued run.
+        std::function<void()> task;
         std::unique_lock lock(mutex_);
         stopped_ = true;
-        Timer::instance().cancel(ticket_);
+        timer_.cancel(ticket_);
         finished_.wait(lock, [this] { return phase_ != Phase::kRunning; });
+        task.swap(task_);
     }
 
   private:
     enum class Phase : std::uint8_t { kWaiting, kQueued, kRunning };
+    /// Keeps a delay of Duration::max() from overflowing into the past.
+    static constexpr Duration kDelayMax = std::chrono::years(100);
 
     void schedule(Duration delay) {
         if (stopped_ || phase_ == Phase::kQueued) return;
-        const auto requested = SystemClock::instance().now() + delay;
+        const auto requested = SystemClock::instance().now() + std::min(delay, kDelayMax);
         const auto due = std::min(requested, due_.value_or(requested));
         due_ = due;
         if (phase_ == Phase::kRunning || (due == ticket_.first && ticket_.second != 0)) return;
-        Timer::instance().cancel(ticket_);
-        ticket_ = Timer::instance().at(due, [self = shared_from_this()] { self->enqueue(); });
+        timer_.cancel(ticket_);
+        ticket_ = timer_.at(due, [self = shared_from_this()] { self->enqueue(); });
     }
 
     void enqueue() {
         const std::lock_guard lock(mutex_);
         if (stopped_ || phase_ != Phase::kWaiting) return;
         due_.reset();
-        Timer::instance().cancel(std::exchange(ticket_, {}));
+        timer_.cancel(std::exchange(ticket_, {}));
         if (executor_.post([self = shared_from_this()] { self->run(); }).ok()) {
             phase_ = Phase::kQueued;
         } else {
@@ -63,9 +69,10 @@ class PeriodicTask::State : public std::enable_shared_from_this<State> {
         schedule(pause_);
     }
 
+    Timer& timer_ = Timer::instance();
     Executor& executor_;
     const Duration pause_;
-    const std::function<void()> task_;
+    std::function<void()> task_;
     std::mutex mutex_;
     std::condition_variable finished_;
     Phase phase_ = Phase::kWaiting;

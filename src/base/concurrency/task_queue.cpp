@@ -30,17 +30,17 @@ TaskQueue::TaskQueue(Options options)
 TaskQueue::~TaskQueue() { stop(); }
 
 Status TaskQueue::post(Task task) {
-    {
-        const std::lock_guard lock(mutex_);
-        if (stopped_) return executor_stopped();
-        if (tasks_.size() >= options_.queue_capacity)
-            return executor_full(options_.name, tasks_.size());
-        tasks_.push_back(std::move(task));
-        if (borrowed_threads_ == options_.concurrency) return {};
+    const std::lock_guard lock(mutex_);
+    if (stopped_) return executor_stopped();
+    if (tasks_.size() >= options_.queue_capacity)
+        return executor_full(options_.name, tasks_.size());
+    // In this order, a failed allocation leaves neither a task without a thread nor a count that
+    // stop() would wait for in vain.
+    if (borrowed_threads_ < options_.concurrency) {
+        QD_TRY(pool_.post([this] { drain(); }));
         ++borrowed_threads_;
     }
-    const auto posted = pool_.post([this] { drain(); });
-    QD_ASSERT(posted.ok());
+    tasks_.push_back(std::move(task));
     return {};
 }
 

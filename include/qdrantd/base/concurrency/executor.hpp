@@ -55,12 +55,13 @@ class ThreadPool final : public Executor {
   private:
     using Threads = std::list<std::thread>;
 
-    void start_thread();
+    void start_spare_thread();
     void run(Threads::iterator self);
     /// Returns false if the calling thread is to end.
     bool wait_for_task(std::unique_lock<std::mutex>& lock);
 
     const Options options_;
+    std::mutex stop_mutex_;  // makes a second stop() wait for the first
     mutable std::mutex mutex_;
     std::condition_variable ready_;
     std::deque<Task> tasks_;
@@ -68,6 +69,7 @@ class ThreadPool final : public Executor {
     Threads threads_;
     std::thread retired_;  // the thread that ended last, which the next one to end joins
     std::size_t idle_ = 0;
+    bool start_failed_ = false;  // limits the warning to one per series of failures
     TimePoint all_needed_at_;
 };
 
