@@ -3,29 +3,25 @@ qd_module(storage
   SOURCES
     archive.cpp
     archive_random.cpp
+    disk_budget.cpp
     file.cpp
     memory_store.cpp
-    metadata_reserve.cpp
+    rocksdb/disk_budget_file_system.cpp
     rocksdb/lazy_directory_file_system.cpp
-    rocksdb/quota_error_file_system.cpp
     rocksdb/rocksdb_crc.cpp
     rocksdb/rocksdb_options.cpp
     rocksdb/rocksdb_store.cpp
     rocksdb/write_batch.cpp
-    rocksdb/write_reserve_file_system.cpp
     sha256.cpp
     watermark_file.cpp
-    write_reserve.cpp
   TESTS
     archive_test.cpp
+    disk_budget_test.cpp
     file_test.cpp
     kv_store_test.cpp
-    metadata_reserve_test.cpp
-    rocksdb/quota_error_file_system_test.cpp
+    rocksdb/disk_budget_file_system_test.cpp
     rocksdb/rocksdb_crc_test.cpp
-    rocksdb/write_reserve_file_system_test.cpp
     watermark_file_test.cpp
-    write_reserve_test.cpp
   LINK PRIVATE RocksDB::rocksdb-shared LibArchive::LibArchive OpenSSL::Crypto PkgConfig::isal
   TEST_LINK RocksDB::rocksdb-shared LibArchive::LibArchive
   FUZZ archive_fuzz.cpp

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Opens KvStores on RocksDB. All options are set explicitly (see docs/formats/shard-store.md). All
-// stores of a process share one block cache, write buffer manager and Env through SharedResources.
+// stores of a process share one block cache, write buffer manager, Env and disk budget.
 // Thread safety: thread-safe.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/storage/disk_budget.hpp>
 #include <qdrantd/storage/kv_store.hpp>
 
 namespace rocksdb {
@@ -36,10 +37,12 @@ class SharedResources {
     };
     explicit SharedResources(Options options);
     ~SharedResources();
+    [[nodiscard]] DiskBudget& disk_budget() { return disk_budget_; }
     struct Rep;
     [[nodiscard]] Rep& rep() const { return *rep_; }
 
   private:
+    DiskBudget disk_budget_;
     std::unique_ptr<Rep> rep_;
 };
 

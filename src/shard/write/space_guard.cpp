@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include <qdrantd/segment/mutation.hpp>
-#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::shard {
 
@@ -12,7 +11,9 @@ namespace {
 
 /// Data is written twice: to the log, and to the tables.
 constexpr std::uint64_t kWriteAmplification = 2;
-constexpr std::uint64_t kReserveBytesMax = 1ULL << 40;
+constexpr std::uint64_t kFloorBytesMax = 1ULL << 40;
+/// More than can be written between two periodic polls.
+constexpr std::uint64_t kAmpleFreeBytes = 8ULL << 30;
 
 bool adds_data(const model::UpdateOperation& operation) {
     return std::holds_alternative<model::UpsertPoints>(operation) ||
@@ -41,31 +42,28 @@ Error disk_full() {
             "No space left on device: WAL buffer size exceeds available disk space"};
 }
 
-SpaceGuard SpaceGuard::of(const std::string& directory, const model::WalConfig& wal,
-                          std::shared_ptr<ResourceQuota> quota,
-                          std::shared_ptr<storage::WriteReserve> write_reserve) {
-    const auto mebibytes = std::min(wal.wal_capacity_mb, kReserveBytesMax >> 21U);
-    return {(2 * mebibytes) << 20U, [directory] { return storage::free_bytes(directory); },
-            std::move(quota), std::move(write_reserve)};
+std::uint64_t free_space_floor(const model::WalConfig& wal) {
+    return (2 * std::min(wal.wal_capacity_mb, kFloorBytesMax >> 21U)) << 20U;
 }
 
 void SpaceGuard::poll() {
-    if (write_reserve_) write_reserve_->maintain();
-    free_ = free_bytes_();
-    low_ = free_ < reserve_ + (low_ ? reserve_ / 4 : 0);
+    free_ = budget_->poll(directory_);
+    low_ = free_ < floor_ + (low_ ? floor_ / 4 : 0);
+}
+
+void SpaceGuard::poll_if_low() {
+    if (budget_->is_released() || free_ < floor_ + kAmpleFreeBytes) poll();
 }
 
 Status SpaceGuard::admit(const model::UpdateOperation& operation, std::size_t bytes) {
     if (quota_ && counts_against_quota(operation)) QD_TRY(quota_->admit());
     if (!adds_data(operation)) return {};
-    if (is_released()) return disk_full();
-    return take(bytes, reserve_);
+    return budget_->is_released() ? disk_full() : charge(bytes, floor_);
 }
 
 Status SpaceGuard::admit(std::size_t bytes) {
-    if (is_released() && !write_reserve_->admit_replicated(kWriteAmplification * bytes))
-        return disk_full();
-    return take(bytes, reserve_ / 2);
+    if (!budget_->admit_replicated(kWriteAmplification * bytes)) return disk_full();
+    return charge(bytes, floor_ / 2);
 }
 
 Status SpaceGuard::admit(const std::vector<replication::Entry>& entries) {
@@ -79,9 +77,9 @@ Status SpaceGuard::admit(const std::vector<replication::Entry>& entries) {
     return admit(bytes);
 }
 
-Status SpaceGuard::take(std::size_t bytes, std::uint64_t reserve) {
+Status SpaceGuard::charge(std::size_t bytes, std::uint64_t floor) {
     const auto needed = kWriteAmplification * bytes;
-    if (free_ < reserve || free_ - reserve < needed) return disk_full();
+    if (free_ < floor || free_ - floor < needed) return disk_full();
     free_ -= needed;
     return {};
 }

@@ -9,9 +9,8 @@
 
 #include <qdrantd/base/log.hpp>
 
+#include "storage/rocksdb/disk_budget_file_system.hpp"
 #include "storage/rocksdb/lazy_directory_file_system.hpp"
-#include "storage/rocksdb/quota_error_file_system.hpp"
-#include "storage/rocksdb/write_reserve_file_system.hpp"
 
 namespace qdrantd::storage {
 
@@ -161,8 +160,8 @@ rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& s
 
 SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()) {
     auto* base_env = options.env != nullptr ? options.env : rocksdb::Env::Default();
-    rep_->files = std::make_shared<QuotaErrorFileSystem>(base_env->GetFileSystem());
-    rep_->env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(rep_->files));
+    const auto files = with_disk_budget(base_env->GetFileSystem(), disk_budget_);
+    rep_->env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(files));
     rocksdb::LRUCacheOptions cache;
     cache.capacity = options.block_cache_bytes;
     cache.num_shard_bits = 4;
@@ -181,17 +180,5 @@ SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()
 }
 
 SharedResources::~SharedResources() = default;
-
-void set_write_reserve(SharedResources& shared, std::shared_ptr<WriteReserve> reserve) {
-    auto& rep = shared.rep();
-    // The background threads belong to the default Env, so replacing the wrapper keeps them.
-    rep.env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(
-        std::make_shared<WriteReserveFileSystem>(rep.files, reserve)));
-    rep.reserve = std::move(reserve);
-}
-
-const std::shared_ptr<WriteReserve>& write_reserve_of(const SharedResources& shared) {
-    return shared.rep().reserve;
-}
 
 }  // namespace qdrantd::storage

@@ -12,14 +12,11 @@
 
 #include <qdrantd/base/resource_gauges.hpp>
 #include <qdrantd/storage/rocksdb_store.hpp>
-#include <qdrantd/storage/write_reserve.hpp>
 
 namespace qdrantd::storage {
 
 struct SharedResources::Rep {
-    std::shared_ptr<rocksdb::FileSystem> files;  // wrapped by `env`
     std::unique_ptr<rocksdb::Env> env;
-    std::shared_ptr<WriteReserve> reserve;  // may be null
     std::shared_ptr<rocksdb::Cache> block_cache;
     std::shared_ptr<rocksdb::WriteBufferManager> write_buffers;
     std::shared_ptr<rocksdb::Logger> logger;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/storage/rocksdb_store.hpp>
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <map>
 #include <set>
 #include <utility>
@@ -104,10 +101,9 @@ class RocksIterator final : public Iterator {
 class RocksdbStore final : public KvStore {
   public:
     RocksdbStore(std::string path, std::unique_ptr<rocksdb::DB> db,
-                 std::vector<rocksdb::ColumnFamilyHandle*> handles,
-                 std::shared_ptr<WriteReserve> reserve)
+                 std::vector<rocksdb::ColumnFamilyHandle*> handles, DiskBudget& budget)
         : path_(std::move(path)),
-          reserve_(std::move(reserve)),
+          budget_(budget),
           db_(std::move(db)),
           handles_(std::move(handles)) {}
 
@@ -375,7 +371,8 @@ class RocksdbStore final : public KvStore {
         const auto status = db_->Resume();
         if (!status.ok()) {
             // RocksDB cannot resume from some states. If there is space, only reopening helps.
-            if (!has_space()) return full;
+            // Reopening starts with a flush, and if that failed, reads would stop too.
+            if (!budget_.probe(path_ + ".probe", kProbeBytes + unflushed_bytes())) return full;
             // RocksDB's own recovery is running. Give it some time before reopening the store.
             if (status.IsBusy() && ++busy_resumes_ < kBusyResumesMax) return full;
             log_warn("store", "store_resume_failed", "path={} error={:?}", path_,
@@ -391,25 +388,8 @@ class RocksdbStore final : public KvStore {
         return {};
     }
 
-    /// Returns whether the memtables can be flushed. Reopening starts with a flush, and if that
-    /// failed, reads would stop too. It allocates a probe file, because only that reveals a quota.
-    [[nodiscard]] bool has_space() const {
-        const auto releases = reserve_ ? reserve_->release_count() : 0;
-        return probe_fits() || (reserve_ && reserve_->release_space(releases) && probe_fits());
-    }
-    [[nodiscard]] bool probe_fits() const {
-        const auto probe = path_ + ".probe";
-        const int file = ::open(probe.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-        if (file < 0) return false;
-        const auto bytes = static_cast<off_t>(kProbeBytes + unflushed_bytes());
-        const int error_number = ::posix_fallocate(file, 0, bytes);
-        ::close(file);
-        const auto removed = remove_file(probe);
-        return error_number == 0 && removed.ok();
-    }
-
     const std::string path_;
-    const std::shared_ptr<WriteReserve> reserve_;  // may be null
+    DiskBudget& budget_;
     const std::unique_ptr<rocksdb::DB> db_;
     std::vector<rocksdb::ColumnFamilyHandle*> handles_;  // constant once open
     /// For each column family, the smallest key range that covers everything reclaimed.
@@ -502,7 +482,7 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
                             : rocksdb::DB::Open(options, path, existing, &handles, &raw);
     if (!status.ok()) return exists ? opening_error(status) : to_error(status);
     auto store = std::make_unique<RocksdbStore>(path, std::unique_ptr<rocksdb::DB>(raw),
-                                                std::move(handles), write_reserve_of(shared));
+                                                std::move(handles), shared.disk_budget());
     // Do not let Open() create them: if it fails halfway, RocksDB leaks a handle and asserts.
     std::vector<rocksdb::ColumnFamilyDescriptor> missing;
     for (std::size_t i = present; i < families.size(); ++i) {
