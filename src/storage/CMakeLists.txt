@@ -8,6 +8,7 @@ qd_module(storage
     memory_store.cpp
     rocksdb/disk_budget_file_system.cpp
     rocksdb/lazy_directory_file_system.cpp
+    rocksdb/manifest_watermark.cpp
     rocksdb/rocksdb_crc.cpp
     rocksdb/rocksdb_options.cpp
     rocksdb/rocksdb_store.cpp
@@ -20,6 +21,7 @@ qd_module(storage
     file_test.cpp
     kv_store_test.cpp
     rocksdb/disk_budget_file_system_test.cpp
+    rocksdb/manifest_watermark_test.cpp
     rocksdb/rocksdb_crc_test.cpp
     watermark_file_test.cpp
   LINK PRIVATE RocksDB::rocksdb-shared LibArchive::LibArchive OpenSSL::Crypto PkgConfig::isal

@@ -61,6 +61,15 @@ Status write_all(int descriptor, std::string_view bytes, const std::string& path
     return {};
 }
 
+Status write_and_sync(const std::string& path, std::string_view bytes, int flags) {
+    QD_TRY(observe_before(FileStep::kWrite, path));
+    const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0644));
+    if (file.get() < 0) return file_error(errno, "open", path);
+    QD_TRY(write_all(file.get(), bytes, path));
+    observe_after(FileStep::kWrite, path);
+    return sync_file(file.get(), path);
+}
+
 }  // namespace
 
 Error file_error(int error_number, std::string_view operation, const std::string& path) {
@@ -84,16 +93,12 @@ Status observe_before(FileStep step, const std::string& path) {
 
 Status write_file_durably(const std::string& path, std::string_view bytes) {
     const std::string temporary = path + ".new";
-    {
-        QD_TRY(observe_before(FileStep::kWrite, temporary));
-        const Descriptor file(
-            ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-        if (file.get() < 0) return file_error(errno, "open", temporary);
-        QD_TRY(write_all(file.get(), bytes, temporary));
-        observe_after(FileStep::kWrite, temporary);
-        QD_TRY(sync_file(file.get(), temporary));
-    }
+    QD_TRY(write_and_sync(temporary, bytes, O_TRUNC));
     return rename_durably(temporary, path);
+}
+
+Status overwrite_file(const std::string& path, std::string_view bytes) {
+    return write_and_sync(path, bytes, 0);
 }
 
 Result<std::string> read_file(const std::string& path) {

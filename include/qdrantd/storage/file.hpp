@@ -24,6 +24,9 @@ Error file_error(int error_number, std::string_view operation, const std::string
 
 /// Replaces `path` atomically and durably, by syncing a temporary file and renaming it.
 Status write_file_durably(const std::string& path, std::string_view bytes);
+/// Overwrites the start of `path` in place, creating the file if necessary, and syncs it. A power
+/// loss may tear the write.
+Status overwrite_file(const std::string& path, std::string_view bytes);
 Result<std::string> read_file(const std::string& path);
 [[nodiscard]] bool file_exists(const std::string& path);
 /// Creates the directory and its parents. Succeeds if the directory exists.

@@ -2,17 +2,15 @@
 // CRC-32C for RocksDB. Debian builds the library without the CRC instruction, and the checksum then
 // takes 5 % of the cost of a write. The static or dynamic linker resolves this definition before
 // the library's own (decision 0017).
+#include "storage/rocksdb/rocksdb_crc.hpp"
+
 #include <algorithm>
-#include <cstddef>
-#include <cstdint>
 
 #include <isa-l/crc.h>
 
 namespace rocksdb::crc32c {
 
 // NOLINTBEGIN(readability-identifier-naming): RocksDB defines the name.
-std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size);
-
 std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size) {
     constexpr std::size_t kChunkBytesMax = 1U << 30;  // ISA-L takes the length as an int
     crc = ~crc;

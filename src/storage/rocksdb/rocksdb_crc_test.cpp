@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "storage/rocksdb/rocksdb_crc.hpp"
+
 #include <dlfcn.h>
 
 #include <string>
 
 #include <gtest/gtest.h>
 
-namespace rocksdb::crc32c {
-// NOLINTNEXTLINE(readability-identifier-naming): RocksDB names it.
-std::uint32_t Extend(std::uint32_t crc, const char* data, std::size_t size);
-}  // namespace rocksdb::crc32c
 extern "C" std::uint32_t qdrantd_rocksdb_crc(std::uint32_t crc, const char* data, std::size_t size);
 
 namespace qdrantd::storage {

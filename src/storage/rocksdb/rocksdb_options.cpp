@@ -11,6 +11,7 @@
 
 #include "storage/rocksdb/disk_budget_file_system.hpp"
 #include "storage/rocksdb/lazy_directory_file_system.hpp"
+#include "storage/rocksdb/manifest_watermark.hpp"
 
 namespace qdrantd::storage {
 
@@ -160,7 +161,8 @@ rocksdb::ColumnFamilyOptions unused_family_options(const SharedResources::Rep& s
 
 SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()) {
     auto* base_env = options.env != nullptr ? options.env : rocksdb::Env::Default();
-    const auto files = with_disk_budget(base_env->GetFileSystem(), disk_budget_);
+    const auto files =
+        with_manifest_watermark(with_disk_budget(base_env->GetFileSystem(), disk_budget_));
     rep_->env = rocksdb::NewCompositeEnv(std::make_shared<LazyDirectoryFileSystem>(files));
     rocksdb::LRUCacheOptions cache;
     cache.capacity = options.block_cache_bytes;

@@ -16,6 +16,7 @@
 #include <qdrantd/storage/file.hpp>
 #include <qdrantd/storage/live_files.hpp>
 
+#include "storage/rocksdb/manifest_watermark.hpp"
 #include "storage/rocksdb/rocksdb_options.hpp"
 #include "storage/rocksdb/write_batch.hpp"
 
@@ -425,9 +426,6 @@ std::vector<rocksdb::ColumnFamilyDescriptor> descriptors(
 /// RocksDB creates a WAL on every open and keeps it until the next flush, so a store that is only
 /// read would accumulate them. Empty ones are irrelevant to recovery.
 void remove_empty_logs(rocksdb::Env& env, const std::string& path) {
-    // If the store is open elsewhere, its empty WAL is the active one and must stay.
-    rocksdb::FileLock* lock = nullptr;
-    if (!env.LockFile(path + "/LOCK", &lock).ok()) return;
     std::vector<std::string> names;
     env.GetChildren(path, &names).PermitUncheckedError();
     for (const auto& name : names) {
@@ -438,7 +436,19 @@ void remove_empty_logs(rocksdb::Env& env, const std::string& path) {
         if (!removed.ok())
             log_warn("store", "empty_wal_not_removed", "error={:?}", removed.ToString());
     }
-    env.UnlockFile(lock).PermitUncheckedError();
+}
+
+/// Does nothing if the store is open elsewhere, because its files are then in use.
+Status prepare_for_writing(const rocksdb::DBOptions& options, const std::string& path) {
+    rocksdb::FileLock* lock = nullptr;
+    if (!options.env->LockFile(path + "/LOCK", &lock).ok()) return {};
+    const auto unlock = [&options](rocksdb::FileLock* held) {
+        options.env->UnlockFile(held).PermitUncheckedError();
+    };
+    const std::unique_ptr<rocksdb::FileLock, decltype(unlock)> guard(lock, unlock);
+    QD_TRY(recover_manifest(options, path));
+    remove_empty_logs(*options.env, path);
+    return {};
 }
 
 /// Classifies a failure to open a corrupt, missing or incomplete store. RocksDB reports some
@@ -461,6 +471,7 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
     const bool exists = shared.rep().env->FileExists(path + "/CURRENT").ok();
     std::size_t present = 0;
     if (exists) {
+        if (mode != OpenMode::kReadOnly) QD_TRY(prepare_for_writing(options, path));
         std::vector<std::string> names;
         const auto status = rocksdb::DB::ListColumnFamilies(options, path, &names);
         if (!status.ok()) return opening_error(status);
@@ -471,8 +482,10 @@ Result<std::unique_ptr<KvStore>> open_rocksdb(const std::string& path,
         return Error{exists ? ErrorCode::kFormat : ErrorCode::kChecksum,
                      fmt::format("{}: the store is missing or incomplete", path)};
     }
-    if (!exists) QD_TRY(create_directories_durably(path));
-    if (exists && mode != OpenMode::kReadOnly) remove_empty_logs(*shared.rep().env, path);
+    if (!exists) {
+        QD_TRY(create_directories_durably(path));
+        QD_TRY(remove_file(fmt::format("{}/{}", path, kManifestWatermarkFile)));
+    }
     options.create_if_missing = !exists;
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     rocksdb::DB* raw = nullptr;

@@ -182,19 +182,18 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
     void after(FileStep, const std::string&) override {}
 
     // The image after a power loss.
-    [[nodiscard]] std::string torn_content(Inode inode, bool garbled, Random& random) const {
+    [[nodiscard]] std::string torn_content(Inode inode, Random& random) const {
         const auto now = content_of(kept_path(inode));
         const auto known = files.find(inode);
         QD_ASSERT(known != files.end());
         const auto& file = known->second;
         return file.snapshot ? torn_in_place(*file.snapshot, now, random)
-                             : torn_append(file.synced_bytes, now, garbled, random);
+                             : torn_append(file.synced_bytes, now, random);
     }
-    static std::string torn_append(std::uint64_t synced, const std::string& now, bool garbled,
-                                   Random& random) {
+    static std::string torn_append(std::uint64_t synced, const std::string& now, Random& random) {
         auto bytes = now.substr(0, synced + random.below(now.size() - synced + 1));
         const auto unsynced = bytes.size() - synced;
-        if (garbled && unsynced > 0 && random.chance(0.3)) {
+        if (unsynced > 0 && random.chance(0.3)) {
             // The file size was updated, but some of the blocks were never written.
             const auto from = synced + random.below(unsynced);
             const auto size = std::min<std::size_t>(bytes.size() - from, 1 + random.below(4096));
@@ -249,9 +248,7 @@ struct FaultInjectionDisk::Impl final : public FileObserver {
                 continue;
             }
             std::ofstream out(copy, std::ios::binary);
-            // RocksDB recovers from a truncated MANIFEST, but treats garbage in its unsynced tail
-            // as corruption.
-            const auto bytes = torn_content(inode, !name.starts_with("MANIFEST-"), random);
+            const auto bytes = torn_content(inode, random);
             out.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
         }
     }

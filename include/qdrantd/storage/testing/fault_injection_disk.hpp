@@ -10,8 +10,7 @@
 // Model: the content of a file is durable up to its last sync. A directory entry is durable once
 // the directory or the new file itself is synced, as on ext4, XFS and Btrfs. Any part of the rest
 // may survive: a prefix with a torn end for an appended file, any 512-byte sectors for a file that
-// is written in place, and either state of each directory entry. RocksDB's MANIFEST is only
-// truncated, never garbled.
+// is written in place, and either state of each directory entry.
 //
 // Thread safety: thread-safe, except that nothing may run concurrently with write_image().
 // Ownership: owns the Env.
