@@ -12,95 +12,65 @@ namespace qdrantd::model {
 // These overloads are found by argument-dependent lookup, so they cannot be in an unnamed
 // namespace.
 
-// Each overload lists the fields of a struct in wire order. Changing the order needs a new version.
+// Lists the fields of the struct `v` in wire order. Changing the order needs a new version.
+#define QD_WIRE_FIELDS(Type, ...) \
+    static auto members(MaybeConst<Type> auto& v) { return std::tie(__VA_ARGS__); }
 
-static auto members(MaybeConst<MatchValue> auto& v) { return std::tie(v.value); }
-static auto members(MaybeConst<MatchAny> auto& v) { return std::tie(v.values); }
-static auto members(MaybeConst<MatchExcept> auto& v) { return std::tie(v.values); }
-static auto members(MaybeConst<MatchText> auto& v) { return std::tie(v.kind, v.text); }
-static auto members(MaybeConst<Range> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
-static auto members(MaybeConst<DatetimeRange> auto& v) {
-    return std::tie(v.gt, v.gte, v.lt, v.lte);
-}
-static auto members(MaybeConst<ValuesCount> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
-static auto members(MaybeConst<FieldIsEmpty> auto& v) { return std::tie(v.wanted); }
-static auto members(MaybeConst<FieldIsNull> auto& v) { return std::tie(v.wanted); }
-static auto members(MaybeConst<ExactRange> auto& v) { return std::tie(v.gt, v.gte, v.lt, v.lte); }
-static auto members(MaybeConst<GeoPoint> auto& v) { return std::tie(v.lon, v.lat); }
-static auto members(MaybeConst<GeoRadius> auto& v) { return std::tie(v.center, v.radius); }
-static auto members(MaybeConst<GeoBoundingBox> auto& v) {
-    return std::tie(v.top_left, v.bottom_right);
-}
-static auto members(MaybeConst<GeoPolygon> auto& v) { return std::tie(v.exterior, v.interiors); }
-static auto members(MaybeConst<FieldCondition> auto& v) { return std::tie(v.key, v.clause); }
-static auto members(MaybeConst<IsEmptyCondition> auto& v) { return std::tie(v.key); }
-static auto members(MaybeConst<IsNullCondition> auto& v) { return std::tie(v.key); }
-static auto members(MaybeConst<HasIdCondition> auto& v) { return std::tie(v.ids); }
-static auto members(MaybeConst<HasVectorCondition> auto& v) { return std::tie(v.name); }
-static auto members(MaybeConst<SliceCondition> auto& v) { return std::tie(v.total, v.index); }
-static auto members(MaybeConst<HashRangesCondition> auto& v) { return std::tie(v.bounds); }
-static auto members(MaybeConst<NestedCondition> auto& v) { return std::tie(v.key, v.filter); }
-static auto members(MaybeConst<SubFilter> auto& v) { return std::tie(v.filter); }
-static auto members(MaybeConst<MinShould> auto& v) { return std::tie(v.conditions, v.min_count); }
-static auto members(MaybeConst<Filter> auto& v) {
-    return std::tie(v.must, v.should, v.must_not, v.min_should);
-}
+QD_WIRE_FIELDS(MatchValue, v.value)
+QD_WIRE_FIELDS(MatchAny, v.values)
+QD_WIRE_FIELDS(MatchExcept, v.values)
+QD_WIRE_FIELDS(MatchText, v.kind, v.text)
+QD_WIRE_FIELDS(Range, v.gt, v.gte, v.lt, v.lte)
+QD_WIRE_FIELDS(DatetimeRange, v.gt, v.gte, v.lt, v.lte)
+QD_WIRE_FIELDS(ValuesCount, v.gt, v.gte, v.lt, v.lte)
+QD_WIRE_FIELDS(FieldIsEmpty, v.wanted)
+QD_WIRE_FIELDS(FieldIsNull, v.wanted)
+QD_WIRE_FIELDS(ExactRange, v.gt, v.gte, v.lt, v.lte)
+QD_WIRE_FIELDS(GeoPoint, v.lon, v.lat)
+QD_WIRE_FIELDS(GeoRadius, v.center, v.radius)
+QD_WIRE_FIELDS(GeoBoundingBox, v.top_left, v.bottom_right)
+QD_WIRE_FIELDS(GeoPolygon, v.exterior, v.interiors)
+QD_WIRE_FIELDS(FieldCondition, v.key, v.clause)
+QD_WIRE_FIELDS(IsEmptyCondition, v.key)
+QD_WIRE_FIELDS(IsNullCondition, v.key)
+QD_WIRE_FIELDS(HasIdCondition, v.ids)
+QD_WIRE_FIELDS(HasVectorCondition, v.name)
+QD_WIRE_FIELDS(SliceCondition, v.total, v.index)
+QD_WIRE_FIELDS(HashRangesCondition, v.bounds)
+QD_WIRE_FIELDS(NestedCondition, v.key, v.filter)
+QD_WIRE_FIELDS(SubFilter, v.filter)
+QD_WIRE_FIELDS(MinShould, v.conditions, v.min_count)
+QD_WIRE_FIELDS(Filter, v.must, v.should, v.must_not, v.min_should)
 
-static auto members(MaybeConst<NamedVector> auto& v) { return std::tie(v.name, v.value); }
-static auto members(MaybeConst<Point> auto& v) { return std::tie(v.id, v.vectors, v.payload); }
-static auto members(MaybeConst<PointVectors> auto& v) { return std::tie(v.id, v.vectors); }
-static auto members(MaybeConst<UpsertPoints> auto& v) {
-    return std::tie(v.points, v.update_filter, v.mode);
-}
-static auto members(MaybeConst<DeletePoints> auto& v) { return std::tie(v.selector); }
-static auto members(MaybeConst<UpdateVectors> auto& v) {
-    return std::tie(v.points, v.update_filter);
-}
-static auto members(MaybeConst<DeleteVectors> auto& v) {
-    return std::tie(v.names, v.ids, v.filter);
-}
-static auto members(MaybeConst<SetPayload> auto& v) {
-    return std::tie(v.payload, v.selector, v.key);
-}
-static auto members(MaybeConst<OverwritePayload> auto& v) {
-    return std::tie(v.payload, v.selector);
-}
-static auto members(MaybeConst<DeletePayload> auto& v) { return std::tie(v.keys, v.selector); }
-static auto members(MaybeConst<ClearPayload> auto& v) { return std::tie(v.selector); }
-static auto members(MaybeConst<UpdateResult> auto& v) { return std::tie(v.operation_id, v.status); }
+QD_WIRE_FIELDS(NamedVector, v.name, v.value)
+QD_WIRE_FIELDS(Point, v.id, v.vectors, v.payload)
+QD_WIRE_FIELDS(PointVectors, v.id, v.vectors)
+QD_WIRE_FIELDS(UpsertPoints, v.points, v.update_filter, v.mode)
+QD_WIRE_FIELDS(DeletePoints, v.selector)
+QD_WIRE_FIELDS(UpdateVectors, v.points, v.update_filter)
+QD_WIRE_FIELDS(DeleteVectors, v.names, v.ids, v.filter)
+QD_WIRE_FIELDS(SetPayload, v.payload, v.selector, v.key)
+QD_WIRE_FIELDS(OverwritePayload, v.payload, v.selector)
+QD_WIRE_FIELDS(DeletePayload, v.keys, v.selector)
+QD_WIRE_FIELDS(ClearPayload, v.selector)
+QD_WIRE_FIELDS(UpdateResult, v.operation_id, v.status)
 
-static auto members(MaybeConst<VectorSelector> auto& v) { return std::tie(v.kind, v.names); }
-static auto members(MaybeConst<PayloadSelector> auto& v) { return std::tie(v.kind, v.paths); }
-static auto members(MaybeConst<Record> auto& v) {
-    return std::tie(v.id, v.payload_json, v.vectors, v.order_value);
-}
-static auto members(MaybeConst<ScoredPoint> auto& v) {
-    return std::tie(v.id, v.version, v.score, v.payload_json, v.vectors, v.order_value);
-}
-static auto members(MaybeConst<SearchParams> auto& v) {
-    return std::tie(v.hnsw_ef, v.exact, v.indexed_only, v.oversampling);
-}
-static auto members(MaybeConst<NearestQuery> auto& v) { return std::tie(v.target); }
-static auto members(MaybeConst<OrderBy> auto& v) {
-    return std::tie(v.key, v.descending, v.start_from);
-}
-static auto members(MaybeConst<VectorPair> auto& v) { return std::tie(v.positive, v.negative); }
-static auto members(MaybeConst<ExampleScore> auto& v) {
-    return std::tie(v.positive, v.negative, v.sum);
-}
-static auto members(MaybeConst<ContextScore> auto& v) { return std::tie(v.target, v.pairs); }
-static auto members(MaybeConst<FeedbackScore::Item> auto& v) {
-    return std::tie(v.example, v.score);
-}
-static auto members(MaybeConst<FeedbackScore> auto& v) {
-    return std::tie(v.target, v.items, v.a, v.b, v.c);
-}
-static auto members(MaybeConst<TextScore> auto& v) { return std::tie(v.text, v.k, v.b); }
-static auto members(MaybeConst<SampleOrder> auto& v) { return std::tie(v.seed); }
-static auto members(MaybeConst<QueryRequest> auto& v) {
-    return std::tie(v.nearest, v.using_vector, v.filter, v.params, v.score_threshold, v.limit,
-                    v.offset, v.with_payload, v.with_vector);
-}
+QD_WIRE_FIELDS(VectorSelector, v.kind, v.names)
+QD_WIRE_FIELDS(PayloadSelector, v.kind, v.paths)
+QD_WIRE_FIELDS(Record, v.id, v.payload_json, v.vectors, v.order_value)
+QD_WIRE_FIELDS(ScoredPoint, v.id, v.version, v.score, v.payload_json, v.vectors, v.order_value)
+QD_WIRE_FIELDS(SearchParams, v.hnsw_ef, v.exact, v.indexed_only, v.oversampling)
+QD_WIRE_FIELDS(NearestQuery, v.target)
+QD_WIRE_FIELDS(OrderBy, v.key, v.descending, v.start_from)
+QD_WIRE_FIELDS(VectorPair, v.positive, v.negative)
+QD_WIRE_FIELDS(ExampleScore, v.positive, v.negative, v.sum)
+QD_WIRE_FIELDS(ContextScore, v.target, v.pairs)
+QD_WIRE_FIELDS(FeedbackScore::Item, v.example, v.score)
+QD_WIRE_FIELDS(FeedbackScore, v.target, v.items, v.a, v.b, v.c)
+QD_WIRE_FIELDS(TextScore, v.text, v.k, v.b)
+QD_WIRE_FIELDS(SampleOrder, v.seed)
+QD_WIRE_FIELDS(QueryRequest, v.nearest, v.using_vector, v.filter, v.params, v.score_threshold,
+               v.limit, v.offset, v.with_payload, v.with_vector)
 /// The fields that the first release lacks. They are appended only if one of them is set, so that
 /// peers of that release understand every request that they can execute.
 static auto extension_members(MaybeConst<QueryRequest> auto& v) {
@@ -110,28 +80,16 @@ static bool has_extensions(const QueryRequest& v) {
     return v.params.ignore_quantization || v.params.rescore || v.params.idf_corpus ||
            v.ranking.index() != 0 || v.statistics;
 }
-static auto members(MaybeConst<TermStatistics::Frequency> auto& v) {
-    return std::tie(v.term, v.documents);
-}
-static auto members(MaybeConst<TermStatistics> auto& v) {
-    return std::tie(v.documents, v.total_length, v.frequencies);
-}
-static auto members(MaybeConst<ScrollRequest> auto& v) {
-    return std::tie(v.offset, v.limit, v.limit_given, v.filter, v.with_payload, v.with_vector,
-                    v.order_by);
-}
-static auto members(MaybeConst<ScrollPage> auto& v) { return std::tie(v.points, v.next_offset); }
-static auto members(MaybeConst<CountRequest> auto& v) { return std::tie(v.filter, v.exact); }
-static auto members(MaybeConst<FacetRequest> auto& v) {
-    return std::tie(v.key, v.limit, v.filter, v.exact);
-}
-static auto members(MaybeConst<FacetHit> auto& v) { return std::tie(v.value, v.count); }
-static auto members(MaybeConst<RetrieveRequest> auto& v) {
-    return std::tie(v.ids, v.with_payload, v.with_vector);
-}
-static auto members(MaybeConst<StoredSizes> auto& v) {
-    return std::tie(v.points, v.vector_bytes, v.payload_bytes);
-}
+QD_WIRE_FIELDS(TermStatistics::Frequency, v.term, v.documents)
+QD_WIRE_FIELDS(TermStatistics, v.documents, v.total_length, v.frequencies)
+QD_WIRE_FIELDS(ScrollRequest, v.offset, v.limit, v.limit_given, v.filter, v.with_payload,
+               v.with_vector, v.order_by)
+QD_WIRE_FIELDS(ScrollPage, v.points, v.next_offset)
+QD_WIRE_FIELDS(CountRequest, v.filter, v.exact)
+QD_WIRE_FIELDS(FacetRequest, v.key, v.limit, v.filter, v.exact)
+QD_WIRE_FIELDS(FacetHit, v.value, v.count)
+QD_WIRE_FIELDS(RetrieveRequest, v.ids, v.with_payload, v.with_vector)
+QD_WIRE_FIELDS(StoredSizes, v.points, v.vector_bytes, v.payload_bytes)
 
 // The invariants that the rest of the server relies on, beyond the types.
 
@@ -163,32 +121,16 @@ static constexpr auto last_enumerator(PayloadSelector::Kind /*kind*/) {
     return PayloadSelector::Kind::kExclude;
 }
 
-namespace {
-
-constexpr std::uint8_t kVersion = 1;
-
-// These type tags are on the wire: do not renumber.
-constexpr std::uint8_t type_tag_of(const UpdateOperation* /*type*/) { return 1; }
-constexpr std::uint8_t type_tag_of(const QueryRequest* /*type*/) { return 2; }
-constexpr std::uint8_t type_tag_of(const RetrieveRequest* /*type*/) { return 3; }
-constexpr std::uint8_t type_tag_of(const ScrollRequest* /*type*/) { return 4; }
-constexpr std::uint8_t type_tag_of(const CountRequest* /*type*/) { return 5; }
-constexpr std::uint8_t type_tag_of(const UpdateResult* /*type*/) { return 6; }
-constexpr std::uint8_t type_tag_of(const StoredSizes* /*type*/) { return 7; }
-constexpr std::uint8_t type_tag_of(const ScrollPage* /*type*/) { return 8; }
-constexpr std::uint8_t type_tag_of(const std::vector<ScoredPoint>* /*type*/) { return 9; }
-constexpr std::uint8_t type_tag_of(const std::vector<Record>* /*type*/) { return 10; }
-constexpr std::uint8_t type_tag_of(const FacetRequest* /*type*/) { return 11; }
-constexpr std::uint8_t type_tag_of(const std::vector<FacetHit>* /*type*/) { return 12; }
-constexpr std::uint8_t type_tag_of(const TermStatistics* /*type*/) { return 13; }
-
-}  // namespace
+constexpr std::uint8_t kWireVersion = 1;
+/// QD_WIRE_MESSAGE defines the tag of each message type.
+template <typename T>
+constexpr std::uint8_t kWireTag = 0;
 
 template <typename T>
 void append_wire(const T& value, std::string& out) {
     ByteWriter head(out);
-    head.u8(kVersion);
-    head.u8(type_tag_of(&value));
+    head.u8(kWireVersion);
+    head.u8(kWireTag<T>);
     WireWriter writer(out);
     writer.put(value);
     if constexpr (requires { extension_members(value); }) {
@@ -206,11 +148,11 @@ Result<T> read_wire(std::string_view bytes) {
     const auto version = head.u8();
     const auto tag = head.u8();
     if (!head.ok()) return Error{ErrorCode::kFormat, "truncated message from a peer"};
-    if (version != kVersion) {
+    if (version != kWireVersion) {
         return Error{ErrorCode::kFormat,
                      fmt::format("message from a peer has unsupported version {}", version)};
     }
-    if (tag != type_tag_of(static_cast<const T*>(nullptr))) {
+    if (tag != kWireTag<T>) {
         return Error{ErrorCode::kFormat,
                      fmt::format("message from a peer has unexpected type {}", tag)};
     }
@@ -226,32 +168,28 @@ Result<T> read_wire(std::string_view bytes) {
     return value;
 }
 
-template void append_wire(const UpdateOperation&, std::string&);
-template void append_wire(const QueryRequest&, std::string&);
-template void append_wire(const RetrieveRequest&, std::string&);
-template void append_wire(const ScrollRequest&, std::string&);
-template void append_wire(const CountRequest&, std::string&);
-template void append_wire(const UpdateResult&, std::string&);
-template void append_wire(const StoredSizes&, std::string&);
-template void append_wire(const ScrollPage&, std::string&);
-template void append_wire(const std::vector<ScoredPoint>&, std::string&);
-template void append_wire(const std::vector<Record>&, std::string&);
-template void append_wire(const TermStatistics&, std::string&);
-template void append_wire(const FacetRequest&, std::string&);
-template void append_wire(const std::vector<FacetHit>&, std::string&);
+#define QD_WIRE_MESSAGE(Type, tag)                        \
+    template <>                                           \
+    constexpr std::uint8_t kWireTag<Type> = tag;          \
+    template void append_wire(const Type&, std::string&); \
+    template Result<Type> read_wire(std::string_view)
 
-template Result<UpdateOperation> read_wire(std::string_view);
-template Result<QueryRequest> read_wire(std::string_view);
-template Result<RetrieveRequest> read_wire(std::string_view);
-template Result<ScrollRequest> read_wire(std::string_view);
-template Result<CountRequest> read_wire(std::string_view);
-template Result<UpdateResult> read_wire(std::string_view);
-template Result<StoredSizes> read_wire(std::string_view);
-template Result<ScrollPage> read_wire(std::string_view);
-template Result<std::vector<ScoredPoint>> read_wire(std::string_view);
-template Result<std::vector<Record>> read_wire(std::string_view);
-template Result<TermStatistics> read_wire(std::string_view);
-template Result<FacetRequest> read_wire(std::string_view);
-template Result<std::vector<FacetHit>> read_wire(std::string_view);
+// These type tags are on the wire: do not renumber.
+QD_WIRE_MESSAGE(UpdateOperation, 1);
+QD_WIRE_MESSAGE(QueryRequest, 2);
+QD_WIRE_MESSAGE(RetrieveRequest, 3);
+QD_WIRE_MESSAGE(ScrollRequest, 4);
+QD_WIRE_MESSAGE(CountRequest, 5);
+QD_WIRE_MESSAGE(UpdateResult, 6);
+QD_WIRE_MESSAGE(StoredSizes, 7);
+QD_WIRE_MESSAGE(ScrollPage, 8);
+QD_WIRE_MESSAGE(std::vector<ScoredPoint>, 9);
+QD_WIRE_MESSAGE(std::vector<Record>, 10);
+QD_WIRE_MESSAGE(FacetRequest, 11);
+QD_WIRE_MESSAGE(std::vector<FacetHit>, 12);
+QD_WIRE_MESSAGE(TermStatistics, 13);
+
+#undef QD_WIRE_MESSAGE
+#undef QD_WIRE_FIELDS
 
 }  // namespace qdrantd::model

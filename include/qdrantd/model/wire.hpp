@@ -5,7 +5,7 @@
 // is UpdateOperation, QueryRequest, RetrieveRequest, ScrollRequest, CountRequest, FacetRequest,
 // UpdateResult, StoredSizes, TermStatistics, ScrollPage, or a vector of ScoredPoint, Record or
 // FacetHit.
-// Thread safety: pure functions. Ownership: decoded values own their data.
+// Ownership: decoded values own their data.
 // Errors: kFormat for input that is truncated, malformed, or of another version or type. Payloads
 // are not validated again. No allocation is sized by a length that the input does not cover.
 #pragma once
