@@ -14,6 +14,7 @@ qd_module(p2p
     client/event_loop.cpp
     server/inbound_context.cpp
     client/joining.cpp
+    client/link.cpp
     client/raft_link.cpp
     client/peer_client.cpp
     peer_uri.cpp

@@ -2,7 +2,6 @@
 // The wire form of an error's message and typed reason (docs/formats/peer-wire.md). Older peers
 // exchange no reasons and search the text for fixed phrases instead. This codec writes and
 // recognizes those phrases, so that no other code depends on the wording of a message.
-// Thread safety: pure functions.
 #pragma once
 
 #include <string>

@@ -3,7 +3,6 @@
 // How to use: a new member calls join(). A restarted member calls is_duplicate_running(), and
 // announce() if its address has changed. All functions block until they finish or a stop is
 // requested.
-// Thread safety: free functions.
 // Errors: the error of the last attempt; kCancelled if a stop was requested.
 #pragma once
 

@@ -33,10 +33,7 @@ Result<std::string> result_of(internal::CallAnswer& response) {
 }  // namespace
 
 CallLink::CallLink(LinkContext context, PeerId peer, PeerUri uri, Opener opener)
-    : context_(std::move(context)),
-      peer_(peer),
-      uri_(std::move(uri)),
-      uri_text_(uri_.text()),
+    : Link(std::move(context), peer, std::move(uri)),
       opener_(std::move(opener)),
       last_heard_at_(SystemClock::instance().now()) {}
 
@@ -97,19 +94,15 @@ void CallLink::call(cluster::CallKind kind, std::string body, Deadline deadline,
     auto& waiting = waiting_[id];
     waiting.reply = std::move(reply);
     waiting.deadline = deadline;
-    if (!deadline.is_never()) {
-        waiting.timer = Timer::instance().at(deadline.when(), [weak = weak_from_this(), id] {
-            if (const auto self = weak.lock()) self->expire(id);
-        });
-    }
+    const auto on_expiry = [weak = std::weak_ptr(shared_from(this)), id] {
+        if (const auto self = weak.lock()) self->expire(id);
+    };
+    if (!deadline.is_never()) waiting.timer = Timer::instance().at(deadline.when(), on_expiry);
     if (deadline.token().stop_possible()) {
         // The callback runs under the locks of whoever cancels, so the timer thread does the work.
-        waiting.on_cancel =
-            std::make_unique<OnCancel>(deadline.token(), [link = weak_from_this(), id] {
-                Timer::instance().after(Duration::zero(), [link, id] {
-                    if (const auto self = link.lock()) self->expire(id);
-                });
-            });
+        waiting.on_cancel = std::make_unique<OnCancel>(deadline.token(), [on_expiry] {
+            Timer::instance().after(Duration::zero(), on_expiry);
+        });
     }
     call_bytes_ += body.size();
     auto position = calls_.end();
@@ -155,44 +148,17 @@ void CallLink::expire(std::uint64_t id) {
         Error{ErrorCode::kTimeout, fmt::format("peer {} did not respond in time", peer_.value)});
 }
 
-void CallLink::dial() {
-    const std::lock_guard lock(mutex_);
-    if (dialling_ || (stage_ != Stage::kIdle && stage_ != Stage::kBackoff)) return;
-    dialling_ = true;
-    context_.loop.post([self = shared_from_this()] { self->connect(); });
-}
-
-/// Runs on the event loop.
-void CallLink::connect() {
-    Lock lock(mutex_);
-    dialling_ = false;
-    if (stage_ != Stage::kIdle && stage_ != Stage::kBackoff) return;
-    if (context_.identity.cluster_id == 0) return;
-    auto pass = context_.gate.enter();
-    if (!pass) return;
-    stage_ = Stage::kConnecting;
+void CallLink::open_stream(Lock lock, Gate::Pass pass) {
     broken_ = false;
     writing_ = true;  // the hello
     attempt_started_at_ = SystemClock::instance().now();
-    const auto attempt = ++attempt_;
-    const Route route{context_.identity.cluster_id, context_.identity.peer, peer_};
-    stream_ = opener_(uri_, context_.options.dial, context_.loop, route, shared_from_this(),
+    stream_ = opener_(uri_, context_.options.dial, context_.loop, route(), shared_from(this),
                       std::move(pass));
     lock.unlock();
-    const auto limit = context_.options.dial.connection_timeout;
-    context_.loop.after(limit, [weak = weak_from_this(), attempt, limit] {
-        const auto self = weak.lock();
-        if (!self) return;
-        std::shared_ptr<CallStream> stream;
-        {
-            const std::lock_guard guard(self->mutex_);
-            if (self->attempt_ != attempt || self->stage_ != Stage::kConnecting) return;
-            stream = self->stream_;
-        }
-        const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
-        if (stream)
-            stream->cancel({ErrorCode::kUnavailable, fmt::format("no response within {} ms", ms)});
-    });
+}
+
+void CallLink::cancel_stream(Error reason) {
+    if (stream_) stream_->cancel(std::move(reason));
 }
 
 /// Moves queued items into the frame.
@@ -205,7 +171,7 @@ void CallLink::fill(internal::CallFrame& frame) {
         ++items;
         return true;
     };
-    const auto take_call = [&] {
+    const auto add_call = [&] {
         auto& next = calls_.front();
         const auto waiting = waiting_.find(next.id);
         const bool pending = waiting != waiting_.end();  // false once the call has expired
@@ -223,7 +189,7 @@ void CallLink::fill(internal::CallFrame& frame) {
         calls_.pop_front();
         return true;
     };
-    while (!calls_.empty() && is_urgent(calls_.front().kind) && take_call()) {
+    while (!calls_.empty() && is_urgent(calls_.front().kind) && add_call()) {
     }
     // An older peer responds that the kind is unsupported. That response is ignored.
     while (!cancelled_.empty() && fits(0)) {
@@ -237,14 +203,14 @@ void CallLink::fill(internal::CallFrame& frame) {
         *frame.add_messages() = std::move(messages_.front());
         messages_.pop_front();
     }
-    while (!calls_.empty() && take_call()) {
+    while (!calls_.empty() && add_call()) {
     }
 }
 
 /// Takes no shared_ptr to the stream, because the last reference must be released on the event
 /// loop.
 void CallLink::pump(Lock lock) {
-    if (stage_ == Stage::kIdle || stage_ == Stage::kBackoff) {
+    if (is_disconnected()) {
         lock.unlock();
         return dial();
     }
@@ -278,9 +244,8 @@ void CallLink::on_frame(internal::CallFrame frame) {
         stage_ = broken_ ? Stage::kBroken : Stage::kOpen;
         log_debug("p2p", "rpc_connected", "peer={} uri={}", peer_.value, uri_text_);
         failing_ = false;
-        outage_.end();
         unknown_since_.reset();
-        consecutive_failures_ = 0;
+        reset_backoff();
         connection_refused_ = false;
         pump(std::move(lock));
         return;
@@ -316,7 +281,7 @@ void CallLink::on_broken() {
     if (stage_ == Stage::kOpen) stage_ = Stage::kBroken;
 }
 
-std::vector<Reply<std::string>> CallLink::take_replies(bool keep_unsent) {
+std::vector<Reply<std::string>> CallLink::remove_pending(bool keep_unsent) {
     std::unordered_map<std::uint64_t, PendingCall> kept;
     if (keep_unsent) {
         for (const auto& call : calls_) {
@@ -361,43 +326,33 @@ void CallLink::on_ended(Error error) {
     failing_ = !was_open && !join_race;
     connection_refused_ = !was_open && last_error_.reason == ErrorReason::kConnectionRefused;
     refused_at_ = attempt_started_at_;  // the peer may have been heard from since
-    auto replies = take_replies(was_open || join_race);
+    auto replies = remove_pending(was_open || join_race);
     // If the stream was open, the calls that fail now have been sent and may have been executed.
     const auto failure = was_open ? Error{ErrorCode::kUnavailable,
                                           fmt::format("the connection to peer {} at {} broke: {}",
                                                       peer_.value, uri_text_, last_error_.message)}
                                   : unreachable_error();
     const bool was_refused = connection_refused_;
-    const auto attempt = attempt_;
     const auto pause = was_open    ? Duration::zero()
                        : join_race ? context_.options.backoff_min
-                                   : context_.backoff_after(consecutive_failures_++);
+                                   : next_backoff();
     lock.unlock();
     if (was_refused) context_.options.on_connection_refused(peer_);
     for (auto& reply : replies)
         reply(failure);
-    context_.loop.after(pause, [weak = weak_from_this(), attempt] {
-        const auto self = weak.lock();
-        if (!self) return;
-        {
-            const std::lock_guard guard(self->mutex_);
-            if (self->attempt_ != attempt || self->dialling_) return;
-        }
-        self->connect();
-    });
+    reconnect_after(pause);
 }
 
 void CallLink::close() {
     Lock lock(mutex_);
     stage_ = Stage::kClosed;
-    auto replies = take_replies(false);
-    const auto stream = stream_;
+    auto replies = remove_pending(false);
     lock.unlock();
     for (auto& reply : replies) {
         reply(Error{ErrorCode::kUnavailable,
                     fmt::format("the connection to peer {} was closed", peer_.value)});
     }
-    if (stream) stream->cancel({ErrorCode::kCancelled, "the link was closed"});
+    cancel_stream({ErrorCode::kCancelled, "the link was closed"});
 }
 
 }  // namespace qdrantd::p2p

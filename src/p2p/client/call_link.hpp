@@ -4,15 +4,8 @@
 // that were in flight fail with kUnavailable. While the peer is down, new calls fail immediately,
 // unless the last connection was refused, which makes another attempt cheap. If the peer does not
 // know this one as a member yet, calls wait for up to kCallerUnknownWaitMax.
-// a member yet will in a moment: calls wait for that, for kCallerUnknownWaitMax.
-//
-//   idle, backoff --dial--> connecting --accepted--> open --broken--> broken
-//     connecting, broken --stream ended--> backoff
-//   If the end of a stream is reported before its hello, it goes directly to broken.
-//
 // Thread safety: all methods, except those that are marked as running on the event loop. Replies
 // run on a gRPC thread, the timer thread or the caller's thread.
-// Ownership: kept alive by its owner and its stream.
 // Bounds: see call_limits.hpp.
 #pragma once
 
@@ -31,11 +24,11 @@
 #include <qdrantd/cluster/calls/peer_calls.hpp>
 
 #include "p2p/client/call_stream.hpp"
-#include "p2p/client/raft_link.hpp"
+#include "p2p/client/link.hpp"
 
 namespace qdrantd::p2p {
 
-class CallLink final : public CallStreamOwner, public std::enable_shared_from_this<CallLink> {
+class CallLink final : public Link, public CallStreamOwner {
   public:
     /// Opens a stream. Tests substitute their own function for CallStream::open.
     using Opener = std::function<decltype(CallStream::open)>;
@@ -56,8 +49,6 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     /// The outcome of the last attempt to open a stream.
     enum class HandshakeResult : std::uint8_t { kUnknown, kAccepted, kRemoved };
     [[nodiscard]] HandshakeResult handshake_result() const;
-    /// Connects without waiting for the backoff, unless the link is connecting or connected.
-    void dial();
     /// Ends the stream for good and fails all calls. Runs on the event loop.
     void close();
 
@@ -68,8 +59,6 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     void on_ended(Error error) override;  // runs on the event loop
 
   private:
-    enum class Stage : std::uint8_t { kIdle, kConnecting, kOpen, kBroken, kBackoff, kClosed };
-    using Lock = std::unique_lock<std::mutex>;
     using OnCancel = std::stop_callback<std::function<void()>>;
     struct PendingCall {
         Reply<std::string> reply;
@@ -92,27 +81,22 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     /// Writes queued items unless a write is in flight, and releases the lock.
     void pump(Lock lock);
     void fill(internal::CallFrame& frame);
-    void connect();
+    void open_stream(Lock lock, Gate::Pass pass) override;
+    void cancel_stream(Error reason) override;
     /// Ends a call whose deadline has passed or was cancelled.
     void expire(std::uint64_t id);
     /// Removes the pending calls and returns their replies. With `keep_unsent`, unsent calls stay.
-    std::vector<Reply<std::string>> take_replies(bool keep_unsent);
+    std::vector<Reply<std::string>> remove_pending(bool keep_unsent);
     /// Whether the rejection means that the peer has not yet learned that this one just joined.
     bool is_join_race(const Error& rejection);
 
-    const LinkContext context_;
-    const PeerId peer_;
-    const PeerUri uri_;
-    const std::string uri_text_;
     const Opener opener_;
     std::atomic<bool> connection_refused_{false};
     std::atomic<TimePoint> last_heard_at_;
     std::atomic<TimePoint> refused_at_{TimePoint{}};
 
-    mutable std::mutex mutex_;  // guards the members below
-    Stage stage_ = Stage::kIdle;
-    bool dialling_ = false;  // connect() is posted
-    bool broken_ = false;    // the stream must not be written to; also while connecting
+    // Guarded by `mutex_`.
+    bool broken_ = false;  // the stream must not be written to; also while connecting
     bool writing_ = false;
     bool failing_ = false;  // no stream has been accepted since an attempt failed
     Error last_error_;      // why the last stream ended
@@ -126,10 +110,7 @@ class CallLink final : public CallStreamOwner, public std::enable_shared_from_th
     std::deque<std::string> messages_;
     std::size_t call_bytes_ = 0;
     std::size_t message_bytes_ = 0;
-    std::shared_ptr<CallStream> stream_;
-    std::uint64_t attempt_ = 0;
-    unsigned consecutive_failures_ = 0;
-    OutageTracker outage_;
+    std::shared_ptr<CallStream> stream_;  // changes only on the event loop
 };
 
 }  // namespace qdrantd::p2p

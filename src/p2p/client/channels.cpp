@@ -53,7 +53,7 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
 
   private:
     struct PeerLinks {
-        std::shared_ptr<RaftLink> link;
+        std::shared_ptr<RaftLink> raft;
         std::shared_ptr<CallLink> calls;
         bool guest = false;
     };
@@ -68,6 +68,8 @@ class GrpcChannels final : public Channels, public cluster::PeerCalls {
     void close_links(std::vector<PeerLinks> peers);
     void heartbeat();
     void check_removal();
+    // These return null links for an unknown peer.
+    [[nodiscard]] PeerLinks links_of(PeerId peer) const;
     [[nodiscard]] std::shared_ptr<CallLink> call_link(PeerId peer) const;
     template <typename Value, typename Start>
     void start_unary_call(PeerId peer, Deadline deadline, Reply<Value> reply, Start start);
@@ -101,7 +103,7 @@ void GrpcChannels::close_links(std::vector<PeerLinks> peers) {
     if (peers.empty()) return;
     loop_.post([peers = std::move(peers)] {
         for (const auto& links : peers) {
-            links.link->close();
+            links.raft->close();
             links.calls->close();
         }
     });
@@ -126,7 +128,7 @@ void GrpcChannels::set_identity(const consensus::Identity& self) {
             links.calls->dial();
             // A follower sends nothing until its election timeout, and the leader cannot reach it
             // if its inferred address has changed. The hello of a new stream reveals the address.
-            if (options_.dial.uri_is_inferred) links.link->dial();
+            if (options_.dial.uri_is_inferred) links.raft->dial();
         }
     });
     close_links(std::move(obsolete));
@@ -155,11 +157,11 @@ void GrpcChannels::set_peers(const std::map<PeerId, std::string>& uris) {
             // A redirect holds until the peer's own entry changes.
             const auto before = table->address_book.find(peer);
             const bool unchanged = before != table->address_book.end() && before->second == text;
-            if (links.link && (unchanged || links.link->uri_text() == uri->text())) {
+            if (links.raft && (unchanged || links.raft->uri_text() == uri->text())) {
                 if (std::exchange(links.guest, false)) links.calls->dial();
                 continue;
             }
-            if (links.link) obsolete.push_back(std::move(links));
+            if (links.raft) obsolete.push_back(std::move(links));
             links = make_links(peer, *uri, false);
         }
         table->address_book = uris;
@@ -177,7 +179,7 @@ void GrpcChannels::introduce(PeerId peer, const std::string& text) {
         auto& peers = table->peers;
         const auto known = peers.find(peer);
         if (known != peers.end()) {
-            if (!known->second.guest || known->second.link->uri_text() == uri->text()) return;
+            if (!known->second.guest || known->second.raft->uri_text() == uri->text()) return;
             obsolete.push_back(std::exchange(known->second, make_links(peer, *uri, true)));
         } else {
             const auto guests = std::count_if(peers.begin(), peers.end(),
@@ -198,27 +200,26 @@ void GrpcChannels::redirect(PeerId peer, const std::string& text) {
         const auto known = table->peers.find(peer);
         if (table->stopped || known == table->peers.end()) return;
         auto& links = known->second;
-        if (links.link->uri_text() == uri->text()) return;
+        if (links.raft->uri_text() == uri->text()) return;
         obsolete.push_back(std::exchange(links, make_links(peer, *uri, links.guest)));
     }
     close_links(std::move(obsolete));
 }
 
-void GrpcChannels::send(raft::Message message) {
-    std::shared_ptr<RaftLink> link;
-    {
-        const auto table = table_.read();
-        const auto links = table->peers.find(message.to);
-        if (links == table->peers.end()) return;
-        link = links->second.link;
-    }
-    link->push(std::move(message));
+GrpcChannels::PeerLinks GrpcChannels::links_of(PeerId peer) const {
+    const auto table = table_.read();
+    const auto links = table->peers.find(peer);
+    return links == table->peers.end() ? PeerLinks() : links->second;
 }
 
 std::shared_ptr<CallLink> GrpcChannels::call_link(PeerId peer) const {
     const auto table = table_.read();
     const auto links = table->peers.find(peer);
     return links == table->peers.end() ? nullptr : links->second.calls;
+}
+
+void GrpcChannels::send(raft::Message message) {
+    if (const auto link = links_of(message.to).raft) link->push(std::move(message));
 }
 
 void GrpcChannels::call(PeerId to, cluster::CallKind kind, std::string body, Deadline deadline,
@@ -301,28 +302,17 @@ bool GrpcChannels::rejected_as_removed() const {
 }
 
 void GrpcChannels::reconnect_now(PeerId peer) {
-    PeerLinks links;
-    {
-        const auto table = table_.read();
-        const auto known = table->peers.find(peer);
-        if (known == table->peers.end() || known->second.guest) return;
-        links = known->second;
-    }
+    auto links = links_of(peer);
+    if (!links.raft || links.guest) return;
     links.calls->on_peer_heard();
     links.calls->dial();
-    loop_.post([link = std::move(links.link)] { link->reconnect_now(); });
+    loop_.post([link = std::move(links.raft)] { link->reconnect_now(); });
 }
 
 template <typename Value, typename Start>
 void GrpcChannels::start_unary_call(PeerId peer, Deadline deadline, Reply<Value> reply,
                                     Start start) {
-    std::shared_ptr<RaftLink> link;
-    {
-        const auto table = table_.read();
-        if (const auto links = table->peers.find(peer); links != table->peers.end()) {
-            link = links->second.link;
-        }
-    }
+    auto link = links_of(peer).raft;
     auto pass = std::make_shared<Gate::Pass>(gate_.enter());
     if (!link || !*pass) {
         reply(link ? Error{ErrorCode::kUnavailable, "this peer is stopping"}
@@ -370,8 +360,8 @@ std::map<std::string, consensus::SendFailure> GrpcChannels::send_failures() cons
     std::map<std::string, consensus::SendFailure> failures;
     const auto table = table_.read();
     for (const auto& [peer, links] : table->peers) {
-        if (auto failure = links.link->failure())
-            failures[links.link->uri_text()] = std::move(*failure);
+        if (auto failure = links.raft->failure())
+            failures[links.raft->uri_text()] = std::move(*failure);
     }
     return failures;
 }

@@ -2,13 +2,14 @@
 #include <qdrantd/p2p/joining.hpp>
 
 #include <condition_variable>
-#include <deque>
 #include <mutex>
 #include <set>
 #include <stop_token>
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 
 #include "p2p/client/peer_client.hpp"
@@ -21,34 +22,22 @@ constexpr Duration kJoinCallTimeoutMax = std::chrono::seconds(60);
 
 Error startup_cancelled() { return {ErrorCode::kCancelled, "the start was stopped"}; }
 
-/// Waits for one reply.
-template <typename T>
-class BlockingReply {
+/// The clients of a start-up step. A stop request cancels their calls, whose replies then arrive
+/// immediately.
+class StartupClients {
   public:
-    Reply<T> reply() {
-        return [this](Result<T> result) {
-            const std::lock_guard lock(mutex_);
-            result_ = std::move(result);
-            arrived_.notify_one();
-        };
-    }
-    /// A stop request cancels the call, which makes its reply arrive immediately.
-    Result<T> wait(const std::stop_token& stop, CallRegistry& calls) {
-        const auto has_result = [this] { return result_.has_value(); };
-        std::unique_lock lock(mutex_);
-        if (!arrived_.wait(lock, stop, has_result)) {
-            lock.unlock();
-            cancel_all(calls);
-            lock.lock();
-            arrived_.wait(lock, has_result);
-        }
-        return std::move(*result_);
+    StartupClients(DialOptions dial, const std::stop_token& stop)
+        : dial_(std::move(dial)), on_stop_(stop, [this] { cancel_all(*registry_); }) {}
+
+    std::shared_ptr<PeerClient> connect(const PeerUri& uri) {
+        return PeerClient::make(uri, dial_, loop_, registry_);
     }
 
   private:
-    std::mutex mutex_;
-    std::condition_variable_any arrived_;
-    std::optional<Result<T>> result_;
+    const DialOptions dial_;
+    EventLoop loop_;
+    const std::shared_ptr<CallRegistry> registry_ = make_call_registry();
+    const std::stop_callback<std::function<void()>> on_stop_;
 };
 
 void pause(Duration time, const std::stop_token& stop) {
@@ -85,8 +74,7 @@ Result<consensus::JoinResult> join(const std::vector<std::string>& bootstrap,
         QD_ASSIGN(auto uri, PeerUri::parse(text));
         uris.push_back(std::move(uri));
     }
-    EventLoop loop;
-    const auto registry = make_call_registry();
+    StartupClients clients(options.dial, options.stop);
     const auto deadline = Deadline::after(options.timeout);
     Error last_error{ErrorCode::kTimeout, "no time was given to join"};
     while (true) {
@@ -96,12 +84,13 @@ Result<consensus::JoinResult> join(const std::vector<std::string>& bootstrap,
             // Split the remaining time among the addresses that are left in this round, so that an
             // unresponsive member cannot use up the time of the others.
             const auto share = deadline.left() / static_cast<std::int64_t>(uris.size() - i);
-            BlockingReply<consensus::JoinResult> response;
-            const auto client = PeerClient::make(uris[i], options.dial, loop, registry);
-            client->join(joiner, options.dial.certificates != nullptr,
-                         Deadline::after(std::min<Duration>(share, kJoinCallTimeoutMax)),
-                         response.reply());
-            auto result = check_join_response(response.wait(options.stop, *registry), joiner.peer);
+            const auto client = clients.connect(uris[i]);
+            auto response = sync_wait<consensus::JoinResult>([&](auto reply) {
+                client->join(joiner, options.dial.certificates != nullptr,
+                             Deadline::after(std::min<Duration>(share, kJoinCallTimeoutMax)),
+                             std::move(reply));
+            });
+            auto result = check_join_response(std::move(response), joiner.peer);
             if (result.ok() || is_final(result.error().code)) return result;
             if (options.stop.stop_requested()) return startup_cancelled();
             last_error = std::move(result).error();
@@ -115,18 +104,17 @@ Result<consensus::JoinResult> join(const std::vector<std::string>& bootstrap,
 
 Status announce(const std::map<PeerId, std::string>& known, const consensus::Identity& self,
                 const AnnounceOptions& options) {
-    EventLoop loop;
-    const auto registry = make_call_registry();
+    StartupClients clients(options.dial, options.stop);
     for (std::size_t round = 0; round < options.pauses.size(); ++round) {
         for (const auto& [peer, text] : known) {
             const auto uri = PeerUri::parse(text);
             if (peer == self.peer || !uri.ok()) continue;
             if (options.stop.stop_requested()) return startup_cancelled();
-            BlockingReply<bool> response;
-            const auto client = PeerClient::make(*uri, options.dial, loop, registry);
-            client->announce({self.cluster_id, self.peer, peer}, self.uri,
-                             Deadline::after(options.call_timeout), response.reply());
-            const auto result = response.wait(options.stop, *registry);
+            const auto client = clients.connect(*uri);
+            const auto result = sync_wait<bool>([&, to = peer](auto reply) {
+                client->announce({self.cluster_id, self.peer, to}, self.uri,
+                                 Deadline::after(options.call_timeout), std::move(reply));
+            });
             if (result.ok()) return {};
             if (options.stop.stop_requested()) return startup_cancelled();
             log_warn("p2p", "address_announcement_failed", "peer={} error={}", peer.value,
@@ -143,24 +131,28 @@ std::map<PeerId, std::string> locate(const std::map<PeerId, std::string>& known,
                                      const consensus::Identity& self, const DialOptions& dial,
                                      Duration timeout, const std::stop_token& stop) {
     using Guess = std::pair<PeerId, std::string>;
-    EventLoop loop;
-    const auto registry = make_call_registry();
-    std::map<std::string, std::shared_ptr<PeerClient>> clients;
+    StartupClients clients(dial, stop);
+    std::map<std::string, std::shared_ptr<PeerClient>> by_uri;
     std::map<PeerId, std::string> found;
     const auto probe = [&](const std::vector<Guess>& guesses) {
-        std::deque<std::pair<Guess, BlockingReply<consensus::PeerReport>>> calls;
-        for (const auto& [peer, text] : guesses) {
-            const auto uri = PeerUri::parse(text);
-            if (peer == self.peer || !uri.ok() || stop.stop_requested()) continue;
-            auto& client = clients[text];
-            if (!client) client = PeerClient::make(*uri, dial, loop, registry);
-            auto& call = calls.emplace_back();
-            call.first = {peer, text};
-            client->report({self.cluster_id, self.peer, peer}, Deadline::after(timeout),
-                           call.second.reply());
-        }
-        for (auto& [guess, response] : calls) {
-            if (response.wait(stop, *registry).ok()) found.insert(guess);
+        const auto responded = sync_wait<std::vector<bool>>([&](auto reply) {
+            const auto gather = Gather<bool>::make(guesses.size(), std::move(reply));
+            for (std::size_t i = 0; i < guesses.size(); ++i) {
+                const auto& [peer, text] = guesses[i];
+                const auto uri = PeerUri::parse(text);
+                if (peer == self.peer || !uri.ok() || stop.stop_requested()) {
+                    gather->part(i)(false);
+                    continue;
+                }
+                auto& client = by_uri[text];
+                if (!client) client = clients.connect(*uri);
+                client->report(
+                    {self.cluster_id, self.peer, peer}, Deadline::after(timeout),
+                    [part = gather->part(i)](const auto& report) mutable { part(report.ok()); });
+            }
+        });
+        for (std::size_t i = 0; i < guesses.size(); ++i) {
+            if ((*responded)[i]) found.insert(guesses[i]);
         }
     };
     probe(std::vector<Guess>(known.begin(), known.end()));
@@ -183,14 +175,13 @@ bool is_duplicate_running(const consensus::Identity& self, DialOptions dial, Dur
                           const std::stop_token& stop) {
     const auto uri = PeerUri::parse(self.uri);
     if (!uri.ok()) return false;
-    EventLoop loop;
-    const auto registry = make_call_registry();
     dial.connection_timeout = std::min(dial.connection_timeout, timeout);
-    BlockingReply<consensus::PeerReport> response;
-    const auto client = PeerClient::make(*uri, dial, loop, registry);
-    client->report({self.cluster_id, self.peer, self.peer}, Deadline::after(timeout),
-                   response.reply());
-    const auto report = response.wait(stop, *registry);
+    StartupClients clients(std::move(dial), stop);
+    const auto client = clients.connect(*uri);
+    const auto report = sync_wait<consensus::PeerReport>([&](auto reply) {
+        client->report({self.cluster_id, self.peer, self.peer}, Deadline::after(timeout),
+                       std::move(reply));
+    });
     // Only a peer with our id responds with kBadInput, because it sees a call from itself.
     return !report.ok() && report.error().code == ErrorCode::kBadInput;
 }

@@ -5,34 +5,16 @@
 
 #include <qdrantd/base/log.hpp>
 
+#include "p2p/raft_codec.hpp"
+
 namespace qdrantd::p2p {
 
 namespace {
 
 constexpr std::size_t kBatchMessages = 64;
 constexpr std::size_t kBatchBytes = 1U << 20;
-constexpr std::size_t kQueuedMessageOverheadBytes = 96;
-
-std::size_t weight(const raft::Message& message) {
-    std::size_t bytes = kQueuedMessageOverheadBytes;
-    for (const auto& entry : message.entries)
-        bytes += raft::entry_bytes(entry);
-    return bytes;
-}
 
 }  // namespace
-
-RaftLink::RaftLink(LinkContext context, PeerId peer, PeerUri uri,
-                   std::function<void()> on_connected)
-    : context_(std::move(context)),
-      peer_(peer),
-      uri_(std::move(uri)),
-      uri_text_(uri_.text()),
-      on_connected_(std::move(on_connected)) {}
-
-Route RaftLink::route() const {
-    return {context_.identity.cluster_id, context_.identity.peer, peer_};
-}
 
 PeerClient& RaftLink::client() {
     // A gRPC channel reconnects by itself, with the credentials that it was created with. Streams
@@ -46,8 +28,7 @@ PeerClient& RaftLink::client() {
     return *client_;
 }
 
-std::string RaftLink::drop_reason(const Shared& shared, const raft::Message& message,
-                                  std::size_t bytes) const {
+std::string RaftLink::drop_reason(const raft::Message& message, std::size_t bytes) const {
     const auto& options = context_.options;
     if (message.snapshot) {
         const auto size = message.snapshot->data.size();
@@ -59,102 +40,92 @@ std::string RaftLink::drop_reason(const Shared& shared, const raft::Message& mes
         return fmt::format("a message of {} bytes is above the limit of {}", bytes,
                            options.message_bytes);
     }
-    if (shared.waiting.size() >= options.queue_messages ||
-        shared.waiting_bytes + bytes > options.queue_bytes) {
-        return fmt::format("{} messages of {} bytes are already queued", shared.waiting.size(),
-                           shared.waiting_bytes);
+    if (waiting_.size() >= options.queue_messages || waiting_bytes_ + bytes > options.queue_bytes) {
+        return fmt::format("{} messages of {} bytes are already queued", waiting_.size(),
+                           waiting_bytes_);
     }
     return {};
 }
 
-void RaftLink::count_failure(Shared& shared, std::uint64_t lost, std::string error) {
-    if (!shared.failure) shared.failure.emplace();
-    shared.failure->count += lost;
-    shared.failure->latest_error = std::move(error);
-    shared.failure->latest_error_unix_ms = SystemClock::instance().wall_micros() / 1000;
+void RaftLink::count_failure(std::uint64_t lost, std::string error) {
+    if (!failure_) failure_.emplace();
+    failure_->count += lost;
+    failure_->latest_error = std::move(error);
+    failure_->latest_error_unix_ms = SystemClock::instance().wall_micros() / 1000;
 }
 
 void RaftLink::push(raft::Message message) {
-    const auto bytes = weight(message);
+    const auto bytes = message_bytes(message);
     bool report = false;
     bool post = false;
     {
         const std::lock_guard lock(mutex_);
-        if (shared_.closed) return;
-        if (auto reason = drop_reason(shared_, message, bytes); !reason.empty()) {
-            count_failure(shared_, 1, std::move(reason));
-            report = !std::exchange(shared_.full_reported, true);
+        if (stage_ == Stage::kClosed) return;
+        if (auto reason = drop_reason(message, bytes); !reason.empty()) {
+            count_failure(1, std::move(reason));
+            report = !std::exchange(full_reported_, true);
         } else if (message.snapshot) {
             // Retained even while the peer is down, because Raft will not resend it for a long
             // time.
-            shared_.new_snapshot = std::move(message);
-            post = !std::exchange(shared_.pump_posted, true);
-        } else if (shared_.rejecting) {
+            new_snapshot_ = std::move(message);
+            post = !std::exchange(pump_posted_, true);
+        } else if (stage_ == Stage::kBackoff) {
             // The loss was already reported when the backoff began.
-            if (shared_.failure) ++shared_.failure->count;
+            if (failure_) ++failure_->count;
         } else {
-            shared_.waiting_bytes += bytes;
-            shared_.waiting.push_back(std::move(message));
-            post = !std::exchange(shared_.pump_posted, true);
+            waiting_bytes_ += bytes;
+            waiting_.push_back(std::move(message));
+            post = !std::exchange(pump_posted_, true);
         }
     }
-    if (post) context_.loop.post([self = shared_from_this()] { self->pump(); });
+    if (post) context_.loop.post([self = shared_from(this)] { self->pump(); });
     if (report) {
         context_.loop.post(
-            [self = shared_from_this()] { self->context_.options.unreachable(self->peer_); });
+            [self = shared_from(this)] { self->context_.options.unreachable(self->peer_); });
     }
 }
 
 std::optional<consensus::SendFailure> RaftLink::failure() const {
     const std::lock_guard lock(mutex_);
-    return shared_.failure;
+    return failure_;
 }
 
-void RaftLink::take_new_snapshot() {
-    std::optional<raft::Message> fresh;
-    {
-        const std::lock_guard lock(mutex_);
-        fresh = std::exchange(shared_.new_snapshot, std::nullopt);
-    }
-    if (!fresh) return;
-    const bool same = snapshot_ && snapshot_->snapshot == fresh->snapshot &&
-                      snapshot_->term == fresh->term && stage_ == Stage::kOpen;
-    snapshot_ = std::move(fresh);
-    if (stage_ == Stage::kOpen && !same) stream_->start_snapshot(*snapshot_);
-}
-
-std::vector<raft::Message> RaftLink::take_batch() {
+std::vector<raft::Message> RaftLink::next_batch() {
     std::vector<raft::Message> batch;
     std::size_t bytes = 0;
     const std::lock_guard lock(mutex_);
-    while (!shared_.waiting.empty() && batch.size() < kBatchMessages) {
-        const auto next = weight(shared_.waiting.front());
+    while (!waiting_.empty() && batch.size() < kBatchMessages) {
+        const auto next = message_bytes(waiting_.front());
         if (!batch.empty() && bytes + next > kBatchBytes) break;
         bytes += next;
-        shared_.waiting_bytes -= next;
-        batch.push_back(std::move(shared_.waiting.front()));
-        shared_.waiting.pop_front();
+        waiting_bytes_ -= next;
+        batch.push_back(std::move(waiting_.front()));
+        waiting_.pop_front();
     }
-    if (shared_.waiting.size() <= context_.options.queue_messages / 2) {
-        shared_.full_reported = false;
+    if (waiting_.size() <= context_.options.queue_messages / 2) {
+        full_reported_ = false;
     }
     return batch;
 }
 
 void RaftLink::pump() {
-    {
-        const std::lock_guard lock(mutex_);
-        shared_.pump_posted = false;
-        if (shared_.closed) return;
+    Lock lock(mutex_);
+    pump_posted_ = false;
+    auto fresh = std::exchange(new_snapshot_, std::nullopt);
+    lock.unlock();
+    if (fresh) {
+        const bool same =
+            snapshot_ && snapshot_->snapshot == fresh->snapshot && snapshot_->term == fresh->term;
+        snapshot_ = std::move(fresh);
+        if (stage_ == Stage::kOpen && !same) stream_->start_snapshot(*snapshot_);
     }
-    take_new_snapshot();
     if (stage_ == Stage::kIdle) connect();
     if (stage_ != Stage::kOpen || writing_) return;
     // Messages and snapshot parts alternate, so that neither starves the other.
     const bool part = stream_->has_snapshot() && snapshot_part_next_;
     snapshot_part_next_ = !snapshot_part_next_;
     if (!part) {
-        if (auto batch = take_batch(); !batch.empty()) {
+        if (auto batch = next_batch(); !batch.empty()) {
             writing_ = true;
             stream_->write(std::move(batch));
             return;
@@ -165,41 +136,29 @@ void RaftLink::pump() {
     stream_->write_snapshot_part();
 }
 
-void RaftLink::dial() {
-    if (stage_ == Stage::kIdle) connect();
+void RaftLink::open_stream(Lock lock, Gate::Pass pass) {
+    const bool failed = has_failed_before();
+    lock.unlock();  // creating a channel must not delay push()
+    // A new channel does not inherit the backoff or the resolved addresses of the old one.
+    if (failed) client_.reset();
+    stream_ =
+        client().open_stream(route(), context_.identity.uri, shared_from(this), std::move(pass));
 }
 
-void RaftLink::connect() {
-    if (context_.identity.cluster_id == 0) return;
-    auto pass = context_.gate.enter();
-    if (!pass) return;
-    stage_ = Stage::kConnecting;
-    ++attempt_;
-    // A new channel does not inherit the backoff or the resolved addresses of the old one.
-    if (consecutive_failures_ > 0) client_.reset();
-    stream_ =
-        client().open_stream(route(), context_.identity.uri, shared_from_this(), std::move(pass));
-    const auto limit = context_.options.dial.connection_timeout;
-    context_.loop.after(limit, [weak = weak_from_this(), attempt = attempt_, limit] {
-        const auto self = weak.lock();
-        if (!self || self->attempt_ != attempt || self->stage_ != Stage::kConnecting) return;
-        const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(limit).count();
-        self->stream_->cancel(
-            {ErrorCode::kUnavailable, fmt::format("no response within {} ms", ms)});
-    });
+void RaftLink::cancel_stream(Error reason) {
+    if (stream_) stream_->cancel(std::move(reason));
 }
 
 void RaftLink::on_accepted() {
+    if (stage_ == Stage::kClosed) return;
     {
         const std::lock_guard lock(mutex_);
-        if (shared_.closed) return;
-        shared_.failure.reset();
+        stage_ = Stage::kOpen;
+        failure_.reset();
+        reset_backoff();
     }
-    outage_.end();
     log_info("p2p", "peer_connected", "peer={} uri={}", peer_.value, uri_text_);
     on_connected_();
-    stage_ = Stage::kOpen;
-    consecutive_failures_ = 0;
     writing_ = false;
     if (snapshot_) stream_->start_snapshot(*snapshot_);
     pump();
@@ -211,65 +170,45 @@ void RaftLink::on_written() {
     if (snapshot_ && !stream_->has_snapshot()) snapshot_.reset();
     {
         const std::lock_guard lock(mutex_);
-        if (!shared_.closed && !shared_.full_reported) shared_.failure.reset();
+        if (!full_reported_) failure_.reset();
     }
     pump();
 }
 
-Duration LinkContext::backoff_after(unsigned failures) const {
-    auto pause = options.backoff_min;
-    for (unsigned i = 0; i < failures && pause < options.backoff_max; ++i)
-        pause *= 2;
-    const auto half = std::min(pause, options.backoff_max).count() / 2;
-    return Duration(half + random.between(0, half));
-}
-
 void RaftLink::on_ended(Error error) {
     stream_.reset();
+    if (stage_ == Stage::kClosed) return;
+    Lock lock(mutex_);
     const bool was_open = std::exchange(stage_, Stage::kBackoff) == Stage::kOpen;
-    {
-        const std::lock_guard lock(mutex_);
-        if (shared_.closed) return;
-        count_failure(shared_, std::max<std::size_t>(1, shared_.waiting.size()), describe(error));
-        shared_.waiting.clear();
-        shared_.waiting_bytes = 0;
-        shared_.rejecting = true;
-    }
+    count_failure(std::max<std::size_t>(1, waiting_.size()), describe(error));
+    waiting_.clear();
+    waiting_bytes_ = 0;
     const auto level = outage_.should_warn(SystemClock::instance().now()) ? LogLevel::kWarn
                        : was_open                                         ? LogLevel::kInfo
                                                                           : LogLevel::kDebug;
+    const auto pause = next_backoff();
+    lock.unlock();
     log_at(level, "p2p", was_open ? "peer_disconnected" : "peer_unreachable",
            "peer={} uri={} error={:?}", peer_.value, uri_text_, describe(error));
     context_.options.unreachable(peer_);
-    context_.loop.after(context_.backoff_after(consecutive_failures_++),
-                        [weak = weak_from_this(), attempt = attempt_] {
-                            const auto self = weak.lock();
-                            if (self && self->attempt_ == attempt) self->reconnect_now();
-                        });
+    reconnect_after(pause);
 }
 
 void RaftLink::reconnect_now() {
-    if (stage_ != Stage::kBackoff) return;
-    {
-        const std::lock_guard lock(mutex_);
-        if (shared_.closed) return;
-        shared_.rejecting = false;
-    }
-    stage_ = Stage::kIdle;
-    connect();
+    if (stage_ == Stage::kBackoff) connect();
 }
 
 void RaftLink::close() {
     {
         const std::lock_guard lock(mutex_);
-        shared_.closed = true;
-        shared_.waiting.clear();
-        shared_.waiting_bytes = 0;
-        shared_.new_snapshot.reset();
+        stage_ = Stage::kClosed;
+        waiting_.clear();
+        waiting_bytes_ = 0;
+        new_snapshot_.reset();
     }
     snapshot_.reset();
     client_.reset();
-    if (stream_) stream_->cancel({ErrorCode::kCancelled, "the link was closed"});
+    cancel_stream({ErrorCode::kCancelled, "the link was closed"});
 }
 
 }  // namespace qdrantd::p2p
