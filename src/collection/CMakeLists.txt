@@ -2,25 +2,24 @@
 qd_module(collection
   SOURCES
     collection.cpp
-    read/facet_merge.cpp
     hash_ring.cpp
-    shard_map.cpp
-    write/rerouted_write.cpp
-    local/local_shard.cpp
+    local/local_reader.cpp
+    local/local_writer.cpp
     local/open_shard_cache.cpp
-    read/ordered_pages.cpp
+    local/rate_limits.cpp
+    local/shard_handle.cpp
+    local/shard_replica.cpp
+    local/write_fence.cpp
     read/query_fan_out.cpp
     read/query_merge.cpp
-    local/rate_limits.cpp
-    write/multi_key_write.cpp
-    write/shard_cleanup.cpp
-    shard_client.cpp
-    write/multi_shard_write.cpp
     read/statistics_request.cpp
-    unusable_shard.cpp
+    shard_client.cpp
+    shard_map.cpp
+    write/multi_key_write.cpp
+    write/multi_shard_write.cpp
+    write/rerouted_write.cpp
+    write/shard_cleanup.cpp
     write/update_router.cpp
-    local/usage_meter.cpp
-    local/write_fence.cpp
   TESTS
     collection_test.cpp
     read/facet_merge_test.cpp
@@ -35,4 +34,4 @@ qd_module(collection
     write/shard_cleanup_test.cpp
     write/multi_shard_write_test.cpp
     local/write_fence_test.cpp
-        local/term_statistics_test.cpp)
+    local/term_statistics_test.cpp)

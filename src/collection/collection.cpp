@@ -2,20 +2,19 @@
 #include <qdrantd/collection/collection.hpp>
 
 #include <mutex>
+#include <numeric>
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/bounded_tasks.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/collection/query_merge.hpp>
-#include <qdrantd/collection/shard_map.hpp>
 
-#include <qdrantd/base/concurrency/bounded_tasks.hpp>
 #include "collection/local/local_shard.hpp"
-#include "collection/read/facet_merge.hpp"
-#include "collection/read/info_merge.hpp"
-#include "collection/read/ordered_pages.hpp"
 #include "collection/read/query_fan_out.hpp"
 #include "collection/read/shard_key_tagging.hpp"
 #include "collection/write/multi_key_write.hpp"
@@ -27,10 +26,12 @@ namespace qdrantd::collection {
 
 namespace {
 
-std::shared_ptr<const model::StrictMode> strict_mode_of(const model::CollectionConfig& config) {
+std::shared_ptr<const model::StrictMode> strict_mode_of(const std::string& name,
+                                                        const model::CollectionConfig& config) {
     const auto limits = model::parse_strict_mode(config.strict_mode_json);
     if (!limits.ok()) {
-        log_warn("collection", "strict_mode_invalid", "error={:?}", describe(limits.error()));
+        log_warn("collection", "strict_mode_invalid", "collection={} error={:?}", name,
+                 describe(limits.error()));
         return nullptr;
     }
     if (!limits->enabled) return nullptr;
@@ -42,6 +43,55 @@ Error no_shards_error() { return {ErrorCode::kBadRequest, "the collection has no
 Error not_local_error(ShardId id) {
     return {ErrorCode::kBadInput,
             fmt::format("Shard {} is not a local or queue proxy shard", id.value)};
+}
+
+template <typename Client>
+std::shared_ptr<Client> find_or_null(const std::map<ShardId, std::shared_ptr<Client>>& clients,
+                                     ShardId id) {
+    const auto found = clients.find(id);
+    return found == clients.end() ? nullptr : found->second;
+}
+
+/// True if the shard may be healthy but could not be reached.
+bool is_unreachable_error(const Error& error) {
+    return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout;
+}
+
+/// Wraps `part` so that an unreachable shard yields an empty info with the error as its failure.
+Reply<shard::ShardInfo> tolerate_unreachable(Reply<shard::ShardInfo> part) {
+    return [part = std::move(part)](Result<shard::ShardInfo> info) mutable {
+        if (info.ok() || !is_unreachable_error(info.error())) return part(std::move(info));
+        shard::ShardInfo empty;
+        empty.segments = 0;
+        empty.failure = info.error().message;
+        part(std::move(empty));
+    };
+}
+
+/// Gathers the responses of `shards` shards, and replies with `merge(responses)`.
+template <typename Part, typename T, typename Merge>
+std::shared_ptr<Gather<Part>> gather_into(std::size_t shards, Reply<T> reply, Merge merge) {
+    return Gather<Part>::make(shards, [reply = std::move(reply), merge = std::move(merge)](
+                                          Result<std::vector<Part>> parts) mutable {
+        if (!parts.ok()) return reply(std::move(parts).error());
+        reply(merge(*std::move(parts)));
+    });
+}
+
+/// Extrapolates to the unreachable shards, which have no sizes here and are about as large.
+model::StoredSizes estimate_sizes(const std::vector<std::optional<model::StoredSizes>>& parts) {
+    model::StoredSizes sum;
+    std::size_t responded = 0;
+    for (const auto& part : parts) {
+        if (!part) continue;
+        ++responded;
+        sum.points += part->points;
+        sum.vector_bytes += part->vector_bytes;
+        sum.payload_bytes += part->payload_bytes;
+    }
+    for (auto* size : {&sum.points, &sum.vector_bytes, &sum.payload_bytes})
+        *size = *size * parts.size() / std::max<std::size_t>(responded, 1);
+    return sum;
 }
 
 /// Wraps `reply` so that a write routed by an outdated layout fails with a retryable error.
@@ -60,7 +110,7 @@ class ShardedCollection final : public Collection,
         : options_(std::move(options)),
           registry_(std::make_shared<shard::ShardRegistry>(options_.directory)),
           config_(std::make_shared<const model::CollectionConfig>(options_.config)),
-          strict_mode_(strict_mode_of(options_.config)),
+          strict_mode_(strict_mode_of(options_.name, options_.config)),
           fields_(options_.schema),
           routes_(make_routes(std::move(options_.layout), {})) {
         // A shard whose local files are missing may still exist on other replicas.
@@ -93,48 +143,18 @@ class ShardedCollection final : public Collection,
 
     void update_all(model::UpdateOperation operation, const model::ShardKeySelector& keys,
                     WriteOptions options, Reply<model::UpdateResult> reply) {
-        if (!routes()->shard_map.moving())
-            return route(std::move(operation), keys, options, retryable_if_stale(std::move(reply)));
-        const auto self = shared_from_this();
-        ReroutedWrite::start(
-            {std::move(operation), keys, options,
-             [self](const auto& selector) { return self->routes()->shard_map.is_held(selector); },
-             [self](auto part, const auto& selector, auto write_options, auto on_done) {
-                 self->route(std::move(part), selector, write_options, std::move(on_done));
-             },
-             options_.searchers},
-            std::move(reply));
-    }
-
-    void route(model::UpdateOperation operation, const model::ShardKeySelector& keys,
-               WriteOptions options, Reply<model::UpdateResult> reply) {
-        const auto routes = this->routes();
-        if (routes->ids.empty() && !routes->shard_map.custom()) return reply(no_shards_error());
-        // The routes may have changed since the caller checked them.
-        if (routes->shard_map.is_held(keys)) return reply(stale_routing_error());
-        options.routing_version = routes->version();
-        auto routed = routes->shard_map.route(keys, std::move(operation));
-        if (!routed.ok()) return reply(std::move(routed).error());
-        auto& parts = *routed;
-        if (parts.size() == 1 && routes->ids.size() == 1) {
-            routes->only().update(std::move(parts.front().second), options, std::move(reply));
-            return;
+        if (const auto routes = this->routes(); !routes->shard_map.moving()) {
+            return write(routes, routes->shard_map.route(keys, std::move(operation)), options,
+                         retryable_if_stale(std::move(reply)));
         }
-        // A shard that is known to be unreachable fails the whole write. If another peer rejects a
-        // part after it was sent, the other parts are not rolled back.
-        for (const auto& [id, part] : parts) {
-            auto usable = routes->at(id).usable();
-            if (!usable.ok()) {
-                reply(std::move(usable).error());
-                return;
-            }
-        }
-        MultiShardWrite::Options write;
-        for (auto& [id, part] : parts)
-            write.parts.push_back({&routes->at(id), std::move(part)});
-        write.clients = routes;
-        write.write_options = options;
-        MultiShardWrite::run(std::move(write), std::move(reply));
+        const auto attempt = [self = shared_from_this(), keys, options,
+                              batch = model::WriteBatch(std::move(operation))](
+                                 Reply<model::UpdateResult> on_done) {
+            const auto newest = self->routes();
+            if (newest->shard_map.is_held(keys)) return on_done(stale_routing_error());
+            write(newest, newest->shard_map.route_shared(keys, batch), options, std::move(on_done));
+        };
+        write_with_rerouting(attempt, options.deadline, *options_.searchers, std::move(reply));
     }
 
     void query(model::QueryRequest request, const PointScope& scope, ReadOptions options,
@@ -153,87 +173,44 @@ class ShardedCollection final : public Collection,
         reply = holding_routes(routes, std::move(reply));
         auto parts = routes->owners(options, request.ids);
         if (!parts.ok()) return reply(std::move(parts).error());
-        auto gather = Gather<std::vector<model::Record>>::make(
-            parts->size(), [reply = std::move(reply), ids = request.ids](
-                               Result<std::vector<std::vector<model::Record>>> results) mutable {
-                if (!results.ok()) {
-                    reply(std::move(results).error());
-                    return;
-                }
-                std::vector<model::Record> records;
-                for (auto& part : *results)
+        using Records = std::vector<model::Record>;
+        const auto gather = gather_into<Records>(
+            parts->size(), std::move(reply),
+            [ids = std::move(request.ids)](std::vector<Records> results) {
+                Records records;
+                for (auto& part : results)
                     std::move(part.begin(), part.end(), std::back_inserter(records));
-                reply(order_records(std::move(records), ids));
+                return order_records(std::move(records), ids);
             });
         std::size_t index = 0;
         for (auto& [id, ids] : *parts) {
-            routes->client_for(id, options)
-                .retrieve({std::move(ids), request.with_payload, request.with_vector}, options,
-                          tag_with_shard_key(routes->shard_map.key_of(id), gather->part(index++)));
+            model::RetrieveRequest part{std::move(ids), request.with_payload, request.with_vector};
+            routes->read(id, share_request(std::move(part)), options,
+                         typed_reply(gather->part(index++)));
         }
     }
 
     void scroll(model::ScrollRequest request, ReadOptions options,
                 Reply<model::ScrollPage> reply) override {
-        const auto routes = this->routes();
-        reply = holding_routes(routes, std::move(reply));
-        const auto shard_ids = routes->for_read(options);
-        if (!shard_ids.ok()) return reply(shard_ids.error());
-        auto gather = Gather<model::ScrollPage>::make(
-            shard_ids->size(), [reply = std::move(reply), limit = request.limit,
-                                order = request.order_by](auto pages) mutable {
-                if (!pages.ok()) return reply(std::move(pages).error());
-                if (!order) return reply(merge_pages(std::move(*pages), limit));
-                reply(merge_ordered_pages(std::move(*pages), order->descending, limit));
-            });
-        std::size_t index = 0;
-        for (const auto id : *shard_ids)
-            routes->client_for(id, options)
-                .scroll(routes->request_for(id, options, request), options,
-                        tag_with_shard_key(routes->shard_map.key_of(id), gather->part(index++)));
+        auto merge = [limit = request.limit, order = request.order_by](auto pages) {
+            return order ? merge_ordered_pages(std::move(pages), order->descending, limit)
+                         : merge_pages(std::move(pages), limit);
+        };
+        read_all(std::move(request), options, std::move(reply), std::move(merge));
     }
 
     void count(model::CountRequest request, ReadOptions options,
                Reply<std::uint64_t> reply) override {
-        const auto routes = this->routes();
-        reply = holding_routes(routes, std::move(reply));
-        const auto shard_ids = routes->for_read(options);
-        if (!shard_ids.ok()) return reply(shard_ids.error());
-        auto gather = Gather<std::uint64_t>::make(
-            shard_ids->size(),
-            [reply = std::move(reply)](Result<std::vector<std::uint64_t>> counts) mutable {
-                if (!counts.ok()) {
-                    reply(std::move(counts).error());
-                    return;
-                }
-                std::uint64_t sum = 0;
-                for (const auto count : *counts)
-                    sum += count;
-                reply(sum);
-            });
-        std::size_t index = 0;
-        for (const auto id : *shard_ids)
-            routes->client_for(id, options)
-                .count(routes->request_for(id, options, request), options, gather->part(index++));
+        read_all(std::move(request), options, std::move(reply), [](const auto& counts) {
+            return std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
+        });
     }
 
     void facet(model::FacetRequest request, ReadOptions options,
                Reply<std::vector<model::FacetHit>> reply) override {
-        const auto routes = this->routes();
-        reply = holding_routes(routes, std::move(reply));
-        const auto shard_ids = routes->for_read(options);
-        if (!shard_ids.ok()) return reply(shard_ids.error());
-        auto gather = Gather<std::vector<model::FacetHit>>::make(
-            shard_ids->size(),
-            [reply = std::move(reply), limit = request.limit](auto parts) mutable {
-                if (!parts.ok()) return reply(std::move(parts).error());
-                reply(merge_facets(std::move(*parts), limit));
-            });
-        request = shard_facet_request(std::move(request), shard_ids->size());
-        std::size_t index = 0;
-        for (const auto id : *shard_ids)
-            routes->client_for(id, options)
-                .facet(routes->request_for(id, options, request), options, gather->part(index++));
+        const auto limit = request.limit;
+        read_all(std::move(request), options, std::move(reply),
+                 [limit](auto parts) { return merge_facets(std::move(parts), limit); });
     }
 
     void clean_up(ShardId shard, WriteOptions options, Reply<model::UpdateResult> reply) override {
@@ -253,26 +230,24 @@ class ShardedCollection final : public Collection,
                            [shard_map = routes->shard_map, shard](const auto& id) {
                                return shard_map.owns(shard, id);
                            },
-                           options},
+                           options, options_.name, shard},
                           std::move(reply));
     }
 
     void info(Deadline deadline, Reply<shard::ShardInfo> reply) override {
         const auto routes = this->routes();
-        auto gather = Gather<shard::ShardInfo>::make(
-            routes->all.size(), [reply = std::move(reply),
-                                 routes](Result<std::vector<shard::ShardInfo>> parts) mutable {
-                if (!parts.ok()) return reply(std::move(parts).error());
+        const auto gather = gather_into<shard::ShardInfo>(
+            routes->all.size(), std::move(reply), [routes](std::vector<shard::ShardInfo> parts) {
                 shard::ShardInfo sum;
                 sum.segments = 0;
-                for (std::size_t i = 0; i < routes->ids.size(); ++i) {
-                    const auto id = routes->ids[i];
-                    // Other shards count them.
-                    if (!routes->shard_map.serves(id)) (*parts)[i].points = 0;
-                    if (!routes->shard_map.serves(id)) (*parts)[i].failure.clear();
-                    add(sum, id, (*parts)[i]);
+                for (std::size_t i = 0; i < parts.size(); ++i) {
+                    if (!routes->shard_map.serves(routes->ids[i])) {
+                        parts[i].points = 0;  // other shards count them
+                        parts[i].failure.clear();
+                    }
+                    add_shard_info(sum, routes->ids[i], parts[i]);
                 }
-                reply(std::move(sum));
+                return sum;
             });
         std::size_t index = 0;
         for (const auto& [id, client] : routes->all) {
@@ -302,66 +277,49 @@ class ShardedCollection final : public Collection,
     void sizes(Deadline deadline, Reply<model::StoredSizes> reply) override {
         using Part = std::optional<model::StoredSizes>;  // nullopt: the shard is unreachable
         const auto routes = this->routes();
-        auto gather = Gather<Part>::make(
-            routes->all.size(),
-            [reply = std::move(reply)](Result<std::vector<Part>> parts) mutable {
-                if (!parts.ok()) return reply(std::move(parts).error());
-                model::StoredSizes sum;
-                std::size_t responded = 0;
-                for (const auto& part : *parts) {
-                    if (!part) continue;
-                    ++responded;
-                    sum.points += part->points;
-                    sum.vector_bytes += part->vector_bytes;
-                    sum.payload_bytes += part->payload_bytes;
-                }
-                // Extrapolate to the unreachable shards, which are about the same size.
-                if (responded > 0) {
-                    sum.points = sum.points * parts->size() / responded;
-                    sum.vector_bytes = sum.vector_bytes * parts->size() / responded;
-                    sum.payload_bytes = sum.payload_bytes * parts->size() / responded;
-                }
-                reply(sum);
-            });
+        const auto gather =
+            gather_into<Part>(routes->all.size(), std::move(reply), &estimate_sizes);
         std::size_t index = 0;
         for (const auto& [id, client] : routes->all) {
             client->sizes({deadline},
-                          [part = gather->part(index++), shard_is_local = routes->is_local(id)](
+                          [part = gather->part(index++), is_local = routes->is_local(id)](
                               Result<model::StoredSizes> sizes) mutable {
-                              if (sizes.ok()) {
-                                  part(Part(*sizes));
-                              } else if (!shard_is_local && is_unreachable_error(sizes.error())) {
-                                  part(Part());
-                              } else {
-                                  part(std::move(sizes).error());
-                              }
+                              if (sizes.ok()) return part(Part(*sizes));
+                              if (!is_local && is_unreachable_error(sizes.error()))
+                                  return part(Part());
+                              part(std::move(sizes).error());
                           });
         }
     }
 
     void local_memory_usage(Deadline deadline, Reply<model::MemoryReport> reply) override {
         const auto routes = this->routes();
-        auto gather = Gather<model::MemoryReport>::make(
-            routes->local_replicas.size(),
-            [reply = std::move(reply)](Result<std::vector<model::MemoryReport>> parts) mutable {
-                if (!parts.ok()) return reply(std::move(parts).error());
+        const auto gather = gather_into<model::MemoryReport>(
+            routes->local_replicas.size(), std::move(reply), [](const auto& parts) {
                 model::MemoryReport sum;
-                for (const auto& part : *parts)
+                for (const auto& part : parts)
                     sum.add(part);
-                reply(std::move(sum));
+                return sum;
             });
         std::size_t index = 0;
-        for (const auto& [id, local] : routes->local_replicas)
-            local->memory(deadline, gather->part(index++));
+        for (const auto& [id, local] : routes->local_replicas) {
+            local->handle().acquire_in_pool(
+                deadline, [part = gather->part(index++)](Result<PinnedShard> pinned) mutable {
+                    if (!pinned.ok()) return part(std::move(pinned).error());
+                    part(catch_out_of_memory([&] { return (*pinned)->memory(); }));
+                });
+        }
     }
 
     void set_config(const model::CollectionConfig& config) override {
         const std::lock_guard lock(layout_mutex_);
         *config_.lock() = std::make_shared<const model::CollectionConfig>(config);
-        *strict_mode_.lock() = strict_mode_of(config);
+        *strict_mode_.lock() = strict_mode_of(options_.name, config);
         const auto current = routes();
-        for (const auto& [id, local] : current->local_replicas)
-            local->set_config(config);
+        for (const auto& [id, local] : current->local_replicas) {
+            limit_rates(*local);
+            local->handle().set_config(config);
+        }
     }
 
     void set_field_indexes(const FieldSchemas& fields) override {
@@ -370,23 +328,18 @@ class ShardedCollection final : public Collection,
         if (options_.observer) options_.observer->set_indexes(fields);
         const auto current = routes();
         for (const auto& [id, local] : current->local_replicas)
-            local->set_field_indexes(fields);
+            local->handle().set_field_indexes(fields);
     }
 
     void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                       Deadline deadline, Reply<model::UpdateResult> reply) override {
         enum class Part : std::uint8_t { kBuilt, kUnknown };
         const auto routes = this->routes();
-        auto gather = Gather<Part>::make(
-            routes->all.size(),
-            [reply = std::move(reply)](Result<std::vector<Part>> parts) mutable {
-                if (!parts.ok()) {
-                    reply(std::move(parts).error());
-                    return;
-                }
-                const bool built = std::count(parts->begin(), parts->end(), Part::kUnknown) == 0;
-                reply(model::UpdateResult{std::nullopt, built ? model::UpdateStatus::kCompleted
-                                                              : model::UpdateStatus::kWaitTimeout});
+        const auto gather =
+            gather_into<Part>(routes->all.size(), std::move(reply), [](const auto& parts) {
+                const bool built = std::count(parts.begin(), parts.end(), Part::kUnknown) == 0;
+                return model::UpdateResult{std::nullopt, built ? model::UpdateStatus::kCompleted
+                                                               : model::UpdateStatus::kWaitTimeout};
             });
         std::size_t index = 0;
         for (const auto& [id, client] : routes->all) {
@@ -413,14 +366,14 @@ class ShardedCollection final : public Collection,
         const auto current = make_routes(std::move(layout), before->local_replicas);
         replace_routes(current);
         for (const auto& [id, local] : before->local_replicas) {
-            if (!current->local_replicas.contains(id)) local->stop();
+            if (!current->local_replicas.contains(id)) local->handle().stop();
         }
         // The files of a removed shard may be deleted, so it must be created again if it returns.
         for (const auto* routes : {before.get(), current.get()}) {
             for (const auto id : routes->ids) {
                 const bool stays =
                     current->local_replicas.contains(id) || current->closed.contains(id);
-                if (!stays && !lost.contains(id)) unregister(id);
+                if (!stays && !lost.contains(id)) warn_if_failed(registry_->remove(id));
             }
         }
     }
@@ -437,16 +390,19 @@ class ShardedCollection final : public Collection,
         ShardId shard, const std::string& directory,
         const std::function<Status()>& check_cancelled) override {
         QD_ASSIGN(const auto local, local_shard(shard));
-        return local->snapshot(directory, check_cancelled);
+        QD_ASSIGN(const auto pinned, local->handle().acquire());
+        return pinned->snapshot(directory, check_cancelled);
     }
 
     Status checkpoint_for_snapshot(ShardId shard) override {
         QD_ASSIGN(const auto local, local_shard(shard));
-        return local->checkpoint_for_snapshot();
+        QD_ASSIGN(const auto pinned, local->handle().acquire());
+        return pinned->checkpoint_for_snapshot();
     }
     Status link_snapshot(ShardId shard, const std::string& directory, Deadline deadline) override {
         QD_ASSIGN(const auto local, local_shard(shard));
-        return local->link_snapshot(directory, deadline);
+        QD_ASSIGN(const auto pinned, local->handle().acquire());
+        return pinned->link_snapshot(directory, deadline);
     }
 
     Status prepare(const ShardDirectories& snapshots, const std::map<ShardId, Epoch>& epochs,
@@ -466,7 +422,7 @@ class ShardedCollection final : public Collection,
             QD_ASSIGN(const auto local, local_shard(id));
             // Reopen the shard whether or not the swap succeeded, because other replicas wait for
             // it.
-            const auto opened = local->open();
+            const auto opened = local->handle().acquire();
             // These files have been opened before, and the next request retries.
             if (!opened.ok()) {
                 log_warn("collection", "shard_open_failed", "collection={} shard={} error={:?}",
@@ -496,29 +452,28 @@ class ShardedCollection final : public Collection,
         auto target = snapshot_target(shard);
         target.new_incarnation = false;
         QD_TRY(shard::prepare_snapshot(snapshot, target, check_cancelled));
-        return local->install(snapshot, mark, target);
+        QD_ASSIGN(const auto pinned, local->handle().acquire());
+        // A shard that stops still completes its outstanding replies.
+        QD_TRY(sync_wait<void>([&](auto reply) { pinned->begin_install(mark, std::move(reply)); }));
+        auto installed = shard::install_snapshot(snapshot, target);
+        auto opened = sync_wait<void>(
+            [&](auto reply) { pinned->end_install(installed.ok(), std::move(reply)); });
+        return installed.ok() ? opened : installed;
     }
 
     std::shared_ptr<ShardClient> here(ShardId shard) const override {
         const auto current = routes();
-        if (const auto found = current->local_replicas.find(shard);
-            found != current->local_replicas.end())
-            return found->second;
-        const auto closed = current->closed.find(shard);
-        return closed == current->closed.end() ? nullptr : closed->second;
+        if (auto local = find_or_null(current->local_replicas, shard)) return local;
+        return find_or_null(current->closed, shard);
     }
 
     std::shared_ptr<ShardClient> shard(ShardId shard) const override {
-        const auto current = routes();
-        const auto found = current->all.find(shard);
-        return found == current->all.end() ? nullptr : found->second;
+        return find_or_null(routes()->all, shard);
     }
 
     bool stale_writes_drained(ShardId shard, std::uint64_t keys_version) const override {
-        const auto current = routes();
-        const auto found = current->local_replicas.find(shard);
-        return found != current->local_replicas.end() &&
-               found->second->fence().stale_writes_drained(keys_version);
+        const auto local = find_or_null(routes()->local_replicas, shard);
+        return local && local->fence().stale_writes_drained(keys_version);
     }
 
     RoutingVersions routing_versions() const override {
@@ -532,23 +487,19 @@ class ShardedCollection final : public Collection,
     }
 
     std::shared_ptr<ShardReplica> replica(ShardId shard) const override {
-        const auto current = routes();
-        const auto found = current->local_replicas.find(shard);
-        return found == current->local_replicas.end() ? nullptr : found->second;
+        const auto local = find_or_null(routes()->local_replicas, shard);
+        return local ? std::shared_ptr<ShardReplica>(local, &local->replica()) : nullptr;
     }
 
     Status open(const std::function<Status()>& check_cancelled) override {
         const auto current = routes();
         BoundedTasks opening(*options_.shard.writers, options_.open_concurrency);
         for (const auto& [id, local] : current->local_replicas) {
-            auto status = check_cancelled();
-            if (status.ok()) status = opening.error();
-            if (!status.ok()) {
-                ignore_result(opening.wait(), "the first error is returned");
-                return status;
-            }
+            // On an early return, `opening` waits for the running tasks.
+            QD_TRY(check_cancelled());
+            QD_TRY(opening.error());
             opening.start([local = local] {
-                const auto opened = local->open();
+                const auto opened = local->handle().acquire();
                 return opened.ok() ? Status() : Status(opened.error());
             });
         }
@@ -560,7 +511,7 @@ class ShardedCollection final : public Collection,
         closed_ = true;
         const auto current = routes();
         for (const auto& [id, local] : current->local_replicas)
-            local->stop();
+            local->handle().stop();
     }
 
     void abandon() override {
@@ -568,13 +519,10 @@ class ShardedCollection final : public Collection,
         closed_ = true;
         const auto current = routes();
         for (const auto& [id, local] : current->local_replicas)
-            local->abandon();
+            local->handle().abandon();
         // Clear the registry before the directory is removed, so that a partly removed directory is
         // not mistaken for a corrupt collection.
-        const auto cleared = registry_->clear();
-        if (cleared.ok()) return;
-        log_warn("collection", "shard_list_not_updated", "collection={} error={:?}", options_.name,
-                 describe(cleared.error()));
+        warn_if_failed(registry_->clear());
     }
 
   private:
@@ -599,22 +547,6 @@ class ShardedCollection final : public Collection,
         [[nodiscard]] std::uint64_t version() const {
             return std::max<std::uint64_t>(keys_version, 1);
         }
-        /// Restricts the request to the points that the shard owns, if it holds others too.
-        template <typename Request>
-        [[nodiscard]] Request with_ownership_filter(ShardId id, Request request) const {
-            if (auto ownership = shard_map.ownership_filter(id)) {
-                if (!request.filter) request.filter.emplace();
-                request.filter->must.emplace_back(model::SubFilter{std::move(ownership)});
-            }
-            return request;
-        }
-        template <typename Request>
-        [[nodiscard]] Request request_for(ShardId id, const ReadOptions& options,
-                                          const Request& request) const {
-            return options.local_replica ? request : with_ownership_filter(id, request);
-        }
-        [[nodiscard]] ShardClient& at(ShardId id) const { return *all.at(id); }
-        [[nodiscard]] ShardClient& only() const { return *all.begin()->second; }
         [[nodiscard]] Result<std::vector<ShardId>> for_read(const ReadOptions& options) const {
             if (!options.local_replica) return shard_map.for_read(options.shard_key);
             if (!local_replicas.contains(*options.local_replica))
@@ -629,13 +561,15 @@ class ShardedCollection final : public Collection,
             return std::map<ShardId, std::vector<model::PointId>>{{*options.local_replica, points}};
         }
         /// REQUIRES: `id` was returned by for_read() or owners().
-        [[nodiscard]] ShardClient& client_for(ShardId id, const ReadOptions& options) const {
-            return options.local_replica ? *local_replicas.at(id) : at(id);
+        void read(ShardId id, SharedRequest request, const ReadOptions& options,
+                  Reply<ShardResponse> reply) const {
+            ShardClient& client = options.local_replica ? *local_replicas.at(id) : *all.at(id);
+            client.read(std::move(request), options,
+                        tag_with_shard_key(shard_map.key_of(id), std::move(reply)));
         }
         /// True if requests for the shard go straight to the local replica.
         [[nodiscard]] bool is_local(ShardId id) const {
-            const auto found = local_replicas.find(id);
-            return found != local_replicas.end() && found->second == all.at(id);
+            return find_or_null(local_replicas, id) == all.at(id);
         }
     };
     using RoutesPtr = std::shared_ptr<const Routes>;
@@ -660,10 +594,56 @@ class ShardedCollection final : public Collection,
         };
     }
 
+    /// Sends the request to the selected shards, and replies with `merge(responses)`.
+    template <typename Request, typename T, typename Merge>
+    void read_all(Request request, const ReadOptions& options, Reply<T> reply, Merge merge) const {
+        const auto routes = this->routes();
+        const auto ids = routes->for_read(options);
+        if (!ids.ok()) return reply(ids.error());
+        if constexpr (std::is_same_v<Request, model::FacetRequest>)
+            request = shard_facet_request(std::move(request), ids->size());
+        const auto shared = share_request(std::move(request));
+        const auto gather =
+            gather_into<T>(ids->size(), holding_routes(routes, std::move(reply)), std::move(merge));
+        std::size_t index = 0;
+        for (const auto id : *ids) {
+            auto part = shared;
+            // During resharding a shard also holds points that belong to other shards.
+            auto ownership = routes->shard_map.ownership_filter(id);
+            if (ownership && !options.local_replica) {
+                auto restricted = std::get<Request>(*shared);
+                if (!restricted.filter) restricted.filter.emplace();
+                restricted.filter->must.emplace_back(model::SubFilter{std::move(ownership)});
+                part = share_request(std::move(restricted));
+            }
+            routes->read(id, std::move(part), options, typed_reply(gather->part(index++)));
+        }
+    }
+
+    /// Sends each shard its part of a write that was split by `routes`.
+    static void write(const RoutesPtr& routes, Result<RoutedUpdate> parts, WriteOptions options,
+                      Reply<model::UpdateResult> reply) {
+        if (routes->ids.empty() && !routes->shard_map.custom()) return reply(no_shards_error());
+        if (!parts.ok()) return reply(std::move(parts).error());
+        options.routing_version = routes->version();
+        if (parts->size() == 1 && routes->ids.size() == 1) {
+            auto& [id, batch] = parts->front();
+            return routes->all.at(id)->update(std::move(batch), options, std::move(reply));
+        }
+        MultiShardWrite::Options multi{{}, routes, options};
+        for (auto& [id, batch] : *parts) {
+            auto* client = routes->all.at(id).get();
+            // A shard that is known to be unreachable fails the whole write. If another peer
+            // rejects a part after it was sent, the other parts are not rolled back.
+            if (auto usable = client->usable(); !usable.ok())
+                return reply(std::move(usable).error());
+            multi.parts.push_back({client, std::move(batch)});
+        }
+        MultiShardWrite::run(std::move(multi), std::move(reply));
+    }
+
     Result<std::shared_ptr<LocalShard>> local_shard(ShardId id) const {
-        const auto current = routes();
-        const auto found = current->local_replicas.find(id);
-        if (found != current->local_replicas.end()) return found->second;
+        if (auto local = find_or_null(routes()->local_replicas, id)) return local;
         return not_local_error(id);
     }
 
@@ -694,7 +674,7 @@ class ShardedCollection final : public Collection,
         for (const auto& [id, directory] : snapshots)
             QD_TRY(local_shard(id));  // the shard may have been moved away
         for (const auto& [id, directory] : snapshots)
-            before->local_replicas.at(id)->stop();
+            before->local_replicas.at(id)->handle().stop();
         auto status = shard::install_snapshots(prepared(snapshots), agree);
         // Whether or not the swap succeeded, the directories are opened by new shard objects.
         auto current = std::make_shared<Routes>(*before);
@@ -714,10 +694,8 @@ class ShardedCollection final : public Collection,
         auto built = std::make_shared<Routes>();
         built->all = std::move(layout.clients);
         for (const auto id : layout.local) {
-            const auto existing = before.find(id);
-            auto local = existing != before.end()
-                             ? existing->second
-                             : make_local_shard(id, layout.must_exist.contains(id));
+            auto local = find_or_null(before, id);
+            if (!local) local = make_local_shard(id, layout.must_exist.contains(id));
             built->local_replicas.emplace(id, local);
             built->all.emplace(id, std::move(local));  // unless a client was given
         }
@@ -742,11 +720,15 @@ class ShardedCollection final : public Collection,
         if (from != min_keys_version.end()) local.fence().reject_older(from->second);
     }
 
-    void unregister(ShardId id) const {
-        const auto removed = registry_->remove(id);
-        if (removed.ok()) return;
+    void limit_rates(LocalShard& local) const {
+        const auto limits = strict_mode();
+        local.rates().set(limits ? *limits : model::StrictMode{});
+    }
+
+    void warn_if_failed(const Status& registry_update) const {
+        if (registry_update.ok()) return;
         log_warn("collection", "shard_list_not_updated", "collection={} error={:?}", options_.name,
-                 describe(removed.error()));
+                 describe(registry_update.error()));
     }
 
     [[nodiscard]] std::shared_ptr<LocalShard> make_local_shard(ShardId id, bool must_exist) const {
@@ -757,12 +739,12 @@ class ShardedCollection final : public Collection,
         shard.must_exist = shard.must_exist || must_exist;
         shard.config = *config();
         shard.schema = schema();
-        LocalShard::Replication replication;
-        if (options_.replication)
-            replication = [get_options = options_.replication, id] { return get_options(id); };
-        return std::make_shared<LocalShard>(std::move(shard), std::move(replication),
-                                            *options_.searchers, options_.open_shards,
-                                            options_.observer);
+        auto local = std::make_shared<LocalShard>(
+            ShardHandle::Options{options_.name, std::move(shard), options_.replication,
+                                 options_.searchers, options_.open_shards},
+            options_.observer);
+        limit_rates(*local);
+        return local;
     }
 
     CollectionOptions options_;

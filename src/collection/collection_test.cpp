@@ -76,8 +76,8 @@ TEST(UpdateRouter, EveryPointGoesToItsOwnerOnce) {
         upsert.points.push_back({model::PointId(i), {}, {}});
     const auto routed = route_update(ring, shards(4), std::move(upsert));
     std::size_t points = 0;
-    for (const auto& [shard, operation] : routed) {
-        const auto& part = std::get<model::UpsertPoints>(operation);
+    for (const auto& [shard, batch] : routed) {
+        const auto& part = std::get<model::UpsertPoints>(batch.operation());
         EXPECT_EQ(part.mode, model::UpdateMode::kInsertOnly);
         points += part.points.size();
         for (const auto& point : part.points)
@@ -96,10 +96,21 @@ TEST(UpdateRouter, SendsFiltersToAllShardsAndIdsToOwners) {
     model::DeleteVectors both{{"v"}, single_id, model::Filter{}};
     const auto parts = route_update(ring, shards(4), std::move(both));
     ASSERT_EQ(parts.size(), 4U);
-    for (const auto& [shard, operation] : parts) {
-        EXPECT_EQ(std::get<model::DeleteVectors>(operation).ids.has_value(),
+    for (const auto& [shard, batch] : parts) {
+        EXPECT_EQ(std::get<model::DeleteVectors>(batch.operation()).ids.has_value(),
                   shard == ring.owner(model::PointId(7)));
     }
+}
+
+TEST(UpdateRouter, MovesVectorsIntoTheParts) {
+    model::UpsertPoints upsert;
+    upsert.points.push_back({model::PointId(7), {{"", model::DenseVector{1, 2}}}, {}});
+    const auto values_of = [](const model::UpsertPoints& operation) {
+        return std::get<model::DenseVector>(operation.points.front().vectors.front().value).data();
+    };
+    const auto* values = values_of(upsert);
+    const auto routed = route_update(HashRing(shards(4)), shards(4), std::move(upsert));
+    EXPECT_EQ(values_of(std::get<model::UpsertPoints>(routed.at(0).second.operation())), values);
 }
 
 std::vector<model::ScoredPoint> hits(std::initializer_list<std::pair<std::uint64_t, float>> list) {

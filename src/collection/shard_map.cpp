@@ -7,20 +7,6 @@
 
 namespace qdrantd::collection {
 
-namespace {
-
-/// True if the operation names points by id. Their owners depend on the shard key.
-struct NamesPoints {
-    bool operator()(const model::UpsertPoints&) const { return true; }
-    bool operator()(const model::UpdateVectors&) const { return true; }
-    bool operator()(const model::DeleteVectors& change) const { return change.ids.has_value(); }
-    bool operator()(const auto& change) const {
-        return std::holds_alternative<std::vector<model::PointId>>(change.selector);
-    }
-};
-
-}  // namespace
-
 ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys,
                    bool custom, const ShardAvailabilityMap& uses,
                    const std::optional<RingChange>& change)
@@ -180,19 +166,28 @@ Result<std::map<ShardId, std::vector<model::PointId>>> ShardMap::owners(
     return owned;
 }
 
+Result<ShardMap::Groups> ShardMap::groups_to_write(const model::ShardKeySelector& selector,
+                                                   const model::UpdateOperation& operation) const {
+    if (custom_ && selector.empty() && names_points(operation))
+        return Error{ErrorCode::kBadInput, "Shard key not specified"};
+    return groups_of(selector, Purpose::kWrite);
+}
+
 Result<RoutedUpdate> ShardMap::route(const model::ShardKeySelector& selector,
                                      model::UpdateOperation operation) const {
-    if (custom_ && selector.empty() && std::visit(NamesPoints{}, operation))
-        return Error{ErrorCode::kBadInput, "Shard key not specified"};
-    QD_ASSIGN(const auto groups, groups_of(selector, Purpose::kWrite));
+    QD_ASSIGN(const auto groups, groups_to_write(selector, operation));
+    if (groups.size() != 1) return route_shared(selector, std::move(operation));
+    return route_update(*groups.front()->ring, groups.front()->shards, std::move(operation));
+}
+
+Result<RoutedUpdate> ShardMap::route_shared(const model::ShardKeySelector& selector,
+                                            const model::WriteBatch& batch) const {
+    QD_ASSIGN(const auto groups, groups_to_write(selector, batch.operation()));
     RoutedUpdate parts;
-    const auto add = [&](const auto& group, model::UpdateOperation part) {
-        auto routed = route_update(*group.ring, group.shards, std::move(part));
-        std::move(routed.begin(), routed.end(), std::back_inserter(parts));
-    };
-    for (std::size_t i = 1; i < groups.size(); ++i)
-        add(*groups[i], operation);
-    if (!groups.empty()) add(*groups.front(), std::move(operation));
+    for (const auto* group : groups) {
+        const auto routed = route_batch(*group->ring, group->shards, batch);
+        parts.insert(parts.end(), routed.begin(), routed.end());
+    }
     std::sort(parts.begin(), parts.end(),
               [](const auto& a, const auto& b) { return a.first < b.first; });
     return parts;

@@ -29,7 +29,7 @@ model::UpsertPoints upsert(std::uint64_t points) {
 
 std::size_t points_of(const RoutedUpdate& parts, ShardId shard) {
     for (const auto& [id, part] : parts) {
-        if (id == shard) return std::get<model::UpsertPoints>(part).points.size();
+        if (id == shard) return std::get<model::UpsertPoints>(part.operation()).points.size();
     }
     return 0;
 }
@@ -75,6 +75,20 @@ TEST(ShardMap, EachKeyGetsTheWholeWriteOverItsOwnRing) {
         shards.route({{kWord}}, model::DeletePoints{PointIds{model::PointId(7)}}).value();
     ASSERT_EQ(deletion.size(), 1U);
     EXPECT_EQ(deletion.front().first, owners.begin()->first);
+}
+
+TEST(ShardMap, SharesBatchThatNeedsNoSplitting) {
+    const model::WriteBatch points = upsert(200);
+    const auto by_key = keyed().route_shared({{kNumber, kDigit}}, points).value();
+    ASSERT_EQ(by_key.size(), 2U);
+    for (const auto& [shard, part] : by_key)
+        EXPECT_EQ(&part.operation(), &points.operation());
+    const auto by_filter = keyed().route({}, model::DeletePoints{model::Filter{}}).value();
+    for (const auto& [shard, part] : by_filter)
+        EXPECT_EQ(&part.operation(), &by_filter.front().second.operation());
+    const auto divided = keyed().route_shared({{kWord}}, points).value();
+    EXPECT_EQ(points_of(divided, ShardId(1)) + points_of(divided, ShardId(2)), 200U);
+    EXPECT_EQ(std::get<model::UpsertPoints>(points.operation()).points.size(), 200U);
 }
 
 TEST(ShardMap, UsesFallbackWhileTargetDoesNotExist) {

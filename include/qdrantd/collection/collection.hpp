@@ -141,9 +141,9 @@ class Collection {
     virtual void set_config(const model::CollectionConfig& config) = 0;
     /// Replaces the set of payload indexes. New indexes are built in the background.
     virtual void set_field_indexes(const FieldSchemas& fields) = 0;
-    /// Replies once every shard has indexed `path` as `schema`, or the index is no longer wanted. A
-    /// remote shard that is known to be unreachable is skipped; one that does not respond makes the
-    /// status kWaitTimeout.
+    /// Replies once every shard has indexed `path` as `schema`, or the index is no longer defined.
+    /// A remote shard that is known to be unreachable is skipped; one that does not respond makes
+    /// the status kWaitTimeout.
     virtual void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                               Deadline deadline, Reply<model::UpdateResult> reply) = 0;
     /// Changes the set of shards and their location. A shard that is no longer local is closed; its

@@ -2,7 +2,8 @@
 // Bounds the resources of open shards by closing idle ones, least recently used first (decision
 // 0013).
 // How to use: create one cache per process and pass it to every collection. A shard calls enter()
-// before it opens and leaves by destroying its Registration. Call stop() before the executor stops.
+// before it opens and leaves by destroying its Registration. The owner calls stop() before it
+// releases the cache or stops the executor.
 // Thread safety: all methods.
 // Ownership: borrows the executor and holds weak references to the shards.
 // Errors: kUnavailable if the cache is full and every shard stays busy until the timeout.
@@ -16,8 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/periodic_task.hpp>
 #include <qdrantd/base/result.hpp>
 
 namespace qdrantd::collection {
@@ -52,9 +52,6 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
 
     /// Background eviction runs on `closers`, which must tolerate blocking disk I/O.
     static std::shared_ptr<OpenShardCache> make(Limits limits, Executor& closers);
-    ~OpenShardCache() { stop(); }
-    OpenShardCache(const OpenShardCache&) = delete;
-    OpenShardCache& operator=(const OpenShardCache&) = delete;
 
     /// The entry of one open shard. Destroying it removes the shard from the cache.
     class Registration {
@@ -90,7 +87,7 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
     /// Refreshes the descriptor count of every shard, and evicts shards if the cache is nearly
     /// full. Also runs periodically. Blocks on disk I/O.
     void run_eviction();
-    /// Disables eviction.
+    /// Disables eviction, and waits for a background eviction in progress.
     void stop();
 
   private:
@@ -113,32 +110,27 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
         }
     };
 
-    OpenShardCache(Limits limits, Executor& closers) : limits_(limits), closers_(closers) {}
+    OpenShardCache(Limits limits, Executor& closers);
     void leave(std::uint64_t number);
     /// REQUIRES: `mutex_` is held.
     std::vector<Entry>::iterator find(std::uint64_t number);
     [[nodiscard]] std::vector<PinnedEntry> all() const;
     [[nodiscard]] Load load() const;
-    [[nodiscard]] bool stopped() const;
     [[nodiscard]] Load limits_in_eighths(std::size_t eighths) const {
         return {limits_.files * eighths / 8, limits_.shards * eighths / 8};
     }
-    void evict_soon();
-    void schedule_eviction();
     /// Closes idle shards other than `spared` until the load is within `limit` or none is left.
     void evict_down_to(const Load& limit, std::uint64_t spared);
 
     const Limits limits_;
-    Executor& closers_;
     std::atomic<std::uint64_t> tick_{1};
     mutable std::mutex mutex_;
     std::condition_variable capacity_freed_;
     std::vector<Entry> entries_;  // sorted by number
     std::size_t files_ = 0;       // the sum over all entries
     std::uint64_t next_ = 1;
-    bool eviction_scheduled_ = false;  // an eviction is queued or running
-    bool stopped_ = false;
-    Timer::Ticket timer_{};
+    std::atomic<bool> stopped_{false};
+    PeriodicTask eviction_;  // declared last, because it uses the other members
 };
 
 }  // namespace qdrantd::collection

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include <qdrantd/base/concurrency/reply.hpp>
@@ -17,7 +18,7 @@
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/model/point/shard_key.hpp>
-#include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/point/write_batch.hpp>
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/report/request_report.hpp>
 #include <qdrantd/shard/shard.hpp>
@@ -48,9 +49,9 @@ struct ReadOptions {
     /// nearest replica comes first.
     std::uint64_t affinity = 0;
     /// Accounts for the memory of the response until it is sent. If null, it is not counted.
-    std::shared_ptr<ResponseReservation> room = {};
+    std::shared_ptr<ResponseReservation> reservation = {};
     /// True if the request has no other work in parallel, so that the calling thread may run a
-    /// short search itself (common/event_thread.hpp).
+    /// short search itself (base/concurrency/event_thread.hpp).
     bool may_run_inline = false;
     /// Receives a report of the work that each shard did. May be null.
     std::shared_ptr<model::StageReport> report = {};
@@ -60,6 +61,40 @@ struct ReadOptions {
 inline Error collection_closing() {
     return make_error(ErrorCode::kUnavailable, ErrorReason::kCollectionClosing,
                       "the collection is being closed");
+}
+
+/// See Segment::term_statistics(). Peers of older versions reply kUnsupported, as they do to a
+/// query that carries statistics.
+struct TermStatisticsRequest {
+    model::QueryRequest query;
+};
+struct InfoRequest {};
+/// Asks for cheap estimates.
+struct SizesRequest {};
+
+/// Every read of a shard. Its response is the alternative of ShardResponse at the same position.
+using ShardRequest = std::variant<model::QueryRequest, TermStatisticsRequest,
+                                  model::RetrieveRequest, model::ScrollRequest, model::CountRequest,
+                                  model::FacetRequest, InfoRequest, SizesRequest>;
+using ShardResponse =
+    std::variant<std::vector<model::ScoredPoint>, model::TermStatistics, std::vector<model::Record>,
+                 model::ScrollPage, std::uint64_t, std::vector<model::FacetHit>, shard::ShardInfo,
+                 model::StoredSizes>;
+/// All shards and all attempts of a read share one request.
+using SharedRequest = std::shared_ptr<const ShardRequest>;
+
+template <typename Request>
+SharedRequest share_request(Request request) {
+    return std::make_shared<const ShardRequest>(std::move(request));
+}
+
+/// Adapts `reply` to ShardClient::read(). REQUIRES: T is the response type of the request.
+template <typename T>
+Reply<ShardResponse> typed_reply(Reply<T> reply) {
+    return [reply = std::move(reply)](Result<ShardResponse> response) mutable {
+        if (!response.ok()) return reply(std::move(response).error());
+        reply(std::get<T>(*std::move(response)));
+    };
 }
 
 class ShardClient {
@@ -72,33 +107,24 @@ class ShardClient {
     /// it might as well go to the primary.
     [[nodiscard]] virtual bool has_unapplied_entries() { return false; }
 
-    virtual void update(model::UpdateOperation operation, WriteOptions options,
+    virtual void update(model::WriteBatch batch, WriteOptions options,
                         Reply<model::UpdateResult> reply) = 0;
-    /// Reserves space in the update queue for `operation`. The default permit reserves nothing and
+    /// Reserves space in the update queue for `batch`. The default permit reserves nothing and
     /// queues the update when it is used. The client must outlive the permit.
-    virtual void reserve(const model::UpdateOperation& operation, Deadline deadline,
+    virtual void reserve(const model::WriteBatch& batch, Deadline deadline,
                          Reply<std::unique_ptr<shard::UpdatePermit>> reply);
-    virtual void query(model::QueryRequest request, ReadOptions options,
-                       Reply<std::vector<model::ScoredPoint>> reply) = 0;
-    /// See Segment::term_statistics(). Replies kUnsupported by default. So do peers of older
-    /// versions, which also reply kUnsupported to a query that carries statistics.
-    virtual void term_statistics(model::QueryRequest request, ReadOptions options,
-                                 Reply<model::TermStatistics> reply);
-    virtual void retrieve(model::RetrieveRequest request, ReadOptions options,
-                          Reply<std::vector<model::Record>> reply) = 0;
-    virtual void scroll(model::ScrollRequest request, ReadOptions options,
-                        Reply<model::ScrollPage> reply) = 0;
-    virtual void count(model::CountRequest request, ReadOptions options,
-                       Reply<std::uint64_t> reply) = 0;
-    /// Replies with the most frequent values of an indexed field in this shard.
-    virtual void facet(model::FacetRequest request, ReadOptions options,
-                       Reply<std::vector<model::FacetHit>> reply) = 0;
-    virtual void info(ReadOptions options, Reply<shard::ShardInfo> reply) = 0;
-    /// Replies with cheap estimates.
-    virtual void sizes(ReadOptions options, Reply<model::StoredSizes> reply) = 0;
+    virtual void read(SharedRequest request, ReadOptions options, Reply<ShardResponse> reply) = 0;
     /// See Shard::when_indexed().
     virtual void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                               Deadline deadline, Reply<OpSeq> reply) = 0;
+
+    // Typed forms of read().
+    void retrieve(model::RetrieveRequest request, ReadOptions options,
+                  Reply<std::vector<model::Record>> reply);
+    void scroll(model::ScrollRequest request, ReadOptions options, Reply<model::ScrollPage> reply);
+    void count(model::CountRequest request, ReadOptions options, Reply<std::uint64_t> reply);
+    void info(ReadOptions options, Reply<shard::ShardInfo> reply);
+    void sizes(ReadOptions options, Reply<model::StoredSizes> reply);
 };
 
 /// Returns a client for an unreachable shard, which fails every call with `reason`.

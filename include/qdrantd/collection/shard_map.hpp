@@ -78,6 +78,9 @@ class ShardMap {
     /// Splits a write into parts, in ascending order of shard. Each key gets the whole operation.
     [[nodiscard]] Result<RoutedUpdate> route(const model::ShardKeySelector& selector,
                                              model::UpdateOperation operation) const;
+    /// Like route(), for a write that may have to be routed again; see route_batch().
+    [[nodiscard]] Result<RoutedUpdate> route_shared(const model::ShardKeySelector& selector,
+                                                    const model::WriteBatch& batch) const;
 
   private:
     struct Group {
@@ -97,6 +100,8 @@ class ShardMap {
     [[nodiscard]] const Group* find(const model::ShardKey& key) const;
     [[nodiscard]] Result<Groups> groups_of(const model::ShardKeySelector& selector,
                                            Purpose purpose) const;
+    [[nodiscard]] Result<Groups> groups_to_write(const model::ShardKeySelector& selector,
+                                                 const model::UpdateOperation& operation) const;
     [[nodiscard]] Result<Groups> target_or_fallback(const model::ShardKey& target,
                                                     const model::ShardKey& fallback,
                                                     Purpose purpose) const;

@@ -24,36 +24,41 @@
 
 namespace qdrantd::collection {
 
+class ShardHandle;
+
 /// Each method behaves like the method of shard::Shard with the same name.
 class ShardReplica {
   public:
-    virtual ~ShardReplica() = default;
+    explicit ShardReplica(ShardHandle& handle) : handle_(handle) {}
 
-    virtual void receive(replication::Message message) = 0;
-    virtual void set_replicas(const replication::ReplicaSet& set) = 0;
-    virtual void set_quorum_available(bool available) = 0;
+    void receive(replication::Message message);
+    void set_replicas(const replication::ReplicaSet& set);
+    void set_quorum_available(bool available);
     /// Returns nullopt while the shard is not open.
-    [[nodiscard]] virtual std::optional<replication::ReplicaReport> report() = 0;
+    [[nodiscard]] std::optional<replication::ReplicaReport> report();
     /// Counts the vectors that are not indexed yet. Returns nullopt while the shard is not open.
-    [[nodiscard]] virtual std::optional<std::uint64_t> unindexed_vectors() = 0;
-    virtual void transfer_leadership(PeerId target, Reply<void> reply) = 0;
-    virtual void pin(PeerId target, Reply<replication::SnapshotPosition> reply) = 0;
-    virtual void unpin(PeerId target) = 0;
-    virtual void become_degraded_primary(Epoch epoch, Reply<void> reply) = 0;
-    [[nodiscard]] virtual std::optional<shard::DegradedStatus> degraded_mode() = 0;
-    [[nodiscard]] virtual std::optional<replication::DivergentRange> divergence() = 0;
-    [[nodiscard]] virtual Result<shard::DivergentLogPage> read_divergent_log(
-        shard::DivergentLogCursor from, std::size_t bytes) = 0;
-    virtual void divergence_merged() = 0;
-    virtual void merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
-                       Reply<shard::MergeOutcome> reply) = 0;
-    [[nodiscard]] virtual Result<shard::ChangedPoints> changed_since(OpSeq seq) = 0;
-    virtual void digest(Reply<shard::StateDigest> reply) = 0;
-    virtual void digest_at(OpSeq seq, Reply<shard::StateDigest> reply) = 0;
-    [[nodiscard]] virtual std::optional<shard::ReplicaCorruption> corruption() = 0;
-    virtual void report_corruption(const Error& reason) = 0;
+    [[nodiscard]] std::optional<std::uint64_t> unindexed_vectors();
+    void transfer_leadership(PeerId target, Reply<void> reply);
+    void pin(PeerId target, Reply<replication::SnapshotPosition> reply);
+    void unpin(PeerId target);
+    void become_degraded_primary(Epoch epoch, Reply<void> reply);
+    [[nodiscard]] std::optional<shard::DegradedStatus> degraded_mode();
+    [[nodiscard]] std::optional<replication::DivergentRange> divergence();
+    [[nodiscard]] Result<shard::DivergentLogPage> read_divergent_log(shard::DivergentLogCursor from,
+                                                                     std::size_t bytes);
+    void divergence_merged();
+    void merge(std::vector<replication::Entry> entries, OperationId id, Deadline deadline,
+               Reply<shard::MergeOutcome> reply);
+    [[nodiscard]] Result<shard::ChangedPoints> changed_since(OpSeq seq);
+    void digest(Reply<shard::StateDigest> reply);
+    void digest_at(OpSeq seq, Reply<shard::StateDigest> reply);
+    [[nodiscard]] std::optional<shard::ReplicaCorruption> corruption();
+    void report_corruption(const Error& reason);
     /// Also reports why the last attempt to open the shard failed.
-    [[nodiscard]] virtual std::optional<shard::ReplicaFault> fault() = 0;
+    [[nodiscard]] std::optional<shard::ReplicaFault> fault();
+
+  private:
+    ShardHandle& handle_;
 };
 
 }  // namespace qdrantd::collection

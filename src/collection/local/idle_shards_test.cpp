@@ -5,9 +5,9 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <future>
 #include <thread>
 
+#include <fmt/core.h>
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/concurrency/event_thread.hpp>
@@ -22,14 +22,6 @@ constexpr std::size_t kOpenShardsMax = 4;
 std::uint64_t test_seed() {
     const char* from_env = std::getenv("QDRANTD_SEED");
     return from_env != nullptr ? std::strtoull(from_env, nullptr, 10) : Random::entropy();
-}
-
-template <typename T, typename Call>
-Result<T> sync_wait(Call call) {
-    std::promise<Result<T>> promise;
-    auto future = promise.get_future();
-    call(Reply<T>([&promise](Result<T> result) { promise.set_value(std::move(result)); }));
-    return future.get();
 }
 
 /// Stands in for the metadata of a shard, and counts what the local replica sends.
@@ -257,6 +249,43 @@ TEST_F(IdleShardsTest, EvictsSoleReplicaUntilAnotherIsAdded) {
     while (consensus.front()->sent == sent && !deadline.passed())
         std::this_thread::yield();
     EXPECT_GT(consensus.front()->sent, sent);
+}
+
+TEST_F(IdleShardsTest, FencesWriteThatOpensTheShard) {
+    CollectionOptions options;
+    options.layout.keys_version = options.layout.min_keys_version[ShardId(0)] = 5;
+    const auto& target = all_.emplace_back(make("fenced", std::move(options)));
+    const auto stale = sync_wait<model::UpdateResult>([&](auto reply) {
+        target->here(ShardId(0))
+            ->update(model::DeletePoints{model::Filter{}}, {.routing_version = 4},
+                     std::move(reply));
+    });
+    EXPECT_EQ(stale.error().reason, ErrorReason::kShardKeysChanged);
+    EXPECT_TRUE(put(*target, 1).ok());
+    EXPECT_TRUE(target->stale_writes_drained(ShardId(0), 5));
+}
+
+TEST_F(IdleShardsTest, ChargesWriteByFilterOnlyToTheWriteLimit) {
+    CollectionOptions options;
+    options.config.strict_mode_json =
+        R"({"enabled":true,"read_rate_limit":1,"write_rate_limit":2})";
+    const auto& target = all_.emplace_back(make("limited", std::move(options)));
+    ASSERT_TRUE(put(*target, 1).ok());
+    EXPECT_TRUE(sync_wait<model::UpdateResult>([&](auto reply) {
+                    target->update(model::DeletePoints{model::Filter{}}, {}, std::move(reply));
+                }).ok());
+    EXPECT_EQ(put(*target, 2).error().code, ErrorCode::kRateLimited);
+    EXPECT_EQ(count(*target).value(), 0U);
+}
+
+TEST_F(IdleShardsTest, ReplicaInterfaceOutlivesItsCollection) {
+    auto target = make("dropped");
+    ASSERT_TRUE(put(*target, 1).ok());
+    const auto replica = target->replica(ShardId(0));
+    target->stop();
+    target.reset();
+    EXPECT_FALSE(replica->report());
+    EXPECT_EQ(replica->changed_since(OpSeq()).error().reason, ErrorReason::kCollectionClosing);
 }
 
 TEST_F(IdleShardsTest, RunsShortSearchOnCallingThread) {

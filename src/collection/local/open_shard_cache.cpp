@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include <qdrantd/base/deadline.hpp>
-#include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
 
 namespace qdrantd::collection {
@@ -28,9 +27,12 @@ Counter& evictions_counter() {
 
 }  // namespace
 
+OpenShardCache::OpenShardCache(Limits limits, Executor& closers)
+    : limits_(limits), eviction_(closers, kEvictionInterval, [this] { run_eviction(); }) {}
+
 std::shared_ptr<OpenShardCache> OpenShardCache::make(Limits limits, Executor& closers) {
     const std::shared_ptr<OpenShardCache> shards(new OpenShardCache(limits, closers));
-    shards->schedule_eviction();
+    shards->eviction_.run_within(kEvictionInterval);
     return shards;
 }
 
@@ -45,7 +47,7 @@ Result<OpenShardCache::Registration> OpenShardCache::enter(std::weak_ptr<Closabl
     }
     open_shards_gauge().add(1);
     Registration registration(shared_from_this(), number);
-    if (!load().within(limits_in_eighths(7))) evict_soon();
+    if (!load().within(limits_in_eighths(7))) eviction_.run_within({});
     const auto deadline = Deadline::after(limits_.wait_timeout);
     while (true) {
         evict_down_to(limits_in_eighths(8), number);
@@ -74,7 +76,7 @@ void OpenShardCache::leave(std::uint64_t number) {
 std::vector<OpenShardCache::Entry>::iterator OpenShardCache::find(std::uint64_t number) {
     const auto entry = std::lower_bound(
         entries_.begin(), entries_.end(), number,
-        [](const Entry& candidate, std::uint64_t wanted) { return candidate.number < wanted; });
+        [](const Entry& candidate, std::uint64_t sought) { return candidate.number < sought; });
     return entry != entries_.end() && entry->number == number ? entry : entries_.end();
 }
 
@@ -111,7 +113,7 @@ std::vector<OpenShardCache::PinnedEntry> OpenShardCache::all() const {
 }
 
 void OpenShardCache::evict_down_to(const Load& limit, std::uint64_t spared) {
-    if (load().within(limit) || stopped()) return;
+    if (load().within(limit) || stopped_) return;
     std::vector<std::pair<std::uint64_t, std::shared_ptr<ClosableShard>>> by_last_use;
     for (auto& pinned : all()) {
         if (pinned.number == spared) continue;
@@ -123,7 +125,7 @@ void OpenShardCache::evict_down_to(const Load& limit, std::uint64_t spared) {
     for (auto& [last_used, shard] : by_last_use) {
         if (shard->close_if_idle()) evictions_counter().add();
         shard.reset();
-        if (load().within(limit) || stopped()) return;
+        if (load().within(limit) || stopped_) return;
     }
 }
 
@@ -141,44 +143,9 @@ void OpenShardCache::run_eviction() {
     if (!load().within(limits_in_eighths(7))) evict_down_to(limits_in_eighths(6), 0);
 }
 
-void OpenShardCache::evict_soon() {
-    {
-        const std::lock_guard lock(mutex_);
-        if (eviction_scheduled_ || stopped_) return;
-        eviction_scheduled_ = true;
-    }
-    const auto posted = closers_.post([weak = weak_from_this()] {
-        const auto self = weak.lock();
-        if (!self) return;
-        self->run_eviction();
-        const std::lock_guard lock(self->mutex_);
-        self->eviction_scheduled_ = false;
-    });
-    if (posted.ok()) return;
-    const std::lock_guard lock(mutex_);
-    eviction_scheduled_ = false;
-}
-
-void OpenShardCache::schedule_eviction() {
-    const std::lock_guard lock(mutex_);
-    if (stopped_) return;
-    timer_ = Timer::instance().after(kEvictionInterval, [weak = weak_from_this()] {
-        const auto self = weak.lock();
-        if (!self) return;
-        self->evict_soon();
-        self->schedule_eviction();
-    });
-}
-
-bool OpenShardCache::stopped() const {
-    const std::lock_guard lock(mutex_);
-    return stopped_;
-}
-
 void OpenShardCache::stop() {
-    const std::lock_guard lock(mutex_);
     stopped_ = true;
-    Timer::instance().cancel(timer_);
+    eviction_.stop();
 }
 
 }  // namespace qdrantd::collection

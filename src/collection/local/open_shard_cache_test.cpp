@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/deadline.hpp>
+
 namespace qdrantd::collection {
 namespace {
 
@@ -117,7 +119,9 @@ TEST_F(OpenShardCacheTest, EvictsInBackgroundWhenNearlyFull) {
     EXPECT_FALSE(closers_.run_one());
     open(1);
     EXPECT_EQ(shards_->count(), 15U);
-    EXPECT_EQ(closers_.run_all(), 1U);
+    const auto deadline = Deadline::after(std::chrono::seconds(5));
+    while (!closers_.run_one() && !deadline.passed())
+        std::this_thread::yield();
     EXPECT_EQ(shards_->count(), 12U);
     EXPECT_EQ(opened().front(), 3U);
 }

@@ -73,6 +73,23 @@ struct RankingCost {
     std::uint64_t operator()(const auto& /*without_vectors*/) const { return 0; }
 };
 
+struct ReadCost {
+    std::uint64_t operator()(const model::QueryRequest& query) const { return query_cost(query); }
+    /// The IDF corpus filter may read every payload before the query that follows meets the rate
+    /// limit. Without that filter, the charge of the query covers this read.
+    std::uint64_t operator()(const TermStatisticsRequest& request) const {
+        return model::count_conditions(request.query.params.idf_corpus);
+    }
+    std::uint64_t operator()(const model::RetrieveRequest& request) const {
+        return request.ids.size();
+    }
+    std::uint64_t operator()(InfoRequest /*request*/) const { return 0; }
+    std::uint64_t operator()(SizesRequest /*request*/) const { return 0; }
+    std::uint64_t operator()(const auto& request) const {
+        return 1 + model::count_conditions(request.filter);
+    }
+};
+
 }  // namespace
 
 TokenBucket::TokenBucket(std::uint64_t per_minute, TimePoint now)
@@ -90,13 +107,13 @@ Status TokenBucket::take(std::uint64_t tokens, TimePoint now, const char* kind) 
     const std::chrono::duration<double> elapsed = now - refilled_;
     tokens_ = std::min(capacity, tokens_ + elapsed.count() * per_second);
     refilled_ = now;
-    const auto wanted = static_cast<double>(tokens);
-    if (tokens_ >= wanted) {
-        tokens_ -= wanted;
+    const auto needed = static_cast<double>(tokens);
+    if (tokens_ >= needed) {
+        tokens_ -= needed;
         return {};
     }
     const auto seconds =
-        static_cast<std::uint32_t>(std::max(1.0, std::ceil((wanted - tokens_) / per_second)));
+        static_cast<std::uint32_t>(std::max(1.0, std::ceil((needed - tokens_) / per_second)));
     return Error{ErrorCode::kRateLimited,
                  fmt::format("{} rate limit exceeded: Operation requires {} tokens but only {:.1f} "
                              "were available. Retry after {}s",
@@ -140,6 +157,8 @@ std::uint64_t query_cost(const model::QueryRequest& request) {
         target != nullptr ? vector_cost(*target) : std::visit(RankingCost{}, request.ranking);
     return std::max<std::uint64_t>(vectors, 1) + model::count_conditions(request.filter);
 }
+
+std::uint64_t read_cost(const ShardRequest& request) { return std::visit(ReadCost{}, request); }
 
 std::optional<std::uint64_t> explicit_point_count(const model::UpdateOperation& operation) {
     const auto count = std::visit(ExplicitPointCount{}, operation);

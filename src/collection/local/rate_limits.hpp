@@ -13,8 +13,7 @@
 
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/model/config/strict_mode.hpp>
-#include <qdrantd/model/point/update.hpp>
+#include <qdrantd/collection/shard_client.hpp>
 
 namespace qdrantd::collection {
 
@@ -61,6 +60,7 @@ class RateLimits {
 /// Returns the read tokens for one query stage: the cost of its vectors (at least 1) plus the
 /// number of filter conditions.
 [[nodiscard]] std::uint64_t query_cost(const model::QueryRequest& request);
+[[nodiscard]] std::uint64_t read_cost(const ShardRequest& request);
 /// Returns the number of points that the operation names (at least 1), or nullopt if a filter
 /// selects them.
 [[nodiscard]] std::optional<std::uint64_t> explicit_point_count(

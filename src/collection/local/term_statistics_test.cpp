@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <future>
 
+#include <fmt/core.h>
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/random.hpp>
@@ -51,10 +52,9 @@ class TermStatisticsTest : public ::testing::Test {
         const auto promise = std::make_shared<std::promise<Result<model::TermStatistics>>>();
         auto future = promise->get_future();
         const auto replica = collection_->here(ShardId(0));
-        replica->term_statistics(std::move(request), {},
-                                 [promise](Result<model::TermStatistics> result) {
-                                     promise->set_value(std::move(result));
-                                 });
+        replica->read(share_request(TermStatisticsRequest{std::move(request)}), {},
+                      typed_reply<model::TermStatistics>(
+                          [promise](auto result) { promise->set_value(std::move(result)); }));
         return future.get();
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "collection/read/ordered_pages.hpp"
+#include <qdrantd/collection/query_merge.hpp>
 
 #include <gtest/gtest.h>
 

@@ -28,8 +28,13 @@ Result<std::vector<ShardId>> shards_in_scope(const ShardMap& shard_map,
     return shard_map.for_read(found_in.empty() ? selector : found_in);
 }
 
-void query_target(const QueryTarget& target, model::QueryRequest request,
-                  const ReadOptions& options, Reply<ShardHits> reply) {
+/// True if the target's request differs from that of the other targets.
+bool needs_own_request(const QueryTarget& target, const model::QueryRequest& request) {
+    return !target.must.empty() || !target.must_not.empty() ||
+           std::holds_alternative<model::SampleOrder>(request.ranking);
+}
+
+SharedRequest request_for(const QueryTarget& target, model::QueryRequest request) {
     if (!target.must.empty() || !target.must_not.empty()) {
         auto& filter = request.filter ? *request.filter : request.filter.emplace();
         filter.must.insert(filter.must.end(), target.must.begin(), target.must.end());
@@ -38,8 +43,14 @@ void query_target(const QueryTarget& target, model::QueryRequest request,
     }
     if (auto* sample = std::get_if<model::SampleOrder>(&request.ranking))
         sample->seed = model::sample_seed(sample->seed, target.key);
-    target.shard->query(std::move(request), options,
-                        tag_with_shard_key(target.key ? &*target.key : nullptr, std::move(reply)));
+    return share_request(std::move(request));
+}
+
+void query_target(const QueryTarget& target, SharedRequest request, ReadOptions options,
+                  Reply<ShardHits> reply) {
+    const auto* key = target.key ? &*target.key : nullptr;
+    target.shard->read(std::move(request), std::move(options),
+                       tag_with_shard_key(key, typed_reply(std::move(reply))));
 }
 
 void query_and_merge(const std::vector<QueryTarget>& targets, model::QueryRequest request,
@@ -60,9 +71,13 @@ void query_and_merge(const std::vector<QueryTarget>& targets, model::QueryReques
             if (!parts.ok()) return reply(std::move(parts).error());
             reply(merge_hits(std::move(*parts), order, offset, limit));
         });
+    const auto shared = share_request(std::move(request));
+    const auto& query = std::get<model::QueryRequest>(*shared);
     std::size_t index = 0;
     for (const auto& target : targets) {
-        if (target.searched) query_target(target, request, options, gather->part(index++));
+        if (!target.searched) continue;
+        query_target(target, needs_own_request(target, query) ? request_for(target, query) : shared,
+                     options, gather->part(index++));
     }
 }
 
@@ -78,7 +93,7 @@ class TwoPhaseQuery : public std::enable_shared_from_this<TwoPhaseQuery> {
           options_(std::move(options)),
           reply_(std::move(reply)) {}
 
-    void start(const model::QueryRequest& terms) {
+    void start(const SharedRequest& terms) {
         const auto gather = Gather<model::TermStatistics>::make(
             targets_.size(),
             [self = shared_from_this()](const Result<std::vector<model::TermStatistics>>& parts) {
@@ -88,7 +103,7 @@ class TwoPhaseQuery : public std::enable_shared_from_this<TwoPhaseQuery> {
         auto options = options_;
         options.report = nullptr;  // the report of a stage has one entry for each shard
         for (std::size_t i = 0; i < targets_.size(); ++i)
-            targets_[i].shard->term_statistics(terms, options, gather->part(i));
+            targets_[i].shard->read(terms, options, typed_reply(gather->part(i)));
     }
 
   private:
@@ -146,15 +161,16 @@ Result<std::vector<QueryTarget>> query_targets(
 void fan_out_query(const model::CollectionParams& params, std::vector<QueryTarget> targets,
                    model::QueryRequest request, ReadOptions options, Reply<ShardHits> reply) {
     if (targets.size() == 1 && targets.front().searched && request.offset == 0)
-        return query_target(targets.front(), std::move(request), options, std::move(reply));
+        return query_target(targets.front(), request_for(targets.front(), std::move(request)),
+                            std::move(options), std::move(reply));
     const auto order = hit_order(params, request);
-    const auto terms = targets.size() > 1 ? statistics_request(params, request) : std::nullopt;
+    auto terms = targets.size() > 1 ? statistics_request(params, request) : std::nullopt;
     if (!terms)
         return query_and_merge(targets, std::move(request), order, std::move(options),
                                std::move(reply));
     std::make_shared<TwoPhaseQuery>(std::move(targets), std::move(request), order,
                                     std::move(options), std::move(reply))
-        ->start(*terms);
+        ->start(share_request(TermStatisticsRequest{*std::move(terms)}));
 }
 
 }  // namespace qdrantd::collection

@@ -2,9 +2,12 @@
 #include <qdrantd/collection/query_merge.hpp>
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <unordered_map>
 #include <utility>
+
+#include <fmt/core.h>
 
 #include <qdrantd/model/point/point_key.hpp>
 
@@ -13,9 +16,10 @@ namespace qdrantd::collection {
 namespace {
 
 /// A long double holds integers and floats exactly, so that mixed values can be compared.
-long double order_value(const model::ScoredPoint& hit) {
-    if (!hit.order_value) return 0;
-    return std::visit([](auto value) { return static_cast<long double>(value); }, *hit.order_value);
+long double order_value(const auto& point) {
+    if (!point.order_value) return 0;
+    return std::visit([](auto value) { return static_cast<long double>(value); },
+                      *point.order_value);
 }
 
 /// Orders like model::PointKey without copying the shard key.
@@ -146,6 +150,76 @@ model::ScrollPage merge_pages(std::vector<model::ScrollPage> pages, std::uint64_
         merged.points.resize(end);
     }
     return merged;
+}
+
+model::ScrollPage merge_ordered_pages(std::vector<model::ScrollPage> pages, bool descending,
+                                      std::uint64_t limit) {
+    model::ScrollPage merged;
+    for (auto& page : pages)
+        std::move(page.points.begin(), page.points.end(), std::back_inserter(merged.points));
+    const auto before = [](const model::Record& a, const model::Record& b) {
+        const auto left = order_value(a);
+        const auto right = order_value(b);
+        return left != right ? left < right : a.id < b.id;
+    };
+    std::stable_sort(merged.points.begin(), merged.points.end(), [&](const auto& a, const auto& b) {
+        return descending ? before(b, a) : before(a, b);
+    });
+    if (merged.points.size() > limit) merged.points.resize(static_cast<std::size_t>(limit));
+    return merged;
+}
+
+model::FacetRequest shard_facet_request(model::FacetRequest request, std::size_t shards) {
+    constexpr std::uint64_t kShardLimitMin = 128;
+    constexpr std::uint64_t kOversampling = 4;
+    if (shards < 2) return request;
+    const bool all = request.exact || request.limit > UINT64_MAX / kOversampling;
+    request.limit = all ? UINT64_MAX : std::max(kOversampling * request.limit, kShardLimitMin);
+    return request;
+}
+
+std::vector<model::FacetHit> merge_facets(std::vector<std::vector<model::FacetHit>> parts,
+                                          std::uint64_t limit) {
+    std::vector<model::FacetHit> hits;
+    if (parts.size() == 1) {
+        hits = std::move(parts.front());
+    } else {
+        std::map<model::FacetValue, std::uint64_t> sums;
+        for (auto& part : parts) {
+            for (auto& hit : part)
+                sums[std::move(hit.value)] += hit.count;
+        }
+        hits.reserve(sums.size());
+        while (!sums.empty()) {
+            auto sum = sums.extract(sums.begin());
+            hits.push_back({std::move(sum.key()), sum.mapped()});
+        }
+        // The hits are sorted by value, which the stable sort keeps as the tie-breaker.
+        std::stable_sort(hits.begin(), hits.end(),
+                         [](const auto& a, const auto& b) { return a.count > b.count; });
+    }
+    if (hits.size() > limit) hits.resize(static_cast<std::size_t>(limit));
+    return hits;
+}
+
+void add_shard_info(shard::ShardInfo& sum, ShardId id, const shard::ShardInfo& part) {
+    sum.points += part.points;
+    sum.deferred_points += part.deferred_points;
+    sum.slots += part.slots;
+    sum.indexed_vectors += part.indexed_vectors;
+    sum.pending_vectors += part.pending_vectors;
+    sum.segments += part.segments;
+    sum.queue_length += part.queue_length;
+    sum.applied = std::max(sum.applied, part.applied);
+    sum.optimizing = sum.optimizing || part.optimizing;
+    if (sum.failure.empty() && !part.failure.empty())
+        sum.failure = fmt::format("shard {}: {}", id.value, part.failure);
+    for (const auto& [path, points] : part.indexed_payloads)
+        sum.indexed_payloads[path] += points;
+    for (const auto& [path, reason] : part.failed_indexes)
+        sum.failed_indexes.emplace(path, fmt::format("shard {}: {}", id.value, reason));
+    sum.disk_bytes += part.disk_bytes;
+    sum.memory_bytes += part.memory_bytes;
 }
 
 std::vector<model::Record> order_records(std::vector<model::Record> records,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides whether the scores of a query depend on corpus statistics, and for which terms.
-// Thread safety: pure function.
 #pragma once
 
 #include <optional>
@@ -10,7 +9,7 @@
 
 namespace qdrantd::collection {
 
-/// The request for ShardClient::term_statistics(): the text of a BM25 query, or one sparse vector
+/// The query of a TermStatisticsRequest: the text of a BM25 query, or one sparse vector
 /// with the dimensions of all vectors of a query that is weighted by IDF. Absent for other queries.
 std::optional<model::QueryRequest> statistics_request(const model::CollectionParams& params,
                                                       const model::QueryRequest& query);

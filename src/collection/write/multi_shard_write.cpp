@@ -46,7 +46,7 @@ void MultiShardWrite::reserve_next() {
         if (permits_.size() == options_.parts.size()) return queue_all();
         const auto& part = options_.parts[permits_.size()];
         part.client->reserve(
-            part.operation, options_.write_options.deadline,
+            part.batch, options_.write_options.deadline,
             [self = shared_from_this()](Result<std::unique_ptr<shard::UpdatePermit>> permit) {
                 if (self->accept_permit(std::move(permit))) self->reserve_next();
             });
@@ -71,7 +71,7 @@ void MultiShardWrite::queue_all() {
         });
     for (std::size_t i = 0; i < permits_.size(); ++i) {
         const auto permit = std::move(permits_[i]);
-        permit->update(std::move(options_.parts[i].operation), options_.write_options,
+        permit->update(std::move(options_.parts[i].batch), options_.write_options,
                        [part = gather->part(i)](Outcome result) mutable {
                            part(Result<Outcome>(std::move(result)));
                        });

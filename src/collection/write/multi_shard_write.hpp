@@ -22,7 +22,7 @@ class MultiShardWrite : public std::enable_shared_from_this<MultiShardWrite> {
   public:
     struct Part {
         ShardClient* client = nullptr;
-        model::UpdateOperation operation;
+        model::WriteBatch batch;
     };
     struct Options {
         std::vector<Part> parts;              // in ascending order of shard

@@ -17,16 +17,16 @@ class FakeQueueShard final : public ShardClient {
       public:
         explicit Permit(FakeQueueShard& shard) : shard_(shard) {}
         ~Permit() override { --shard_.permits; }
-        void update(model::UpdateOperation operation, WriteOptions options,
+        void update(model::WriteBatch batch, WriteOptions options,
                     Reply<model::UpdateResult> reply) override {
-            shard_.update(std::move(operation), options, std::move(reply));
+            shard_.update(std::move(batch), options, std::move(reply));
         }
 
       private:
         FakeQueueShard& shard_;
     };
 
-    void reserve(const model::UpdateOperation& /*operation*/, Deadline /*deadline*/,
+    void reserve(const model::WriteBatch& /*batch*/, Deadline /*deadline*/,
                  PermitReply reply) override {
         reserve_called = true;
         if (mode == Mode::kReject) return reply(Error{ErrorCode::kUnavailable, "full"});
@@ -37,20 +37,13 @@ class FakeQueueShard final : public ShardClient {
         ++permits;
         reply(std::unique_ptr<shard::UpdatePermit>(std::make_unique<Permit>(*this)));
     }
-    void update(model::UpdateOperation /*operation*/, WriteOptions /*options*/,
+    void update(model::WriteBatch /*batch*/, WriteOptions /*options*/,
                 Reply<model::UpdateResult> reply) override {
         ++updates;
         if (failure) return reply(*failure);
         reply(model::UpdateResult{7, model::UpdateStatus::kCompleted});
     }
-    void query(model::QueryRequest, ReadOptions, Reply<std::vector<model::ScoredPoint>>) override {}
-    void retrieve(model::RetrieveRequest, ReadOptions, Reply<std::vector<model::Record>>) override {
-    }
-    void scroll(model::ScrollRequest, ReadOptions, Reply<model::ScrollPage>) override {}
-    void count(model::CountRequest, ReadOptions, Reply<std::uint64_t>) override {}
-    void facet(model::FacetRequest, ReadOptions, Reply<std::vector<model::FacetHit>>) override {}
-    void info(ReadOptions, Reply<shard::ShardInfo>) override {}
-    void sizes(ReadOptions, Reply<model::StoredSizes>) override {}
+    void read(SharedRequest, ReadOptions, Reply<ShardResponse>) override {}
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq>) override {}
 

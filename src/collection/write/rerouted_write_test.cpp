@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "collection/write/rerouted_write.hpp"
 
-#include <future>
+#include <atomic>
 
 #include <gtest/gtest.h>
+
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 
 #include "collection/local/write_fence.hpp"
 
@@ -14,25 +16,14 @@ class ReroutedWriteTest : public ::testing::Test {
   protected:
     ~ReroutedWriteTest() override { pool_.stop(); }
     Result<model::UpdateResult> run(Duration timeout = std::chrono::seconds(30)) {
-        auto promise = std::make_shared<std::promise<Result<model::UpdateResult>>>();
-        ReroutedWrite::start(
-            {model::DeletePoints{std::vector{model::PointId(7)}},
-             {{"a"}, "b"},
-             {true, Deadline::after(timeout), {}},
-             [this](const auto& /*keys*/) { return held_-- > 0; },
-             [this](auto operation, const auto& keys, auto /*options*/, auto reply) {
-                 EXPECT_EQ(std::get<std::vector<model::PointId>>(
-                               std::get<model::DeletePoints>(operation).selector)
-                               .size(),
-                           1U);
-                 EXPECT_EQ(keys.fallback, model::ShardKey("b"));
-                 ++attempts_;
-                 if (stale_-- > 0) return reply(stale_error());
-                 reply(model::UpdateResult{9, model::UpdateStatus::kCompleted});
-             },
-             &pool_},
-            [promise](auto result) { promise->set_value(std::move(result)); });
-        return promise->get_future().get();
+        const auto attempt = [this](Reply<model::UpdateResult> reply) {
+            ++attempts_;
+            if (stale_-- > 0) return reply(stale_error());
+            reply(model::UpdateResult{9, model::UpdateStatus::kCompleted});
+        };
+        return sync_wait<model::UpdateResult>([&](auto reply) {
+            write_with_rerouting(attempt, Deadline::after(timeout), pool_, std::move(reply));
+        });
     }
     static Error stale_error() {
         WriteFence fence;
@@ -40,24 +31,21 @@ class ReroutedWriteTest : public ::testing::Test {
         return fence.enter(1).error();
     }
     ThreadPool pool_{{.name = "test", .threads = 1}};
-    std::atomic<int> held_ = 0;
     std::atomic<int> stale_ = 0;
     std::atomic<int> attempts_ = 0;
 };
 
-TEST_F(ReroutedWriteTest, WaitsForCutoverAndReroutesAfterRejection) {
+TEST_F(ReroutedWriteTest, ReroutesAfterRejection) {
     EXPECT_EQ(run()->operation_id, 9U);
     EXPECT_EQ(attempts_, 1);
-    held_ = 2;
     stale_ = 2;
     EXPECT_EQ(run()->operation_id, 9U);
     EXPECT_EQ(attempts_, 4);
 }
 
 TEST_F(ReroutedWriteTest, TimesOutAtDeadline) {
-    held_ = 1 << 30;
+    stale_ = 1 << 30;
     EXPECT_EQ(run(std::chrono::milliseconds(30)).error().code, ErrorCode::kTimeout);
-    EXPECT_EQ(attempts_, 0);
 }
 
 }  // namespace

@@ -52,7 +52,8 @@ void ShardCleanup::remove(std::vector<model::PointId> ids,
         self->complete(model::UpdateResult{self->last_operation_, model::UpdateStatus::kCompleted});
     };
     if (ids.empty()) return proceed();
-    log_info("collection", "shard_cleanup", "points={}", ids.size());
+    log_info("collection", "shard_cleanup", "collection={} shard={} points={}", options_.collection,
+             options_.id.value, ids.size());
     WriteOptions write_options;
     write_options.id = {replication::kMigrationOrigin, Random::entropy()};
     write_options.routing_version = options_.write_options.routing_version;
@@ -67,7 +68,8 @@ void ShardCleanup::remove(std::vector<model::PointId> ids,
 void ShardCleanup::complete(Result<model::UpdateResult> result) {
     if (auto reply = std::exchange(reply_, {})) return reply(std::move(result));
     if (!result.ok())
-        log_warn("collection", "shard_cleanup_failed", "error={:?}", describe(result.error()));
+        log_warn("collection", "shard_cleanup_failed", "collection={} shard={} error={:?}",
+                 options_.collection, options_.id.value, describe(result.error()));
 }
 
 }  // namespace qdrantd::collection

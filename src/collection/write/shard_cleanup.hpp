@@ -23,6 +23,8 @@ class ShardCleanup : public std::enable_shared_from_this<ShardCleanup> {
         /// With `wait`, the reply comes at the end, or with kWaitTimeout at the deadline while the
         /// cleanup continues. Without `wait`, it comes immediately.
         WriteOptions write_options;
+        std::string collection = {};  // for the log
+        ShardId id = {};
     };
     static void run(Options options, Reply<model::UpdateResult> reply);
 

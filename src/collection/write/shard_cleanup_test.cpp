@@ -11,31 +11,24 @@ namespace {
 /// A shard that stores only point ids.
 class FakeIdShard final : public ShardClient {
   public:
-    void update(model::UpdateOperation operation, WriteOptions /*options*/,
+    void update(model::WriteBatch batch, WriteOptions /*options*/,
                 Reply<model::UpdateResult> reply) override {
         if (failure) return reply(*failure);
-        const auto& removal = std::get<model::DeletePoints>(operation);
+        const auto& removal = std::get<model::DeletePoints>(batch.operation());
         for (const auto& id : std::get<std::vector<model::PointId>>(removal.selector))
             points.erase(id);
         reply(model::UpdateResult{++operations, model::UpdateStatus::kCompleted});
     }
-    void scroll(model::ScrollRequest request, ReadOptions /*options*/,
-                Reply<model::ScrollPage> reply) override {
+    void read(SharedRequest shared, ReadOptions /*options*/, Reply<ShardResponse> reply) override {
+        const auto& request = std::get<model::ScrollRequest>(*shared);
         EXPECT_EQ(request.with_payload.kind, model::PayloadSelector::Kind::kNone);
         model::ScrollPage page;
         auto at = request.offset ? points.lower_bound(*request.offset) : points.begin();
         for (; at != points.end() && page.points.size() < request.limit; ++at)
             page.points.emplace_back().id = *at;
         if (at != points.end()) page.next_offset = *at;
-        reply(std::move(page));
+        reply(ShardResponse(std::move(page)));
     }
-    void query(model::QueryRequest, ReadOptions, Reply<std::vector<model::ScoredPoint>>) override {}
-    void retrieve(model::RetrieveRequest, ReadOptions, Reply<std::vector<model::Record>>) override {
-    }
-    void count(model::CountRequest, ReadOptions, Reply<std::uint64_t>) override {}
-    void facet(model::FacetRequest, ReadOptions, Reply<std::vector<model::FacetHit>>) override {}
-    void info(ReadOptions, Reply<shard::ShardInfo>) override {}
-    void sizes(ReadOptions, Reply<model::StoredSizes>) override {}
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq>) override {}
 

@@ -7,6 +7,20 @@ namespace qdrantd::collection {
 
 namespace {
 
+struct NamesPoints {
+    bool operator()(const model::UpsertPoints&) const { return true; }
+    bool operator()(const model::UpdateVectors&) const { return true; }
+    bool operator()(const model::DeleteVectors& change) const { return change.ids.has_value(); }
+    bool operator()(const auto& change) const {
+        return std::holds_alternative<std::vector<model::PointId>>(change.selector);
+    }
+};
+
+bool needs_splitting(const std::vector<ShardId>& shards, const model::UpdateOperation& operation) {
+    return shards.size() > 1 &&
+           (names_points(operation) || std::holds_alternative<model::DeleteVectors>(operation));
+}
+
 template <typename T, typename IdOf>
 std::map<ShardId, std::vector<T>> split(const HashRing& ring, std::vector<T>& items, IdOf id_of) {
     std::map<ShardId, std::vector<T>> parts;
@@ -38,18 +52,13 @@ struct Router {
         return routed;
     }
 
-    /// Splits an operation with a selector: ids go to their owners, and a filter to all shards.
+    /// REQUIRES: the selector is a list of ids.
     template <typename Operation>
     RoutedUpdate by_selector(Operation& operation) const {
+        auto& ids = std::get<std::vector<model::PointId>>(operation.selector);
+        auto parts = split_ids(ring, ids);
+        ids.clear();
         RoutedUpdate routed;
-        auto* ids = std::get_if<std::vector<model::PointId>>(&operation.selector);
-        if (ids == nullptr) {
-            for (const auto shard : shards)
-                routed.emplace_back(shard, operation);
-            return routed;
-        }
-        auto parts = split_ids(ring, *ids);
-        ids->clear();
         for (auto& [shard, own] : parts) {
             auto part = operation;
             part.selector = std::move(own);
@@ -78,14 +87,24 @@ struct Router {
 
 }  // namespace
 
+bool names_points(const model::UpdateOperation& operation) {
+    return std::visit(NamesPoints{}, operation);
+}
+
 RoutedUpdate route_update(const HashRing& ring, const std::vector<ShardId>& shards,
                           model::UpdateOperation operation) {
-    if (shards.size() == 1) {
-        RoutedUpdate unsplit;
-        unsplit.emplace_back(shards.front(), std::move(operation));
-        return unsplit;
-    }
-    return std::visit(Router{ring, shards}, operation);
+    if (needs_splitting(shards, operation)) return std::visit(Router{ring, shards}, operation);
+    return route_batch(ring, shards, std::move(operation));
+}
+
+RoutedUpdate route_batch(const HashRing& ring, const std::vector<ShardId>& shards,
+                         const model::WriteBatch& batch) {
+    if (needs_splitting(shards, batch.operation()))
+        return route_update(ring, shards, batch.operation());
+    RoutedUpdate routed;
+    for (const auto shard : shards)
+        routed.emplace_back(shard, batch);
+    return routed;
 }
 
 }  // namespace qdrantd::collection

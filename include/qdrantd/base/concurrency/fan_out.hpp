@@ -15,9 +15,19 @@
 #include <utility>
 #include <vector>
 
+#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/reply.hpp>
 
 namespace qdrantd {
+
+/// Calls `next` on `executor`. If the executor rejects the task, `next` receives that error on the
+/// calling thread instead.
+inline void resume_on(Executor& executor, Reply<void> next) {
+    // The continuation is shared because an executor destroys a task that it rejects.
+    const auto shared = std::make_shared<Reply<void>>(std::move(next));
+    auto posted = executor.post([shared] { std::exchange(*shared, {})({}); });
+    if (!posted.ok()) (*shared)(std::move(posted));
+}
 
 /// The most calls that one request has in flight.
 inline constexpr std::size_t kConcurrentCallsMax = 8;
