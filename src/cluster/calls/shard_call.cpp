@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/cluster/calls/shard_call.hpp>
 
+#include <array>
+
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/model/config/collection_config_json.hpp>
 #include <qdrantd/model/wire.hpp>
@@ -8,6 +10,9 @@
 namespace qdrantd::cluster {
 
 namespace {
+
+using collection::ShardRequest;
+using collection::ShardResponse;
 
 constexpr std::uint8_t kVersion = 1;
 // Flags of a read.
@@ -31,34 +36,76 @@ Status advance_past(const ByteReader& in, std::string_view& bytes) {
     return {};
 }
 
-template <typename Value, typename Put>
-void put_table(const std::map<model::JsonPath, Value>& table, ByteWriter& out, Put put) {
-    out.varint(table.size());
-    for (const auto& [path, value] : table) {
-        out.str(path.to_string());
-        put(value);
-    }
+void serialize_address(WireCodec& codec, ShardAddress& address) {
+    codec.constant(kVersion);
+    codec.varint(address.uid);
+    codec.u64(address.incarnation);
+    std::uint64_t shard = address.shard.value;
+    codec.varint(shard);
+    codec.require(shard <= UINT32_MAX);
+    if (codec.decoding()) address.shard = ShardId(static_cast<std::uint32_t>(shard));
 }
 
-template <typename Value, typename Take>
-Status take_table(std::map<model::JsonPath, Value>& table, ByteReader& in, Take take) {
-    const auto count = in.varint();
-    for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
-        const auto path = model::JsonPath::parse(in.str());
-        if (!path.ok()) return corrupt();
-        table[*path] = take();
+void serialize_path(WireCodec& codec, model::JsonPath& path) {
+    codec.as_str(
+        path, [](const auto& value) { return value.to_string(); },
+        [](const auto& text) { return model::JsonPath::parse(text); });
+}
+
+struct InfoResponse {
+    shard::ShardInfo info;
+};
+
+void serialize(WireCodec& codec, InfoResponse& response) {
+    auto& info = response.info;
+    codec.constant(kVersion);
+    codec.varint(info.points, info.slots, info.indexed_vectors, info.pending_vectors, info.segments,
+                 info.queue_length, info.applied, info.disk_bytes, info.memory_bytes);
+    codec.u8(info.optimizing);
+    codec.str(info.failure);
+    codec.map(info.indexed_payloads, [&](auto& path, auto& points) {
+        serialize_path(codec, path);
+        codec.varint(points);
+    });
+    codec.map(info.failed_indexes, [&](auto& path, auto& reason) {
+        serialize_path(codec, path);
+        codec.str(reason);
+    });
+    // The field is omitted when zero: peers that do not know it have no collections that defer
+    // points.
+    if (codec.decoding() ? codec.has_more() : info.deferred_points > 0) {
+        codec.constant(kDeferredPointsTag);
+        codec.varint(info.deferred_points);
     }
-    return {};
+    codec.require_end();
+}
+
+/// Appends an alternative of ShardRequest or ShardResponse.
+struct AppendValue {
+    std::string& out;
+
+    void operator()(collection::InfoRequest /*request*/) const {}
+    void operator()(collection::SizesRequest /*request*/) const {}
+    void operator()(const collection::TermStatisticsRequest& request) const {
+        (*this)(request.query);
+    }
+    void operator()(std::uint64_t count) const { out += to_wire(NumberResponse{count}); }
+    void operator()(const shard::ShardInfo& info) const { out += to_wire(InfoResponse{info}); }
+    void operator()(const auto& value) const { model::append_wire(value, out); }
+};
+
+template <typename Variant, typename T>
+Result<Variant> decode_value(std::string_view bytes) {
+    QD_ASSIGN(auto value, model::read_wire<T>(bytes));
+    return Variant(std::move(value));
 }
 
 }  // namespace
 
 void append_address(const ShardAddress& address, std::string& out) {
-    ByteWriter writer(out);
-    writer.u8(kVersion);
-    writer.varint(address.uid);
-    writer.u64(address.incarnation);
-    writer.varint(address.shard.value);
+    WireCodec codec(out);
+    auto fields = address;
+    serialize_address(codec, fields);
 }
 
 Result<ShardAddress> consume_address(std::string_view& bytes) {
@@ -127,151 +174,92 @@ Result<collection::ReadOptions> consume_read_options(std::string_view& bytes, De
     return options;
 }
 
-std::string prepend_read_report(const model::ReadReport& report, std::string_view response) {
-    std::string encoded_report;
-    model::append_report(report, encoded_report);
+CallKind read_kind_of(const ShardRequest& request) {
+    using enum CallKind;
+    constexpr std::array<CallKind, std::variant_size_v<ShardRequest>> kKinds{
+        kQuery, kTermStatistics, kRetrieve, kScroll, kCount, kFacet, kShardInfo, kSizes};
+    // An older peer rejects the unknown kind as unsupported, whereas it would mistake the
+    // statistics in an ordinary query for a corrupt message.
+    const auto* query = std::get_if<model::QueryRequest>(&request);
+    return query != nullptr && query->statistics ? kQueryWithStatistics
+                                                 : kKinds.at(request.index());
+}
+
+void append_read_request(const ShardRequest& request, std::string& out) {
+    std::visit(AppendValue{out}, request);
+}
+
+Result<ShardRequest> decode_read_request(CallKind kind, std::string_view bytes) {
+    using enum CallKind;
+    if (kind == kRetrieve) return decode_value<ShardRequest, model::RetrieveRequest>(bytes);
+    if (kind == kScroll) return decode_value<ShardRequest, model::ScrollRequest>(bytes);
+    if (kind == kCount) return decode_value<ShardRequest, model::CountRequest>(bytes);
+    if (kind == kFacet) return decode_value<ShardRequest, model::FacetRequest>(bytes);
+    if (kind == kShardInfo) return ShardRequest(collection::InfoRequest());
+    if (kind == kSizes) return ShardRequest(collection::SizesRequest());
+    QD_ASSIGN(auto query, model::read_wire<model::QueryRequest>(bytes));
+    if (kind != kTermStatistics) return ShardRequest(std::move(query));
+    return ShardRequest(collection::TermStatisticsRequest{std::move(query)});
+}
+
+std::string encode_read_response(const ShardResponse& response, const model::ReadReport* report) {
     std::string out;
-    out.reserve(1 + 10 + encoded_report.size() + response.size());
-    ByteWriter writer(out);
-    writer.u8(kReportTag);
-    writer.str(encoded_report);
-    out.append(response);
+    if (report != nullptr) {
+        std::string encoded_report;
+        model::append_report(*report, encoded_report);
+        ByteWriter writer(out);
+        writer.u8(kReportTag);
+        writer.str(encoded_report);
+    }
+    std::visit(AppendValue{out}, response);
     return out;
 }
 
-Result<std::optional<model::ReadReport>> consume_read_report(std::string& response) {
-    ByteReader in(response);
+Result<std::optional<model::ReadReport>> consume_read_report(std::string_view& bytes) {
+    ByteReader in(bytes);
     if (in.u8() != kReportTag) return std::optional<model::ReadReport>();
     const auto encoded_report = in.str();
-    if (!in.ok()) return corrupt();
+    QD_TRY(advance_past(in, bytes));
     QD_ASSIGN(auto report, model::read_report(encoded_report));
-    response.erase(0, response.size() - in.left());
     return std::optional(std::move(report));
 }
 
-void append_wait_indexed_request(const WaitIndexedRequest& index, std::string& out) {
-    ByteWriter writer(out);
-    writer.varint(index.applied);
-    writer.str(index.path.to_string());
-    writer.str(model::encode_field_schema(index.schema));
-}
-
-Result<WaitIndexedRequest> decode_wait_indexed_request(std::string_view bytes) {
-    ByteReader in(bytes);
-    WaitIndexedRequest index;
-    index.applied = in.varint();
-    QD_ASSIGN(index.path, model::JsonPath::parse(in.str()));
-    QD_ASSIGN(index.schema, model::decode_field_schema(in.str()));
-    if (!in.ok() || !in.at_end()) return corrupt();
-    return index;
-}
-
-void append_writes_drained_request(const WritesDrainedRequest& request, std::string& out) {
-    ByteWriter writer(out);
-    writer.varint(request.applied);
-    writer.varint(request.keys_version);
-}
-
-Result<WritesDrainedRequest> decode_writes_drained_request(std::string_view bytes) {
-    ByteReader in(bytes);
-    WritesDrainedRequest request;
-    request.applied = in.varint();
-    request.keys_version = in.varint();
-    if (!in.ok() || !in.at_end()) return corrupt();
-    return request;
-}
-
-std::string encode_changed_points(const shard::ChangedPoints& changed) {
-    std::string out;
-    ByteWriter(out).varint(changed.until.value);
-    model::append_wire(model::RetrieveRequest{changed.ids, {}, {}}, out);
-    return out;
-}
-
-Result<shard::ChangedPoints> decode_changed_points(std::string_view bytes) {
-    ByteReader in(bytes);
-    shard::ChangedPoints changed;
-    changed.until = OpSeq(in.varint());
-    QD_TRY(advance_past(in, bytes));
-    QD_ASSIGN(auto points, model::read_wire<model::RetrieveRequest>(bytes));
-    changed.ids = std::move(points.ids);
-    return changed;
-}
-
-std::string encode_routing_versions(const collection::Collection::RoutingVersions& keys) {
-    std::string out;
-    ByteWriter writer(out);
-    writer.u8(kVersion);
-    writer.varint(keys.newest);
-    writer.varint(keys.oldest);
-    return out;
-}
-
-Result<collection::Collection::RoutingVersions> decode_routing_versions(std::string_view bytes) {
-    ByteReader in(bytes);
-    const auto version = in.u8();
-    collection::Collection::RoutingVersions keys;
-    keys.newest = in.varint();
-    keys.oldest = in.varint();
-    if (!in.ok() || !in.at_end() || version != kVersion) return corrupt();
-    return keys;
-}
-
-std::string encode_number_response(std::uint64_t number) {
-    std::string out;
-    ByteWriter writer(out);
-    writer.u8(kVersion);
-    writer.u64(number);
-    return out;
-}
-
-Result<std::uint64_t> decode_number_response(std::string_view bytes) {
-    ByteReader in(bytes);
-    const auto version = in.u8();
-    const auto number = in.u64();
-    if (!in.ok() || !in.at_end() || version != kVersion) return corrupt();
-    return number;
-}
-
-std::string encode_shard_info(const shard::ShardInfo& info) {
-    std::string out;
-    ByteWriter writer(out);
-    writer.u8(kVersion);
-    for (const auto number :
-         {info.points, info.slots, info.indexed_vectors, info.pending_vectors, info.segments,
-          info.queue_length, info.applied.value, info.disk_bytes, info.memory_bytes})
-        writer.varint(number);
-    writer.u8(info.optimizing ? 1 : 0);
-    writer.str(info.failure);
-    put_table(info.indexed_payloads, writer, [&](auto points) { writer.varint(points); });
-    put_table(info.failed_indexes, writer, [&](const auto& reason) { writer.str(reason); });
-    // The field is omitted when zero: peers that do not know it have no collections that defer
-    // points.
-    if (info.deferred_points > 0) {
-        writer.u8(kDeferredPointsTag);
-        writer.varint(info.deferred_points);
+Result<ShardResponse> decode_read_response(CallKind kind, std::string_view bytes) {
+    using enum CallKind;
+    if (kind == kRetrieve) return decode_value<ShardResponse, std::vector<model::Record>>(bytes);
+    if (kind == kScroll) return decode_value<ShardResponse, model::ScrollPage>(bytes);
+    if (kind == kFacet) return decode_value<ShardResponse, std::vector<model::FacetHit>>(bytes);
+    if (kind == kSizes) return decode_value<ShardResponse, model::StoredSizes>(bytes);
+    if (kind == kTermStatistics) return decode_value<ShardResponse, model::TermStatistics>(bytes);
+    if (kind == kCount) {
+        QD_ASSIGN(const auto count, from_wire<NumberResponse>(bytes));
+        return ShardResponse(count.value);
     }
-    return out;
+    if (kind == kShardInfo) {
+        QD_ASSIGN(auto response, from_wire<InfoResponse>(bytes));
+        return ShardResponse(std::move(response.info));
+    }
+    return decode_value<ShardResponse, std::vector<model::ScoredPoint>>(bytes);
 }
 
-Result<shard::ShardInfo> decode_shard_info(std::string_view bytes) {
-    ByteReader in(bytes);
-    if (in.u8() != kVersion) return corrupt();
-    shard::ShardInfo info;
-    for (auto* number :
-         {&info.points, &info.slots, &info.indexed_vectors, &info.pending_vectors, &info.segments,
-          &info.queue_length, &info.applied.value, &info.disk_bytes, &info.memory_bytes})
-        *number = in.varint();
-    info.optimizing = in.u8() != 0;
-    info.failure = in.str();
-    QD_TRY(take_table(info.indexed_payloads, in, [&] { return in.varint(); }));
-    QD_TRY(take_table(info.failed_indexes, in, [&] { return std::string(in.str()); }));
-    if (in.ok() && !in.at_end()) {
-        if (in.u8() != kDeferredPointsTag) return corrupt();
-        info.deferred_points = in.varint();
-    }
-    if (!in.ok() || !in.at_end()) return corrupt();
-    return info;
+void serialize(WireCodec& codec, NumberResponse& response) {
+    codec.constant(kVersion);
+    codec.u64(response.value);
+    codec.require_end();
+}
+
+void serialize(WireCodec& codec, WaitIndexedRequest& request) {
+    serialize_address(codec, request.address);
+    codec.varint(request.applied);
+    serialize_path(codec, request.path);
+    codec.as_str(request.schema, model::encode_field_schema, model::decode_field_schema);
+    codec.require_end();
+}
+
+void serialize(WireCodec& codec, WritesDrainedRequest& request) {
+    serialize_address(codec, request.address);
+    codec.varint(request.applied, request.keys_version);
+    codec.require_end();
 }
 
 }  // namespace qdrantd::cluster

@@ -16,23 +16,17 @@ QD_FUZZ_TARGET(shard_call_fuzz) {
     }
     static_cast<void>(consume_write_options(left, Deadline::never()));
     static_cast<void>(consume_read_options(left, Deadline::never()));
-    static_cast<void>(decode_writes_drained_request(input));
-    static_cast<void>(decode_routing_versions(input));
-    static_cast<void>(decode_number_response(input));
-    if (const auto index = decode_wait_indexed_request(input); index.ok()) {
-        std::string bytes;
-        append_wait_indexed_request(*index, bytes);
-        const auto again = decode_wait_indexed_request(bytes);
+    static_cast<void>(consume_read_report(left));
+    static_cast<void>(from_wire<WritesDrainedRequest>(input));
+    static_cast<void>(from_wire<NumberResponse>(input));
+    if (const auto index = from_wire<WaitIndexedRequest>(input); index.ok()) {
+        const auto again = from_wire<WaitIndexedRequest>(to_wire(*index));
         QD_HOLDS(again.ok() && again->path == index->path && again->schema == index->schema);
     }
-    if (const auto changed = decode_changed_points(input); changed.ok()) {
-        const auto again = decode_changed_points(encode_changed_points(*changed));
-        QD_HOLDS(again.ok() && again->ids == changed->ids && again->until == changed->until);
-    }
-    if (const auto info = decode_shard_info(input); info.ok()) {
-        const auto bytes = encode_shard_info(*info);
-        const auto again = decode_shard_info(bytes);
-        QD_HOLDS(again.ok() && encode_shard_info(*again) == bytes);
+    if (const auto info = decode_read_response(CallKind::kShardInfo, input); info.ok()) {
+        const auto bytes = encode_read_response(*info, nullptr);
+        const auto again = decode_read_response(CallKind::kShardInfo, bytes);
+        QD_HOLDS(again.ok() && encode_read_response(*again, nullptr) == bytes);
     }
 }
 

@@ -3,8 +3,15 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/cluster/calls/wait_reconciled.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
+
 namespace qdrantd::cluster {
 namespace {
+
+using collection::ShardRequest;
+using collection::ShardResponse;
+using namespace std::string_literals;
 
 TEST(ShardCall, RoundTripsHeadersAndLeavesTheRequest) {
     const ShardAddress address{70, UINT64_MAX, ShardId(3)};
@@ -44,7 +51,7 @@ TEST(ShardCall, WriteDeadlineDoesNotExceedCallDeadline) {
     EXPECT_LE(consume_write_options(rest, later)->deadline.left(), std::chrono::seconds(60));
 }
 
-TEST(ShardCall, RoundTripsResponses) {
+TEST(ShardCall, ShardInfoKeepsItsBytes) {
     shard::ShardInfo info;
     info.points = 1;
     info.slots = 2;
@@ -59,47 +66,69 @@ TEST(ShardCall, RoundTripsResponses) {
     info.failure = "why";
     info.indexed_payloads[model::JsonPath::key("a")] = 10;
     info.failed_indexes[model::JsonPath::key("b")] = "because";
-    const auto plain = encode_shard_info(info);
+    const auto plain = "\1\1\2\3\4\5\6\7\x08\x09\1\3why\1\1a\x0a\1\1b\7because"s;
+    EXPECT_EQ(encode_read_response(info, nullptr), plain);
     info.deferred_points = 400;
-    EXPECT_TRUE(encode_shard_info(info).starts_with(plain));
-    const auto decoded = decode_shard_info(encode_shard_info(info));
-    ASSERT_TRUE(decoded.ok());
-    EXPECT_EQ(decoded->deferred_points, 400U);
-    EXPECT_EQ(encode_shard_info(*decoded), encode_shard_info(info));
-    EXPECT_EQ(decoded->applied, OpSeq(7));
-    EXPECT_EQ(decoded->indexed_payloads, info.indexed_payloads);
-    EXPECT_EQ(decoded->failed_indexes, info.failed_indexes);
-    EXPECT_EQ(*decode_number_response(encode_number_response(UINT64_MAX)), UINT64_MAX);
-    std::string index;
+    const auto extended = plain + "\1\x90\3";
+    EXPECT_EQ(encode_read_response(info, nullptr), extended);
+    for (const auto& bytes : {plain, extended})
+        EXPECT_EQ(encode_read_response(decode_read_response(CallKind::kShardInfo, bytes).value(),
+                                       nullptr),
+                  bytes);
+}
+
+TEST(ShardCall, SmallMessagesKeepTheirBytes) {
+    const ShardAddress address{70, 2, ShardId(3)};
+    const auto prefix = "\1\x46\2\0\0\0\0\0\0\0\3"s;
+    EXPECT_EQ(encode_read_response(std::uint64_t{5}, nullptr), "\1\5\0\0\0\0\0\0\0"s);
+    EXPECT_EQ(to_wire(WritesDrainedRequest{address, 300, 4}), prefix + "\xac\2\4");
+    EXPECT_EQ(to_wire(WaitReconciledRequest{70, 300}), "\1\x46\xac\2");
     const model::FieldSchema schema{model::FieldType::kFloat, true};
-    append_wait_indexed_request({300, model::JsonPath::key("k"), schema}, index);
-    EXPECT_EQ(decode_wait_indexed_request(index)->schema, schema);
-    EXPECT_EQ(decode_wait_indexed_request(index)->applied, 300U);
+    auto expected = prefix + "\xac\2\1k";
+    ByteWriter(expected).str(model::encode_field_schema(schema));
+    EXPECT_EQ(to_wire(WaitIndexedRequest{address, 300, model::JsonPath::key("k"), schema}),
+              expected);
+    const auto decoded = from_wire<WaitIndexedRequest>(expected).value();
+    EXPECT_EQ(decoded.address, address);
+    EXPECT_EQ(decoded.applied, 300U);
+    EXPECT_EQ(decoded.schema, schema);
+}
+
+TEST(ShardCall, EveryReadKeepsItsKindAndTypes) {
+    model::QueryRequest with_statistics;
+    with_statistics.statistics.emplace();
+    const std::vector<std::tuple<CallKind, ShardRequest, ShardResponse>> reads{
+        {CallKind::kQuery, model::QueryRequest(), std::vector<model::ScoredPoint>()},
+        {CallKind::kQueryWithStatistics, with_statistics, std::vector<model::ScoredPoint>()},
+        {CallKind::kTermStatistics, collection::TermStatisticsRequest(), model::TermStatistics()},
+        {CallKind::kRetrieve, model::RetrieveRequest(), std::vector<model::Record>()},
+        {CallKind::kScroll, model::ScrollRequest(), model::ScrollPage()},
+        {CallKind::kCount, model::CountRequest(), std::uint64_t{7}},
+        {CallKind::kFacet, model::FacetRequest{.key = model::JsonPath::key("k")},
+         std::vector<model::FacetHit>()},
+        {CallKind::kShardInfo, collection::InfoRequest(), shard::ShardInfo()},
+        {CallKind::kSizes, collection::SizesRequest(), model::StoredSizes()}};
+    for (const auto& [kind, request, response] : reads) {
+        EXPECT_EQ(read_kind_of(request), kind);
+        std::string bytes;
+        append_read_request(request, bytes);
+        EXPECT_EQ(decode_read_request(kind, bytes).value().index(), request.index());
+        bytes = encode_read_response(response, nullptr);
+        EXPECT_EQ(decode_read_response(kind, bytes).value().index(), request.index());
+    }
 }
 
 TEST(ShardCall, RejectsTruncatedInput) {
-    const auto info = encode_shard_info({});
+    const auto info = encode_read_response(shard::ShardInfo(), nullptr);
     for (std::size_t size = 0; size < info.size(); ++size)
-        EXPECT_FALSE(decode_shard_info(std::string_view(info).substr(0, size)).ok());
-    EXPECT_FALSE(decode_shard_info(info + "x").ok());
-    EXPECT_FALSE(decode_number_response("").ok());
+        EXPECT_FALSE(decode_read_response(CallKind::kShardInfo, info.substr(0, size)).ok());
+    EXPECT_FALSE(decode_read_response(CallKind::kShardInfo, info + "x").ok());
+    EXPECT_FALSE(decode_read_response(CallKind::kCount, "").ok());
     std::string_view none;
     EXPECT_FALSE(consume_address(none).ok());
     EXPECT_FALSE(consume_write_options(none, Deadline::never()).ok());
     EXPECT_FALSE(consume_read_options(none, Deadline::never()).ok());
-    EXPECT_FALSE(decode_wait_indexed_request("").ok());
-}
-
-TEST(ShardCall, RoundTripsReshardingResponses) {
-    const shard::ChangedPoints changed{{model::PointId(3), model::PointId(7)}, OpSeq(900)};
-    const auto read = decode_changed_points(encode_changed_points(changed)).value();
-    EXPECT_EQ(read.ids, changed.ids);
-    EXPECT_EQ(read.until, changed.until);
-    EXPECT_FALSE(decode_changed_points("").ok());
-    const auto keys = decode_routing_versions(encode_routing_versions({300, 4})).value();
-    EXPECT_EQ(keys.newest, 300U);
-    EXPECT_EQ(keys.oldest, 4U);
-    EXPECT_FALSE(decode_routing_versions("x").ok());
+    EXPECT_FALSE(from_wire<WaitIndexedRequest>("").ok());
 }
 
 TEST(ShardCall, RequestsAndPrependsReadReports) {
@@ -117,21 +146,22 @@ TEST(ShardCall, RequestsAndPrependsReadReports) {
     EXPECT_TRUE(decoded->report->detailed());
     model::ReadReport report;
     report.payloads_read = 5;
-    auto response = prepend_read_report(report, "\x01the answer");
+    const auto encoded = encode_read_response(std::uint64_t{7}, &report);
+    std::string_view response = encoded;
     const auto consumed = consume_read_report(response);
     ASSERT_TRUE(consumed.ok());
     ASSERT_TRUE(consumed->has_value());
     EXPECT_EQ((*consumed)->payloads_read, 5U);
-    EXPECT_EQ(response, "\x01the answer");
+    EXPECT_EQ(response, to_wire(NumberResponse{7}));
 }
 
 TEST(ShardCall, AcceptsResponseWithoutReportFromOlderPeer) {
-    std::string response("\x01 an answer");
+    std::string_view response("\x01 a response");
     const auto consumed = consume_read_report(response);
     ASSERT_TRUE(consumed.ok());
     EXPECT_FALSE(consumed->has_value());
-    EXPECT_EQ(response, "\x01 an answer");
-    std::string truncated("\x02\x7f", 2);
+    EXPECT_EQ(response, "\x01 a response");
+    std::string_view truncated("\x02\x7f", 2);
     EXPECT_FALSE(consume_read_report(truncated).ok());
 }
 

@@ -5,6 +5,7 @@ qd_module(cluster/routing
     metadata_fence.cpp
     remote_shard.cpp
     replica_router.cpp
+    routed_read.cpp
     routed_write.cpp
     shard_rpc_handler.cpp
     unloaded_shard.cpp

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/metrics.hpp>
 #include <qdrantd/cluster/routing/in_flight_requests.hpp>
@@ -50,7 +51,7 @@ void MetadataFence::wait(std::string_view collection, Deadline deadline, Reply<v
 void MetadataFence::poll() {
     const auto pass = gate_.enter();
     if (!pass) return;
-    std::vector<std::pair<Reply<void>, Status>> finished;
+    std::vector<Reply<void>> finished;
     std::uint64_t barrier_covers = 0;
     bool again = false;
     {
@@ -62,16 +63,17 @@ void MetadataFence::poll() {
             const bool passes =
                 waiter.number <= confirmed_ && deps_.routes_current(waiter.collection);
             if (!passes && now < waiter.deadline.when()) return false;
-            finished.emplace_back(std::move(waiter.reply),
-                                  passes ? Status() : Status(metadata_unconfirmed()));
+            finished.emplace_back([passes, reply = std::move(waiter.reply)](Status posted) mutable {
+                reply(posted.ok() && !passes ? Status(metadata_unconfirmed()) : std::move(posted));
+            });
             return true;
         });
         again = polling_ = !waiters_.empty();
         if (again && confirmed_ < arrived_ && !std::exchange(in_barrier_, true))
             barrier_covers = arrived_;
     }
-    for (auto& [reply, status] : finished)
-        resume(std::move(reply), std::move(status));
+    for (auto& next : finished)
+        resume_on(*deps_.executor, std::move(next));
     if (barrier_covers != 0) start_barrier(barrier_covers);
     if (!again) return;
     Timer::instance().after(kFencePollInterval, [weak = weak_from_this()] {
@@ -88,13 +90,6 @@ void MetadataFence::start_barrier(std::uint64_t covers) {
                       self->in_barrier_ = false;
                       if (index.ok()) self->confirmed_ = std::max(self->confirmed_, covers);
                   });
-}
-
-void MetadataFence::resume(Reply<void> reply, Status status) const {
-    // The reply is shared because the executor destroys a task that it rejects.
-    const auto shared = std::make_shared<Reply<void>>(std::move(reply));
-    auto posted = deps_.executor->post([shared, status = std::move(status)] { (*shared)(status); });
-    if (!posted.ok()) (*shared)(std::move(posted));
 }
 
 void MetadataFence::stop() {

@@ -25,10 +25,11 @@ constexpr PeerId kThree{3};
 /// A replica whose responses the test controls.
 class FakeReplica final : public collection::ShardClient {
   public:
-    void update(model::UpdateOperation, collection::WriteOptions options,
+    void update(model::WriteBatch batch, collection::WriteOptions options,
                 Reply<model::UpdateResult> reply) override {
         std::unique_lock lock(mutex);
         ids.push_back(options.id);
+        batches.push_back(std::move(batch));
         if (unresponsive) {
             pending_writes.push_back(std::move(reply));
             return;
@@ -37,20 +38,16 @@ class FakeReplica final : public collection::ShardClient {
         if (write_error) return reply(*write_error);
         reply(model::UpdateResult{5, model::UpdateStatus::kCompleted});
     }
-    void query(model::QueryRequest, collection::ReadOptions,
-               Reply<std::vector<model::ScoredPoint>> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not implemented"});
+    void read(collection::SharedRequest request, collection::ReadOptions options,
+              Reply<collection::ShardResponse> reply) override {
+        if (std::holds_alternative<collection::InfoRequest>(*request))
+            return serve_info(options, std::move(reply));
+        serve_count(options, [reply = std::move(reply)](Result<std::uint64_t> points) mutable {
+            if (!points.ok()) return reply(std::move(points).error());
+            reply(collection::ShardResponse(*points));
+        });
     }
-    void retrieve(model::RetrieveRequest, collection::ReadOptions,
-                  Reply<std::vector<model::Record>> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not implemented"});
-    }
-    void scroll(model::ScrollRequest, collection::ReadOptions,
-                Reply<model::ScrollPage> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not implemented"});
-    }
-    void count(model::CountRequest, collection::ReadOptions options,
-               Reply<std::uint64_t> reply) override {
+    void serve_count(const collection::ReadOptions& options, Reply<std::uint64_t> reply) {
         ++reads;
         if (unresponsive) {
             pending_reads.push_back(std::move(reply));
@@ -67,19 +64,13 @@ class FakeReplica final : public collection::ShardClient {
             reply(Result<std::uint64_t>(result_value));
         }
     }
-    void facet(model::FacetRequest, collection::ReadOptions,
-               Reply<std::vector<model::FacetHit>> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not implemented"});
-    }
-    void info(collection::ReadOptions options, Reply<shard::ShardInfo> reply) override {
+    void serve_info(const collection::ReadOptions& options,
+                    Reply<collection::ShardResponse> reply) {
         if (!caught_up && !options.stale_allowed)
             return reply(Error{ErrorCode::kPreconditionFailed, "not caught up"});
         shard::ShardInfo info;
         info.points = result_value;
-        reply(std::move(info));
-    }
-    void sizes(collection::ReadOptions, Reply<model::StoredSizes> reply) override {
-        reply(Error{ErrorCode::kUnsupported, "not implemented"});
+        reply(collection::ShardResponse(std::move(info)));
     }
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
                       Reply<OpSeq> reply) override {
@@ -91,6 +82,7 @@ class FakeReplica final : public collection::ShardClient {
 
     std::mutex mutex;
     std::vector<OperationId> ids;
+    std::vector<model::WriteBatch> batches;
     std::vector<Reply<model::UpdateResult>> pending_writes;
     std::vector<Reply<std::uint64_t>> pending_reads;
     std::optional<Error> write_error;
@@ -280,6 +272,8 @@ TEST_F(ReplicaRouterTest, RetriesRejectedWriteOnNewPrimaryWithSameId) {
     EXPECT_EQ(writes_received(kThree), 1U);
     for (const auto& id : replica(kTwo).ids)
         EXPECT_EQ(id, replica(kThree).ids[0]);
+    EXPECT_EQ(&replica(kTwo).batches[0].operation(), &replica(kThree).batches[0].operation())
+        << "all attempts share one batch";
 }
 
 TEST_F(ReplicaRouterTest, AbandonsUnresponsivePrimaryAfterFailover) {

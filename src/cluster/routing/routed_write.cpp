@@ -33,24 +33,22 @@ bool may_have_been_applied(const Error& error) {
 
 }  // namespace
 
-void RoutedWrite::start(std::shared_ptr<ReplicaRouter::Shared> shared,
-                        model::UpdateOperation operation, collection::WriteOptions options,
-                        Reply<model::UpdateResult> reply) {
+void RoutedWrite::start(std::shared_ptr<ReplicaRouter::Shared> shared, model::WriteBatch batch,
+                        collection::WriteOptions options, Reply<model::UpdateResult> reply) {
     const auto pass = shared->enter();
     if (!pass) return reply(InFlightRequests::stopping());
     if (options.id.origin == 0) options.id = shared->deps.next_id();
     reply = shared->deps.open->track(std::move(reply));
-    const auto write = std::make_shared<RoutedWrite>(std::move(shared), std::move(operation),
-                                                     options, std::move(reply));
+    const auto write = std::make_shared<RoutedWrite>(std::move(shared), std::move(batch), options,
+                                                     std::move(reply));
     write->arm_check_timer();
     write->try_primary();
 }
 
-RoutedWrite::RoutedWrite(std::shared_ptr<ReplicaRouter::Shared> shared,
-                         model::UpdateOperation operation, collection::WriteOptions options,
-                         Reply<model::UpdateResult> reply)
+RoutedWrite::RoutedWrite(std::shared_ptr<ReplicaRouter::Shared> shared, model::WriteBatch batch,
+                         collection::WriteOptions options, Reply<model::UpdateResult> reply)
     : shared_(std::move(shared)),
-      operation_(std::move(operation)),
+      batch_(std::move(batch)),
       options_(options),
       started_at_(now()),
       reply_(std::move(reply)),
@@ -86,7 +84,7 @@ void RoutedWrite::try_primary() {
         const std::lock_guard lock(mutex_);
         ++in_flight_;
     }
-    client->update(operation_, options_,
+    client->update(batch_, options_,
                    [self = shared_from_this(), number](Result<model::UpdateResult> result) {
                        self->record_attempt_result(result);
                        self->on_response(number, std::move(result));

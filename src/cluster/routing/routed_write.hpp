@@ -18,11 +18,10 @@ namespace qdrantd::cluster {
 
 class RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
   public:
-    static void start(std::shared_ptr<ReplicaRouter::Shared> shared,
-                      model::UpdateOperation operation, collection::WriteOptions options,
-                      Reply<model::UpdateResult> reply);
+    static void start(std::shared_ptr<ReplicaRouter::Shared> shared, model::WriteBatch batch,
+                      collection::WriteOptions options, Reply<model::UpdateResult> reply);
 
-    RoutedWrite(std::shared_ptr<ReplicaRouter::Shared> shared, model::UpdateOperation operation,
+    RoutedWrite(std::shared_ptr<ReplicaRouter::Shared> shared, model::WriteBatch batch,
                 collection::WriteOptions options, Reply<model::UpdateResult> reply);
 
   private:
@@ -47,7 +46,7 @@ class RoutedWrite : public std::enable_shared_from_this<RoutedWrite> {
     [[nodiscard]] bool primary_changed() const;
 
     const std::shared_ptr<ReplicaRouter::Shared> shared_;
-    const model::UpdateOperation operation_;
+    const model::WriteBatch batch_;
     const collection::WriteOptions options_;
     const TimePoint started_at_;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/cluster/routing/unloaded_shard.hpp>
 
+#include <array>
+
 #include <fmt/core.h>
 
 #include <qdrantd/shard/write_failure.hpp>
@@ -17,41 +19,24 @@ class UnloadedShard final : public collection::ShardClient {
     [[nodiscard]] Status usable() const override {
         return has_others_() ? Status() : Status(rejection("Update Points"));
     }
-    void update(model::UpdateOperation, collection::WriteOptions,
+    void update(model::WriteBatch, collection::WriteOptions,
                 Reply<model::UpdateResult> reply) override {
         if (!has_others_()) return reply(rejection("Update Points"));
         const shard::WriteFailure failure{shard::WriteFailure::Kind::kRejected, PeerId(), text_};
         reply(failure.to_error());
     }
-    void query(model::QueryRequest, collection::ReadOptions,
-               Reply<std::vector<model::ScoredPoint>> reply) override {
-        reply(rejection("query"));
-    }
-    void retrieve(model::RetrieveRequest, collection::ReadOptions,
-                  Reply<std::vector<model::Record>> reply) override {
-        reply(rejection("retrieve"));
-    }
-    void scroll(model::ScrollRequest, collection::ReadOptions,
-                Reply<model::ScrollPage> reply) override {
-        reply(rejection("Scroll"));
-    }
-    void count(model::CountRequest, collection::ReadOptions, Reply<std::uint64_t> reply) override {
-        reply(rejection("count"));
-    }
-    void facet(model::FacetRequest, collection::ReadOptions,
-               Reply<std::vector<model::FacetHit>> reply) override {
-        reply(rejection("facet"));
-    }
-    /// Reports an empty shard with the recovery message, unless another replica can report more.
-    void info(collection::ReadOptions, Reply<shard::ShardInfo> reply) override {
-        if (has_others_()) return reply(rejection("info"));
+    void read(collection::SharedRequest request, collection::ReadOptions,
+              Reply<collection::ShardResponse> reply) override {
+        // The names of the reads in Qdrant's messages, by alternative of the request.
+        constexpr std::array<std::string_view, std::variant_size_v<collection::ShardRequest>>
+            kActions{"query", "query", "retrieve", "Scroll", "count", "facet", "info", "count"};
+        if (!std::holds_alternative<collection::InfoRequest>(*request) || has_others_())
+            return reply(rejection(kActions.at(request->index())));
+        // No other replica can report more than an empty shard with the recovery message.
         shard::ShardInfo empty_info;
         empty_info.segments = 0;
         empty_info.failure = fmt::format("recovery mode: {}", text_);
-        reply(std::move(empty_info));
-    }
-    void sizes(collection::ReadOptions, Reply<model::StoredSizes> reply) override {
-        reply(rejection("count"));
+        reply(collection::ShardResponse(std::move(empty_info)));
     }
     /// The index is recorded in the metadata and is built when the shard is next opened.
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,

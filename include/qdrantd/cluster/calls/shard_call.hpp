@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Wire format of calls to a remote shard (docs/formats/peer-wire.md): the shard address and options
-// that precede a request, and the responses that model/wire.hpp does not cover. The consume_*
-// functions decode a prefix of their input and remove it.
-// Thread safety: pure functions.
-// Errors: kFormat for input that is truncated, corrupt or of an unknown version.
+// Wire format of calls to a remote shard (docs/formats/peer-wire.md). Reads and writes carry
+// vectors, so their parts are appended to one body and decoded in place: a consume_* function
+// decodes a prefix of its input and removes it. The other calls are PeerMethods. Errors: kFormat
+// for input that is truncated, corrupt or of an unknown version.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
 
+#include <qdrantd/cluster/calls/peer_method.hpp>
 #include <qdrantd/collection/collection.hpp>
-#include <qdrantd/collection/shard_client.hpp>
-#include <qdrantd/collection/shard_replica.hpp>
 
 namespace qdrantd::cluster {
 
@@ -39,38 +36,44 @@ Result<collection::WriteOptions> consume_write_options(std::string_view& bytes, 
 /// for a report, the decoder creates a new one.
 void append_read_options(const collection::ReadOptions& options, std::string& out);
 Result<collection::ReadOptions> consume_read_options(std::string_view& bytes, Deadline deadline);
-/// Prefixes `response` with the report of the work that the replica did for it.
-std::string prepend_read_report(const model::ReadReport& report, std::string_view response);
-/// Removes the report from `response`. Returns nullopt if the peer is too old to send one.
-Result<std::optional<model::ReadReport>> consume_read_report(std::string& response);
+
+CallKind read_kind_of(const collection::ShardRequest& request);
+void append_read_request(const collection::ShardRequest& request, std::string& out);
+/// REQUIRES (for both decoders): read_kind_of() can return `kind`.
+Result<collection::ShardRequest> decode_read_request(CallKind kind, std::string_view bytes);
+/// Unless `report` is null, the response begins with that report of the replica's work.
+std::string encode_read_response(const collection::ShardResponse& response,
+                                 const model::ReadReport* report);
+/// Returns nullopt if the peer is too old to send a report.
+Result<std::optional<model::ReadReport>> consume_read_report(std::string_view& bytes);
+Result<collection::ShardResponse> decode_read_response(CallKind kind, std::string_view bytes);
+
+struct NumberResponse {
+    std::uint64_t value = 0;
+};
+void serialize(WireCodec& codec, NumberResponse& response);
 
 /// Waits for a payload index. `applied` is a metadata index at which the payload index is defined.
 struct WaitIndexedRequest {
+    ShardAddress address;
     std::uint64_t applied = 0;
     model::JsonPath path;
     model::FieldSchema schema;
 };
-void append_wait_indexed_request(const WaitIndexedRequest& index, std::string& out);
-Result<WaitIndexedRequest> decode_wait_indexed_request(std::string_view bytes);
+void serialize(WireCodec& codec, WaitIndexedRequest& request);
+/// Responds with a sequence number.
+inline constexpr PeerMethod<WaitIndexedRequest, NumberResponse> kWaitIndexedMethod{
+    CallKind::kWhenIndexed};
 
 /// Asks whether the writes routed by shard keys older than `keys_version` have finished. The peer
-/// responds once it has applied the metadata up to `applied`.
+/// responds with 0 or 1 once it has applied the metadata up to `applied`.
 struct WritesDrainedRequest {
+    ShardAddress address;
     std::uint64_t applied = 0;
     std::uint64_t keys_version = 0;
 };
-void append_writes_drained_request(const WritesDrainedRequest& request, std::string& out);
-Result<WritesDrainedRequest> decode_writes_drained_request(std::string_view bytes);
-
-/// Responses to kChangedSince and kRoutingVersions.
-std::string encode_changed_points(const shard::ChangedPoints& changed);
-Result<shard::ChangedPoints> decode_changed_points(std::string_view bytes);
-std::string encode_routing_versions(const collection::Collection::RoutingVersions& keys);
-Result<collection::Collection::RoutingVersions> decode_routing_versions(std::string_view bytes);
-
-std::string encode_number_response(std::uint64_t number);
-Result<std::uint64_t> decode_number_response(std::string_view bytes);
-std::string encode_shard_info(const shard::ShardInfo& info);
-Result<shard::ShardInfo> decode_shard_info(std::string_view bytes);
+void serialize(WireCodec& codec, WritesDrainedRequest& request);
+inline constexpr PeerMethod<WritesDrainedRequest, NumberResponse> kWritesDrainedMethod{
+    CallKind::kWritesDrained};
 
 }  // namespace qdrantd::cluster

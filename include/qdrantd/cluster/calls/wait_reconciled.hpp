@@ -2,18 +2,12 @@
 // Waits until the other peers have reconciled the shards of a collection with this peer's metadata,
 // so that a write through any peer sees the change. Unreachable and slow peers are skipped, because
 // they reconcile before they serve again.
-// Thread safety: free functions.
 // Ownership: borrows `calls` until the function returns.
 #pragma once
 
 #include <cstdint>
-#include <string>
-#include <string_view>
 
-#include <qdrantd/base/deadline.hpp>
-#include <qdrantd/base/result.hpp>
-#include <qdrantd/base/unique_function.hpp>
-#include <qdrantd/cluster/calls/peer_calls.hpp>
+#include <qdrantd/cluster/calls/peer_method.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {
@@ -23,11 +17,16 @@ void wait_reconciled_on_peers(PeerCalls* calls, PeerId self,
                               const consensus::MetaSnapshot& snapshot, std::uint64_t uid,
                               Deadline deadline, UniqueFunction<void()> done);
 
-/// The body of a kWaitReconciled call.
 struct WaitReconciledRequest {
     std::uint64_t uid = 0;
     std::uint64_t index = 0;  // of the metadata
 };
-Result<WaitReconciledRequest> decode_wait_reconciled_request(std::string_view bytes);
+inline void serialize(WireCodec& codec, WaitReconciledRequest& request) {
+    codec.constant(1);
+    codec.varint(request.uid, request.index);
+    codec.require_end();
+}
+inline constexpr PeerMethod<WaitReconciledRequest, NoFields> kWaitReconciledMethod{
+    CallKind::kWaitReconciled};
 
 }  // namespace qdrantd::cluster

@@ -64,7 +64,6 @@ class MetadataFence : public std::enable_shared_from_this<MetadataFence> {
     /// Releases the waiters that may pass or have timed out, and starts a barrier for the others.
     void poll();
     void start_barrier(std::uint64_t covers);
-    void resume(Reply<void> reply, Status status) const;
 
     const Dependencies deps_;
     Gate gate_;         // held while the dependencies are used

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes the client for a shard that this peer does not hold alone. If a single other peer holds the
 // shard, the client calls that peer; otherwise it fails with an error that names the holders.
-// Thread safety: pure function.
 #pragma once
 
 #include <memory>

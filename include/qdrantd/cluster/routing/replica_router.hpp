@@ -81,22 +81,10 @@ class ReplicaRouter final : public collection::ShardClient {
 
     /// Fails if every in-sync replica is on a peer that is down or unresponsive.
     [[nodiscard]] Status usable() const override;
-    void update(model::UpdateOperation operation, collection::WriteOptions options,
+    void update(model::WriteBatch batch, collection::WriteOptions options,
                 Reply<model::UpdateResult> reply) override;
-    void query(model::QueryRequest request, collection::ReadOptions options,
-               Reply<std::vector<model::ScoredPoint>> reply) override;
-    void term_statistics(model::QueryRequest request, collection::ReadOptions options,
-                         Reply<model::TermStatistics> reply) override;
-    void retrieve(model::RetrieveRequest request, collection::ReadOptions options,
-                  Reply<std::vector<model::Record>> reply) override;
-    void scroll(model::ScrollRequest request, collection::ReadOptions options,
-                Reply<model::ScrollPage> reply) override;
-    void count(model::CountRequest request, collection::ReadOptions options,
-               Reply<std::uint64_t> reply) override;
-    void facet(model::FacetRequest request, collection::ReadOptions options,
-               Reply<std::vector<model::FacetHit>> reply) override;
-    void info(collection::ReadOptions options, Reply<shard::ShardInfo> reply) override;
-    void sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) override;
+    void read(collection::SharedRequest request, collection::ReadOptions options,
+              Reply<collection::ShardResponse> reply) override;
     /// Waits for every in-sync replica except those whose peer is down, which build the index when
     /// they return. Fails with kTimeout if a replica does not respond.
     void when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,

@@ -34,25 +34,35 @@ class ShardRpcHandler {
     void register_handlers(CallTable& table) const;
 
   private:
-    /// A collection and one of its local shards.
-    struct ResolvedShard {
-        std::uint64_t uid = 0;
+    /// The collection and the local shard that a call addresses.
+    struct Target {
+        ShardAddress address;
         CollectionRegistry::CollectionPtr collection;
         std::shared_ptr<collection::ShardClient> shard;
-        ShardId number;
     };
-    using ResolveCallback = UniqueFunction<void(Result<ResolvedShard>)>;
+    using Check = UniqueFunction<Status(const model::CollectionParams&)>;
 
-    [[nodiscard]] Result<ResolvedShard> find(const ShardAddress& address) const;
-    void find_or_wait(const ShardAddress& address, Deadline deadline,
-                      ResolveCallback callback) const;
-    template <typename Work>
-    void serve(CallTable& table, CallKind kind, Work work) const;
-    /// Calls `work(request, reply)` if `check` accepts the request. Named vectors can be added and
-    /// removed, so a rejected request is checked again after the local shards have been reconciled.
-    template <typename Request, typename Check, typename Work>
-    void when_valid(const ResolvedShard& target, Request request, Deadline deadline, Check check,
-                    Work work, Reply<std::string> reply) const;
+    /// Serves a read or a write.
+    void handle(CallKind kind, std::string body, Deadline deadline, Reply<std::string> reply) const;
+    void update(const Target& target, std::string_view bytes, Deadline deadline,
+                Reply<std::string> reply) const;
+    void read(const Target& target, CallKind kind, std::string_view bytes, Deadline deadline,
+              Reply<std::string> reply) const;
+    void wait_indexed(WaitIndexedRequest request, Deadline deadline,
+                      Reply<NumberResponse> reply) const;
+    void writes_drained(const WritesDrainedRequest& request, Deadline deadline,
+                        Reply<NumberResponse> reply) const;
+
+    [[nodiscard]] Result<Target> find(const ShardAddress& address, Deadline deadline) const;
+    void find_or_wait(const ShardAddress& address, Deadline deadline, Reply<Target> reply) const;
+    /// Also waits until the shard has been reconciled with the metadata up to `index`.
+    void find_reconciled(const ShardAddress& address, std::uint64_t index, Deadline deadline,
+                         Reply<Target> reply) const;
+    /// Replies with the result of `check`. Named vectors can be added and removed, so a rejected
+    /// request is checked again after the local shards have been reconciled.
+    void validate(const Target& target, Check check, Deadline deadline, Reply<void> reply) const;
+    /// Calls `then` once the collection is reconciled, or after a few seconds.
+    void wait_for_metadata(std::uint64_t uid, Deadline deadline, Task then) const;
 
     const Dependencies deps_;
     /// Separate from the budget for clients, which may read their responses slowly.
