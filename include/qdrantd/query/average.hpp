@@ -3,7 +3,6 @@
 // positive examples minus the mean of the negative ones, or just the positive mean if there are no
 // negative examples. Multivectors are concatenated instead, with negative examples negated.
 //
-// Thread safety: pure function.
 // Errors: kBadInput if the examples differ in kind or dimension.
 #pragma once
 

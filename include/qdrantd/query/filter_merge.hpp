@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Combines the filter of a query stage with those of all enclosing stages.
-// Thread safety: pure function.
 #pragma once
 
 #include <memory>

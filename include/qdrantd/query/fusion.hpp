@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Merges several rankings for hybrid search, by reciprocal rank fusion with k and weights (Cormack
 // et al., 2009) or by distribution-based score fusion (Mazzeschi, 2023).
-// Thread safety: pure function.
 #pragma once
 
 #include <vector>

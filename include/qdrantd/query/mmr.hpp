@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Maximal marginal relevance (Carbonell and Goldstein, 1998) selects results that are close to the
 // query and far from each other.
-// Thread safety: pure function.
 #pragma once
 
 #include <cstddef>

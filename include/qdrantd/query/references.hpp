@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Traverses the inputs of a query, so that the caller can collect the indirect ones (point ids and
 // inference objects) and replace them with vectors.
-// Thread safety: pure functions.
 #pragma once
 
 #include <functional>

@@ -4,9 +4,8 @@
 #include <algorithm>
 #include <unordered_map>
 
-#include <qdrantd/base/random.hpp>
-
 #include <qdrantd/base/concurrency/fan_out.hpp>
+#include <qdrantd/base/random.hpp>
 
 namespace qdrantd::cluster {
 

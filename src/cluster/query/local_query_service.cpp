@@ -3,12 +3,12 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include <qdrantd/base/concurrency/large_reply.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
 
-#include <qdrantd/base/concurrency/fan_out.hpp>
 #include "cluster/query/distance_matrix.hpp"
 #include "cluster/query/group_query.hpp"
 #include "cluster/requests/read_options.hpp"

@@ -2,16 +2,14 @@
 #include "cluster/query/query_executor.hpp"
 
 #include <algorithm>
-#include <deque>
 #include <iterator>
-#include <mutex>
 #include <unordered_map>
 
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/query/formula.hpp>
 #include <qdrantd/query/fusion.hpp>
 
-#include <qdrantd/base/concurrency/fan_out.hpp>
 #include "cluster/query/query_steps.hpp"
 
 namespace qdrantd::cluster {
@@ -58,218 +56,170 @@ bool yields_distances(const model::CollectionParams& params, const query::Step& 
            collection::hit_order(params, *request).by == collection::HitOrder::By::kScoreAscending;
 }
 
-/// One running plan. A step starts once all its sources have finished, and a few steps run at a
-/// time.
+/// Returns the fields that a formula reads. It names no points.
+model::RetrieveRequest fields_of(const model::Formula& formula,
+                                 const model::CollectionParams& params) {
+    const auto inputs = query::formula_inputs(formula);
+    model::RetrieveRequest request;
+    if (auto keys = inputs.payload_keys(); !keys.empty())
+        request.with_payload = {model::PayloadSelector::Kind::kInclude, std::move(keys)};
+    auto names = inputs.vector_names();
+    std::erase_if(names, [&params](const auto& name) {
+        return !params.vectors.by_name.contains(name) && !params.sparse_vectors.contains(name);
+    });
+    if (!names.empty())
+        request.with_vector = {model::VectorSelector::Kind::kNames, std::move(names)};
+    return request;
+}
+
+/// One running plan. Its steps run level by level, from the innermost prefetches to the root.
 class PlanRun : public std::enable_shared_from_this<PlanRun> {
   public:
     PlanRun(QueryContext context, query::Plan plan, Reply<Hits> reply)
         : context_(std::move(context)),
           plan_(std::move(plan)),
           leaf_scope_{std::nullopt, std::move(plan_.excluded)},
-          reply_(std::move(reply)) {
-        progress_.resize(plan_.steps.size());
+          reply_(std::move(reply)),
+          hits_(plan_.steps.size()) {
         const auto config = context_.target->config();
-        for (std::size_t i = 0; i < plan_.steps.size(); ++i) {
-            const auto& sources = plan_.steps[i].sources;
-            progress_[i].pending_sources = sources.size();
-            progress_[i].distances = yields_distances(config->params, plan_.steps[i]);
-            for (const auto source : sources)
-                progress_[source].consumer = i;
-            if (sources.empty()) ready_.push_back(i);
+        std::vector<std::size_t> level_of;
+        for (const auto& step : plan_.steps) {
+            std::size_t level = 0;
+            for (const auto source : step.sources)
+                level = std::max(level, level_of[source] + 1);
+            if (level == levels_.size()) levels_.emplace_back();
+            levels_[level].push_back(level_of.size());
+            level_of.push_back(level);
+            distances_.push_back(yields_distances(config->params, step));
         }
     }
 
-    /// Only one thread starts steps at a time, because a step may finish before begin() returns.
-    void start_more() {
-        std::unique_lock lock(mutex_);
-        if (starting_) return;
-        starting_ = true;
-        while (!error_ && !ready_.empty() && running_ < kConcurrentCallsMax) {
-            const auto step = ready_.front();
-            ready_.pop_front();
-            ++running_;
-            std::vector<Hits> sources;
-            for (const auto source : plan_.steps[step].sources)
-                sources.push_back(std::move(progress_[source].hits));
-            lock.unlock();
-            begin(step, std::move(sources));
-            lock.lock();
-        }
-        starting_ = false;
-        if (running_ > 0 || !reply_ || !(error_ || finished_ == progress_.size())) return;
-        auto reply = std::exchange(reply_, {});
-        lock.unlock();
-        if (error_) return reply(std::move(*error_));
-        if (plan_.shards_fetch_fields()) return reply(std::move(progress_.back().hits));
-        attach_payloads_and_vectors(context_, plan_.with_payload, plan_.with_vector,
-                                    std::move(progress_.back().hits), std::move(reply));
+    void run_level(std::size_t level) {
+        if (level == levels_.size()) return finish();
+        const auto self = shared_from_this();
+        FanOut<Hits>::run(
+            levels_[level].size(),
+            [self, level](std::size_t i, Reply<Hits> reply) {
+                self->begin(self->levels_[level][i], std::move(reply));
+            },
+            [self, level](Result<std::vector<Hits>> results) {
+                if (!results.ok()) return self->reply_(std::move(results).error());
+                for (std::size_t i = 0; i < results->size(); ++i)
+                    self->hits_[self->levels_[level][i]] = std::move((*results)[i]);
+                self->run_level(level + 1);
+            });
     }
 
   private:
-    struct Progress {
-        std::size_t pending_sources = 0;
-        std::optional<std::size_t> consumer;  // the step that has this one as a source
-        bool distances = false;               // see yields_distances()
-        Hits hits;
-    };
+    // The FanOut keeps this object alive for as long as the reply of a step exists.
     using Sources = std::vector<Hits>;
 
-    void begin(std::size_t index, Sources sources) {
+    void finish() {
+        if (plan_.shards_fetch_fields()) return reply_(std::move(hits_.back()));
+        attach_payloads_and_vectors(context_, plan_.with_payload, plan_.with_vector,
+                                    std::move(hits_.back()), std::move(reply_));
+    }
+
+    void begin(std::size_t index, Reply<Hits> reply) {
         auto& step = plan_.steps[index];
-        std::visit([&](auto& work) { run(index, step, work, std::move(sources)); }, step.work);
+        Sources sources;
+        for (const auto source : step.sources)
+            sources.push_back(std::move(hits_[source]));
+        std::visit([&](auto& work) { run(step, work, std::move(sources), std::move(reply)); },
+                   step.work);
     }
 
-    void run(std::size_t index, const query::Step& step, query::ShardQueryStep& work,
-             const Sources& sources) {
-        query_shards(index, step, std::move(work.request), sources);
+    void run(const query::Step& step, query::ShardQueryStep& work, const Sources& sources,
+             Reply<Hits> reply) {
+        query_shards(step, std::move(work.request), sources, std::move(reply));
     }
 
-    /// The name of the step in the request's report.
-    [[nodiscard]] std::string_view name_of(std::size_t index) const {
-        return index + 1 == plan_.steps.size() ? "query" : "prefetch";
-    }
-
-    void run(std::size_t index, const query::Step& step, query::MmrStep& work,
-             const Sources& sources) {
-        const auto self = shared_from_this();
-        auto on_fetched = [self, index, &step](Result<Hits> candidates) {
-            if (!candidates.ok()) return self->end(index, std::move(candidates));
-            self->post(index, [self, &step, hits = std::move(*candidates)]() mutable {
-                const auto config = self->context_.target->config();
-                auto picked = diversify(step, config->params, std::move(hits),
-                                        self->context_.options.deadline);
-                return picked.ok()
-                           ? Result<Hits>(apply_threshold_and_page(step, std::move(*picked)))
-                           : picked;
+    void run(const query::Step& step, query::MmrStep& work, const Sources& sources,
+             Reply<Hits> reply) {
+        auto select = [this, &step, reply = std::move(reply)](Result<Hits> candidates) mutable {
+            if (!candidates.ok()) return reply(std::move(candidates));
+            compute(step, std::move(reply), [this, &step, hits = *std::move(candidates)]() mutable {
+                return diversify(step, context_.target->config()->params, std::move(hits),
+                                 context_.options.deadline);
             });
         };
-        query_shards(index, step, work.candidates, sources, std::move(on_fetched));
+        query_shards(step, work.candidates, sources, std::move(select));
     }
 
-    void run(std::size_t index, const query::Step& step, query::FusionStep& work, Sources sources) {
-        std::vector<bool> distances;
-        for (const auto source : step.sources)
-            distances.push_back(progress_[source].distances);
-        post(index,
-             [&step, &work, sources = std::move(sources),
-              distances = std::move(distances)]() mutable -> Result<Hits> {
-                 return apply_threshold_and_page(
-                     step, query::fuse(std::move(sources), work.fusion, distances));
-             });
-    }
-
-    void run(std::size_t index, const query::Step& step, query::SampleStep& work, Sources sources) {
-        post(index, [&step, &work, sources = std::move(sources)]() mutable -> Result<Hits> {
-            return apply_threshold_and_page(step, draw(work, std::move(sources)));
+    void run(const query::Step& step, query::FusionStep& work, Sources sources, Reply<Hits> reply) {
+        compute(step, std::move(reply), [this, &step, &work, lists = std::move(sources)]() mutable {
+            std::vector<bool> distances;
+            for (const auto source : step.sources)
+                distances.push_back(distances_[source]);
+            return query::fuse(std::move(lists), work.fusion, distances);
         });
     }
 
-    void run(std::size_t index, const query::Step& step, query::FormulaStep& work,
-             Sources sources) {
-        const auto config = context_.target->config();
-        const auto inputs = query::formula_inputs(*work.formula);
-        model::RetrieveRequest request;
+    void run(const query::Step& step, query::SampleStep& work, Sources sources, Reply<Hits> reply) {
+        compute(step, std::move(reply), [&work, lists = std::move(sources)]() mutable {
+            return draw(work, std::move(lists));
+        });
+    }
+
+    void run(const query::Step& step, query::FormulaStep& work, Sources sources,
+             Reply<Hits> reply) {
+        auto request = fields_of(*work.formula, context_.target->config()->params);
         auto candidates = union_of(sources);
-        if (auto keys = inputs.payload_keys(); !keys.empty())
-            request.with_payload = {model::PayloadSelector::Kind::kInclude, std::move(keys)};
-        auto names = inputs.vector_names();
-        std::erase_if(names, [&config](const auto& name) {
-            return !config->params.vectors.by_name.contains(name) &&
-                   !config->params.sparse_vectors.contains(name);
-        });
-        if (!names.empty())
-            request.with_vector = {model::VectorSelector::Kind::kNames, std::move(names)};
-        const auto self = shared_from_this();
-        auto on_fetched = [self, index, &step, &work, sources = std::move(sources)](
-                              Result<std::vector<model::Record>> records) mutable {
-            if (!records.ok()) return self->end(index, std::move(records).error());
-            self->post(index,
-                       [self, &step, &work, sources = std::move(sources),
-                        points = std::move(*records)]() -> Result<Hits> {
-                           QD_ASSIGN(auto hits,
-                                     evaluate(*work.formula, self->context_.target->schema(),
-                                              sources, points, self->context_.options.deadline));
-                           return apply_threshold_and_page(step, std::move(hits));
-                       });
+        auto score = [this, &step, &work, sources = std::move(sources),
+                      reply = std::move(reply)](Result<PointRecords> records) mutable {
+            if (!records.ok()) return reply(std::move(records).error());
+            compute(step, std::move(reply),
+                    [this, &work, lists = std::move(sources), points = *std::move(records)] {
+                        return evaluate(*work.formula, context_.target->schema(), lists, points,
+                                        context_.options.deadline);
+                    });
         };
-        const bool reads = request.with_payload.kind != model::PayloadSelector::Kind::kNone ||
-                           request.with_vector.kind != model::VectorSelector::Kind::kNone;
-        if (reads) {
-            retrieve_points(context_, "formula", std::move(candidates), std::move(request),
-                            std::move(on_fetched));
-            return;
+        if (request.with_payload.kind != model::PayloadSelector::Kind::kNone ||
+            request.with_vector.kind != model::VectorSelector::Kind::kNone) {
+            return retrieve_points(context_, "formula", std::move(candidates), std::move(request),
+                                   std::move(score));
         }
         PointRecords records;
         for (const auto& [key, ids] : candidates) {
             for (const auto& id : ids)
                 records.push_back({id, {}, {}, {}, key});
         }
-        on_fetched(std::move(records));
-    }
-
-    void query_shards(std::size_t index, const query::Step& step, model::QueryRequest request,
-                      const Sources& sources) {
-        query_shards(index, step, std::move(request), sources,
-                     [self = shared_from_this(), index](Result<Hits> hits) {
-                         self->end(index, std::move(hits));
-                     });
+        score(std::move(records));
     }
 
     /// A step with sources searches only their points, which have already been filtered.
-    void query_shards(std::size_t index, const query::Step& step, model::QueryRequest request,
-                      const Sources& sources, Reply<Hits> reply) {
+    void query_shards(const query::Step& step, model::QueryRequest request, const Sources& sources,
+                      Reply<Hits> reply) {
         collection::PointScope candidates;
         if (!step.sources.empty()) {
             candidates.only = union_of(sources);
             if (candidates.only->empty()) return reply(Hits());
         }
         context_.target->query(std::move(request), step.sources.empty() ? leaf_scope_ : candidates,
-                               context_.stage(name_of(index)), std::move(reply));
+                               context_.stage(&step == &plan_.steps.back() ? "query" : "prefetch"),
+                               std::move(reply));
     }
 
-    /// Runs `work`, which returns the hits of the step, on the workers.
-    template <typename Work>
-    void post(std::size_t index, Work work) {
-        const auto self = shared_from_this();
-        const auto stage =
-            context_.report ? context_.report->stage("merge", context_.query) : nullptr;
-        const auto posted =
-            context_.workers->post([self, index, stage, work = std::move(work)]() mutable {
-                auto hits = work();
-                if (stage) stage->end();
-                self->end(index, std::move(hits));
-            });
-        if (!posted.ok()) end(index, posted.error());
-    }
-
-    void end(std::size_t index, Result<Hits> hits) {
-        {
-            const std::lock_guard lock(mutex_);
-            --running_;
-            ++finished_;
-            auto& progress = progress_[index];
-            if (hits.ok()) {
-                progress.hits = std::move(*hits);
-                if (progress.consumer && --progress_[*progress.consumer].pending_sources == 0)
-                    ready_.push_back(*progress.consumer);
-            } else if (!error_) {
-                error_ = std::move(hits).error();
-            }
-        }
-        start_more();
+    /// Runs `rank` on the workers, and replies with the page of its hits that the step selects.
+    void compute(const query::Step& step, Reply<Hits> reply, UniqueFunction<Result<Hits>()> rank) {
+        auto stage = context_.report ? context_.report->stage("merge", context_.query) : nullptr;
+        resume_on(*context_.workers, [&step, stage = std::move(stage), rank = std::move(rank),
+                                      reply = std::move(reply)](Status posted) mutable {
+            if (!posted.ok()) return reply(std::move(posted).error());
+            auto hits = rank();
+            if (hits.ok()) hits = apply_threshold_and_page(step, *std::move(hits));
+            if (stage) stage->end();
+            reply(std::move(hits));
+        });
     }
 
     const QueryContext context_;
     query::Plan plan_;
     const collection::PointScope leaf_scope_;  // for the steps without sources
-    std::mutex mutex_;
-    Reply<Hits> reply_;               // empty after the reply
-    std::vector<Progress> progress_;  // one per step
-    std::deque<std::size_t> ready_;   // steps whose sources have finished
-    std::size_t running_ = 0;
-    std::size_t finished_ = 0;
-    bool starting_ = false;
-    std::optional<Error> error_;
+    Reply<Hits> reply_;
+    std::vector<std::vector<std::size_t>> levels_;  // the indexes of the steps
+    std::vector<bool> distances_;                   // by step; see yields_distances()
+    std::vector<Hits> hits_;                        // by step, until its consumer starts
 };
 
 /// Omits the hits that have no record.
@@ -300,7 +250,7 @@ void run_plan(const QueryContext& context, query::Plan plan, Reply<Hits> reply) 
                               context.stage("query"), std::move(reply));
         return;
     }
-    std::make_shared<PlanRun>(context, std::move(plan), std::move(reply))->start_more();
+    std::make_shared<PlanRun>(context, std::move(plan), std::move(reply))->run_level(0);
 }
 
 void attach_payloads_and_vectors(const QueryContext& context,

@@ -7,11 +7,11 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/fan_out.hpp>
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/query/references.hpp>
 #include <qdrantd/shard/update_size.hpp>
 
-#include <qdrantd/base/concurrency/fan_out.hpp>
 #include "cluster/requests/read_options.hpp"
 
 namespace qdrantd::cluster {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The steps of a query that compute on the hits of their sources without contacting a shard.
-// Thread safety: free functions.
 // Errors: those of the query module; kTimeout after the deadline.
 #pragma once
 

@@ -170,7 +170,7 @@ std::shared_ptr<MetadataFence> make_fence(const ReplicaControlLoop& control_loop
     deps.has_lease = [&lease, &reconciler] {
         return lease.may_serve(reconciler.applied(), SystemClock::boot_now());
     };
-    deps.without_quorum = std::bind_front(&ReplicaControlLoop::cut_off, &control_loop);
+    deps.without_quorum = std::bind_front(&ReplicaControlLoop::is_partitioned, &control_loop);
     deps.routes_current = std::bind_front(&Reconciler::routes_current, &reconciler);
     deps.barrier = std::bind_front(&consensus::MetaLog::barrier, &log);
     deps.executor = &executor;
@@ -186,13 +186,6 @@ FencedServices::FencedServices(PointService& points, QueryService& queries,
     : control_loop_(control_loop),
       fence_(make_fence(control_loop, lease, reconciler, log, executor)),
       deps_{&points, &queries, fence_.get(), &lease, &reconciler, read_timeout} {}
-
-void FencedServices::register_handlers(CallTable& table) {
-    table.serve(CallKind::kLeaseRemaining,
-                [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
-                    control_loop_.handle_lease_remaining(body, std::move(reply));
-                });
-}
 
 PeerCatchUp::LeaseRemaining FencedServices::lease_remaining() {
     return std::bind_front(&ReplicaControlLoop::lease_remaining, &control_loop_);

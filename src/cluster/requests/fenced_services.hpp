@@ -8,7 +8,6 @@
 
 #include <memory>
 
-#include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
 #include <qdrantd/cluster/replicas/protocol/lease_client.hpp>
 #include <qdrantd/cluster/routing/metadata_fence.hpp>
@@ -35,7 +34,6 @@ class FencedServices final : public PointService, public QueryService {
                    const LeaseClient& lease, const Reconciler& reconciler, consensus::MetaLog& log,
                    Executor& executor, Duration read_timeout);
 
-    void register_handlers(CallTable& table);
     PointService& points() { return *this; }
     QueryService& queries() { return *this; }
     MetadataFence& fence() { return *fence_; }

@@ -72,8 +72,9 @@ struct InferenceClient::Work {
 InferenceClient::InferenceClient(InferenceOptions options, Executor& workers)
     : options_(std::move(options)), workers_(workers) {
     if (options_.address.empty()) return;
-    callers_.emplace(ThreadPool::Options{
-        .name = "inference", .threads = options_.concurrent_requests_max, .queue_capacity = 1000});
+    callers_.emplace(TaskQueue::Options{.name = "inference",
+                                        .concurrency = options_.concurrent_requests_max,
+                                        .queue_capacity = 1000});
 }
 
 void InferenceClient::stop() {

@@ -4,7 +4,7 @@
 // configured service. Each distinct object is embedded once.
 // How to use: call fill() with pointers to the values that hold objects.
 // Thread safety: all methods; replies are called on any thread.
-// Ownership: borrows the workers, and owns the threads that wait for the service.
+// Ownership: borrows the workers.
 // Errors: kBadInput if a model rejects its input; kInternal if there is no service or its response
 // is unusable; kRateLimited; kTimeout.
 #pragma once
@@ -16,8 +16,8 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/cluster/node.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/model/query/inference_json.hpp>
@@ -57,7 +57,7 @@ class InferenceClient {
     const net::HttpSession session_;
     std::atomic<bool> stopping_ = false;
     Guarded<std::map<std::string, Embedder>> embedders_;  // cached by their options
-    std::optional<ThreadPool> callers_;                   // set if a service is configured
+    std::optional<TaskQueue> callers_;                    // set if a service is configured
 };
 
 }  // namespace qdrantd::cluster

@@ -52,6 +52,17 @@ class Sequence : public std::enable_shared_from_this<Sequence> {
         });
     }
 
+    /// Counts the points of a deletion before it starts. The count only fills the report, so its
+    /// result is ignored.
+    void start_explained(const model::Filter& filter, std::shared_ptr<model::StageReport> stage) {
+        target_->count({filter, true},
+                       {.deadline = write_options_.deadline,
+                        .include_deferred = true,
+                        .shard_key = keys_at(keys_, 0),
+                        .report = std::move(stage)},
+                       [self = shared_from_this()](const auto& /*points*/) { self->next(); });
+    }
+
     void next() {
         trampoline_.run([this] { step(); });
     }
@@ -120,11 +131,7 @@ template <typename T, typename Check>
 CollectionRegistry::CollectionPtr admit(const CollectionRegistry& registry, const std::string& name,
                                         Reply<T>& reply, Check check) {
     auto target = registry.find(name);
-    if (!target.ok()) {
-        reply(std::move(target).error());
-        return nullptr;
-    }
-    Status allowed = check(**target);
+    Status allowed = target.ok() ? Status(check(**target)) : Status(target.error());
     if (!allowed.ok()) {
         reply(std::move(allowed).error());
         return nullptr;
@@ -135,14 +142,11 @@ CollectionRegistry::CollectionPtr admit(const CollectionRegistry& registry, cons
 Status check_update(const collection::Collection& target,
                     const std::vector<model::UpdateOperation>& operations,
                     const WriteContext& context) {
-    const StrictModeChecker strict(target);
     const auto config = target.config();
     // Later operations are validated when their turn comes, because Qdrant applies the operations
     // that precede an invalid one.
     if (!operations.empty()) QD_TRY(model::validate_update(config->params, operations.front()));
-    for (const auto& operation : operations)
-        QD_TRY(strict.check(operation));
-    return strict.check_timeout(context.timeout_sec);
+    return StrictModeChecker(target).check(operations, context.timeout_sec);
 }
 
 /// Returns the filter of a deletion for which the caller wants an explanation.
@@ -175,10 +179,7 @@ void LocalPointService::update(const std::string& collection,
         return apply(collection, std::move(*shared_operations), context, std::move(reply));
     // Check before inference, which may cost money.
     const auto target = admit(registry_, collection, reply, [&](const auto& found) -> Status {
-        const StrictModeChecker strict(found);
-        for (const auto& operation : *shared_operations)
-            QD_TRY(strict.check(operation));
-        return strict.check_timeout(context.timeout_sec);
+        return StrictModeChecker(found).check(*shared_operations, context.timeout_sec);
     });
     if (!target) return;
     if (context.deadline.is_never()) context.deadline = Deadline::after(kWriteWait);
@@ -210,7 +211,6 @@ void LocalPointService::apply(const std::string& collection,
     }
     const auto limits = StrictModeChecker(*target).growth_limits(operations);
     auto explained = explained_filter(operations, context);
-    const auto first_keys = keys_at(context.keys, 0);
     if (limiter_) {
         if (auto capacity = limiter_->check_capacity(); !capacity.ok())
             return reply(std::move(capacity).error());
@@ -221,29 +221,18 @@ void LocalPointService::apply(const std::string& collection,
     }
     auto sequence = std::make_shared<Sequence>(
         target, std::move(operations), std::move(context.keys), write_options, std::move(reply));
-    const auto expire = [sequence](Error error) { sequence->fail(std::move(error)); };
-    if (explained) {
-        collection::ReadOptions read;
-        read.deadline = write_options.deadline;
-        read.include_deferred = true;
-        read.shard_key = first_keys;
-        read.report = context.report->stage("delete");
-        auto begin = [target, sequence, explained = std::move(explained), read] {
-            // The count only fills the report, so its result is ignored.
-            target->count(
-                {explained, true}, read,
-                [sequence](const Result<std::uint64_t>& /*points*/) { sequence->next(); });
-        };
-        return limiter_ ? limiter_->run(write_options.deadline, std::move(begin), expire) : begin();
-    }
-    auto begin = [sequence, limits] {
-        if (limits != nullptr) {
-            sequence->start_within(*limits);
-        } else {
-            sequence->next();
-        }
+    Task begin = [sequence, limits] {
+        limits ? sequence->start_within(*limits) : sequence->next();
     };
-    return limiter_ ? limiter_->run(write_options.deadline, std::move(begin), expire) : begin();
+    if (explained) {
+        begin = [sequence, filter = *std::move(explained),
+                 stage = context.report->stage("delete")] {
+            sequence->start_explained(filter, stage);
+        };
+    }
+    if (!limiter_) return begin();
+    limiter_->run(write_options.deadline, std::move(begin),
+                  [sequence](Error error) { sequence->fail(std::move(error)); });
 }
 
 void LocalPointService::retrieve(const std::string& collection, model::RetrieveRequest request,

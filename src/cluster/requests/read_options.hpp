@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Converts the context of a service call into the read options of a collection.
-// Thread safety: free function.
 #pragma once
 
 #include <string_view>

@@ -53,7 +53,8 @@ StrictModeChecker::StrictModeChecker(const collection::Collection& collection)
     schema_ = collection.schema();
 }
 
-Status StrictModeChecker::check(const model::QueryStage& root, std::uint64_t multiplier) const {
+Status StrictModeChecker::check_stages(const model::QueryStage& root,
+                                       std::uint64_t multiplier) const {
     const auto context = this->context();
     return query::for_each_stage(root, [&](const model::QueryStage& stage) {
         const auto limit =
@@ -62,61 +63,46 @@ Status StrictModeChecker::check(const model::QueryStage& root, std::uint64_t mul
     });
 }
 
-Status StrictModeChecker::check(const std::vector<model::Query>& queries,
-                                std::optional<std::uint64_t> timeout_sec) const {
-    if (!limits_) return {};
+Status StrictModeChecker::check_request(const std::vector<model::Query>& queries) const {
     QD_TRY(model::check_batch_size(*limits_, queries.size()));
     for (const auto& query : queries)
-        QD_TRY(check(query.root, 1));
-    return model::check_timeout(*limits_, timeout_sec);
+        QD_TRY(check_stages(query.root, 1));
+    return {};
 }
 
-Status StrictModeChecker::check(const model::GroupsQuery& query,
-                                std::optional<std::uint64_t> timeout_sec) const {
-    if (!limits_) return {};
-    QD_TRY(check(query.query.root, query.group_size));
-    QD_TRY(model::check_field_use(context(), query.group_by, model::FieldUsage::kGroups));
-    return model::check_timeout(*limits_, timeout_sec);
+Status StrictModeChecker::check_request(const model::GroupsQuery& query) const {
+    QD_TRY(check_stages(query.query.root, query.group_size));
+    return model::check_field_use(context(), query.group_by, model::FieldUsage::kGroups);
 }
 
-Status StrictModeChecker::check(const model::MatrixRequest& request,
-                                std::optional<std::uint64_t> timeout_sec) const {
-    if (!limits_) return {};
+Status StrictModeChecker::check_request(const model::MatrixRequest& request) const {
     model::QueryStage sample;
     sample.filter = request.filter;
     sample.limit = query::saturating_product(request.limit, request.sample);
-    QD_TRY(check(sample, 1));
-    return model::check_timeout(*limits_, timeout_sec);
+    return check_stages(sample, 1);
 }
 
-Status StrictModeChecker::check(const model::FacetRequest& request,
-                                std::optional<std::uint64_t> timeout_sec) const {
-    if (!limits_) return {};
+Status StrictModeChecker::check_request(const model::FacetRequest& request) const {
     model::QueryStage values;
     values.filter = request.filter;
     values.limit = request.limit;
     values.params.exact = request.exact;
-    QD_TRY(check(values, 1));
-    return model::check_timeout(*limits_, timeout_sec);
+    return check_stages(values, 1);
 }
 
-Status StrictModeChecker::check(const model::ScrollRequest& request,
-                                std::optional<std::uint64_t> timeout_sec) const {
-    if (!limits_) return {};
-    QD_TRY(model::check_scroll(context(), request));
-    return model::check_timeout(*limits_, timeout_sec);
+Status StrictModeChecker::check_request(const model::ScrollRequest& request) const {
+    return model::check_scroll(context(), request);
 }
 
-Status StrictModeChecker::check(const model::CountRequest& request,
-                                std::optional<std::uint64_t> timeout_sec) const {
-    if (!limits_) return {};
-    QD_TRY(model::check_count(context(), request));
-    return model::check_timeout(*limits_, timeout_sec);
+Status StrictModeChecker::check_request(const model::CountRequest& request) const {
+    return model::check_count(context(), request);
 }
 
-Status StrictModeChecker::check(const model::UpdateOperation& operation) const {
-    if (!limits_) return {};
-    return model::check_update(context(), operation);
+Status StrictModeChecker::check_request(
+    const std::vector<model::UpdateOperation>& operations) const {
+    for (const auto& operation : operations)
+        QD_TRY(model::check_update(context(), operation));
+    return {};
 }
 
 Status StrictModeChecker::check_timeout(std::optional<std::uint64_t> timeout_sec) const {

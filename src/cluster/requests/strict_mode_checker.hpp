@@ -19,28 +19,28 @@ class StrictModeChecker {
   public:
     explicit StrictModeChecker(const collection::Collection& collection);
 
-    /// Checks every stage of every query.
-    [[nodiscard]] Status check(const std::vector<model::Query>& queries,
-                               std::optional<std::uint64_t> timeout_sec) const;
-    [[nodiscard]] Status check(const model::GroupsQuery& query,
-                               std::optional<std::uint64_t> timeout_sec) const;
-    [[nodiscard]] Status check(const model::MatrixRequest& request,
-                               std::optional<std::uint64_t> timeout_sec) const;
-    [[nodiscard]] Status check(const model::FacetRequest& request,
-                               std::optional<std::uint64_t> timeout_sec) const;
-    [[nodiscard]] Status check(const model::ScrollRequest& request,
-                               std::optional<std::uint64_t> timeout_sec) const;
-    [[nodiscard]] Status check(const model::CountRequest& request,
-                               std::optional<std::uint64_t> timeout_sec) const;
-    [[nodiscard]] Status check(const model::UpdateOperation& operation) const;
+    template <typename Request>
+    [[nodiscard]] Status check(const Request& request,
+                               std::optional<std::uint64_t> timeout_sec) const {
+        if (!limits_) return {};
+        QD_TRY(check_request(request));
+        return check_timeout(timeout_sec);
+    }
     [[nodiscard]] Status check_timeout(std::optional<std::uint64_t> timeout_sec) const;
     /// Returns the limits if any of the operations is subject to a size limit, and null otherwise.
     [[nodiscard]] std::shared_ptr<const model::StrictMode> growth_limits(
         const std::vector<model::UpdateOperation>& operations) const;
 
   private:
+    Status check_request(const std::vector<model::Query>& queries) const;
+    Status check_request(const model::GroupsQuery& query) const;
+    Status check_request(const model::MatrixRequest& request) const;
+    Status check_request(const model::FacetRequest& request) const;
+    Status check_request(const model::ScrollRequest& request) const;
+    Status check_request(const model::CountRequest& request) const;
+    Status check_request(const std::vector<model::UpdateOperation>& operations) const;
     /// The request fetches `multiplier` times the limit of `root`.
-    [[nodiscard]] Status check(const model::QueryStage& root, std::uint64_t multiplier) const;
+    Status check_stages(const model::QueryStage& root, std::uint64_t multiplier) const;
     [[nodiscard]] model::StrictModeContext context() const { return {*limits_, *config_, schema_}; }
 
     const std::shared_ptr<const model::StrictMode> limits_;  // null if disabled

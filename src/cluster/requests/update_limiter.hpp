@@ -17,6 +17,7 @@
 
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/timer.hpp>
+#include <qdrantd/base/concurrency/trampoline.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/result.hpp>
 
@@ -80,30 +81,30 @@ class UpdateLimiter : public std::enable_shared_from_this<UpdateLimiter> {
                   1});
     }
 
-    /// Only one thread starts updates at a time. An update may finish before `begin` returns, and
-    /// starting the next one from there would recurse.
+    /// An update may finish before `begin` returns, and starting the next one from there would
+    /// recurse.
     void start_more() {
-        std::unique_lock lock(mutex_);
-        if (starting_) return;
-        starting_ = true;
-        while (!waiting_.empty() && running_ < concurrency_max_) {
-            auto update = waiting_.extract(waiting_.begin());
-            ++running_;
-            lock.unlock();
-            if (update.mapped().timer.second != 0) Timer::instance().cancel(update.mapped().timer);
-            update.mapped().begin();
-            update = {};
-            lock.lock();
-        }
-        starting_ = false;
+        trampoline_.run([this] {
+            while (auto update = admit_next()) {
+                if (update.mapped().timer.second != 0)
+                    Timer::instance().cancel(update.mapped().timer);
+                update.mapped().begin();
+            }
+        });
+    }
+    std::map<std::uint64_t, Waiting>::node_type admit_next() {
+        const std::lock_guard lock(mutex_);
+        if (waiting_.empty() || running_ >= concurrency_max_) return {};
+        ++running_;
+        return waiting_.extract(waiting_.begin());
     }
 
+    Trampoline trampoline_;
     const std::size_t concurrency_max_;
     std::mutex mutex_;                          // guards the members below
     std::map<std::uint64_t, Waiting> waiting_;  // in order of arrival
     std::uint64_t next_number_ = 0;
     std::size_t running_ = 0;
-    bool starting_ = false;
 };
 
 }  // namespace qdrantd::cluster

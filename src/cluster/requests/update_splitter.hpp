@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Splits a batch of points that is too large for one message between peers. Thread safety: free
-// function.
+// Splits a batch of points that is too large for one message between peers.
 #pragma once
 
 #include <vector>
