@@ -19,12 +19,12 @@ constexpr PeerId kPrimary{2};
 class HeldMerges final : public PeerCallHandler {
   public:
     struct Held {
-        MergeRequest call;
+        replica_calls::MergeRequest call;
         Reply<std::string> reply;
     };
     void handle(PeerId, CallKind kind, std::string body, Deadline,
                 Reply<std::string> reply) override {
-        auto call = decode_merge_request(body);
+        auto call = from_wire<replica_calls::MergeRequest>(body);
         if (kind != CallKind::kMerge || !call.ok())
             return reply(Error{ErrorCode::kUnsupported, "not in this test"});
         held.lock()->push_back({std::move(*call), std::move(reply)});
@@ -128,8 +128,8 @@ class DivergentLogMergerTest : public ::testing::Test {
 TEST_F(DivergentLogMergerTest, KeepsMarkerUntilPrimaryAcknowledgesAllEntries) {
     const auto replica = make_diverged_replica();
     auto first = next_call();
-    ASSERT_FALSE(first.call.entries.empty());
-    EXPECT_EQ(first.call.entries.back().position.seq, replica->divergence()->last);
+    ASSERT_FALSE(first.call.batch.message.entries.empty());
+    EXPECT_EQ(first.call.batch.message.entries.back().position.seq, replica->divergence()->last);
     merger_->tick();
     EXPECT_TRUE(has_divergence_marker(*replica))
         << "everything was sent, but nothing is acknowledged";
@@ -138,7 +138,7 @@ TEST_F(DivergentLogMergerTest, KeepsMarkerUntilPrimaryAcknowledgesAllEntries) {
     auto second = next_call();
     EXPECT_EQ(second.call.id, first.call.id) << "the retry has the same id, so it is applied once";
     EXPECT_TRUE(has_divergence_marker(*replica));
-    second.reply(encode(shard::MergeOutcome{}));
+    second.reply(to_wire(replica_calls::MergeResponse()));
     EXPECT_TRUE(eventually([&] { return !has_divergence_marker(*replica); }));
 }
 

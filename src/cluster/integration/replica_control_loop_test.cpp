@@ -89,16 +89,9 @@ struct ControlLoopPeer {
           consensus(self, log),
           control_loop(dependencies()) {
         replicas.on_propose = [this](const ShardChange& change) { control_loop.propose(change); };
-        table.serve(CallKind::kReport, [this](PeerId from, const std::string& body, Deadline,
-                                              Reply<std::string> reply) {
-            control_loop.handle_report(from, body, std::move(reply));
-        });
-        table.serve(CallKind::kPropose, [this](PeerId from, const std::string& body, Deadline,
-                                               Reply<std::string> reply) {
-            control_loop.handle_proposals(from, body, std::move(reply));
-        });
+        control_loop.register_handlers(table);
         table.set_listener([this](PeerId from, const std::string& message) {
-            replicas.directory.take(from, message);
+            replicas.directory.receive(from, message);
         });
     }
     ReplicaControlLoop::Dependencies dependencies() {
@@ -176,6 +169,15 @@ TEST_F(ReplicaControlLoopTest, LeaderGrantsLeasesAfterConfirmingLeadership) {
     EXPECT_TRUE(eventually([&] { return !one_->may_serve() && !two_->may_serve(); }));
 }
 
+TEST_F(ReplicaControlLoopTest, FollowerLearnsRemainingLeaseFromLeader) {
+    start();
+    ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
+    const auto remaining = sync_wait<Duration>(
+        [&](auto reply) { two_->control_loop.lease_remaining(kTwo, 0, std::move(reply)); });
+    ASSERT_TRUE(remaining.ok()) << describe(remaining.error());
+    EXPECT_LE(*remaining, replication::kLeaseDurationWithDrift);
+}
+
 TEST_F(ReplicaControlLoopTest, NoPeerServesOrSeesQuorumWithoutLeader) {
     start();
     ASSERT_TRUE(eventually([&] { return two_->may_serve(); }));
@@ -248,17 +250,20 @@ TEST_F(ReplicaControlLoopTest, FollowerRejectsReports) {
     PeerHeartbeat heartbeat;
     heartbeat.lease = {kOne, 1, 0};
     const auto response = sync_wait<std::string>([&](auto reply) {
-        two_->control_loop.handle_report(kOne, encode(heartbeat), std::move(reply));
+        two_->table.handle(kOne, CallKind::kReport, to_wire(heartbeat), Deadline::never(),
+                           std::move(reply));
     });
     ASSERT_FALSE(response.ok());
     EXPECT_EQ(response.error().code, ErrorCode::kUnavailable);
     // A peer cannot report on behalf of another.
     const auto forged = sync_wait<std::string>([&](auto reply) {
-        one_->control_loop.handle_report(kTwo, encode(heartbeat), std::move(reply));
+        one_->table.handle(kTwo, CallKind::kReport, to_wire(heartbeat), Deadline::never(),
+                           std::move(reply));
     });
     EXPECT_FALSE(forged.ok());
-    const auto corrupt = sync_wait<std::string>(
-        [&](auto reply) { one_->control_loop.handle_report(kTwo, "?", std::move(reply)); });
+    const auto corrupt = sync_wait<std::string>([&](auto reply) {
+        one_->table.handle(kTwo, CallKind::kReport, "?", Deadline::never(), std::move(reply));
+    });
     EXPECT_FALSE(corrupt.ok());
 }
 
@@ -269,7 +274,8 @@ TEST_F(ReplicaControlLoopTest, RejectsReportsAfterStop) {
     PeerHeartbeat heartbeat;
     heartbeat.lease = {kTwo, 1, 0};
     const auto response = sync_wait<std::string>([&](auto reply) {
-        one_->control_loop.handle_report(kTwo, encode(heartbeat), std::move(reply));
+        one_->table.handle(kTwo, CallKind::kReport, to_wire(heartbeat), Deadline::never(),
+                           std::move(reply));
     });
     ASSERT_FALSE(response.ok());
     EXPECT_EQ(response.error().code, ErrorCode::kUnavailable);

@@ -85,7 +85,7 @@ TEST_F(ReplicaDirectoryTest, AddressesOutgoingMessages) {
     ASSERT_TRUE(eventually([&] { return is_open(shard); }));
     ASSERT_TRUE(commit_change(shard, change(shard, ChangeKind::kPromote, kSelf)));
     ASSERT_TRUE(eventually([&] { return !other_.messages.lock()->empty(); }));
-    const auto message = decode_shard_message(other_.messages.lock()->front());
+    const auto message = from_wire<ShardMessage>(other_.messages.lock()->front());
     ASSERT_TRUE(message.ok());
     EXPECT_EQ(message->shard, shard);
     EXPECT_EQ(message->message.from, kSelf);
@@ -114,7 +114,7 @@ TEST_F(ReplicaDirectoryTest, RemovedReplicaReleasesItsLease) {
     // The release is sent before the proposal completes, whatever happens to the local replica.
     const auto sent = *other_.messages.lock();
     ASSERT_FALSE(sent.empty());
-    const auto message = decode_shard_message(sent.back());
+    const auto message = from_wire<ShardMessage>(sent.back());
     ASSERT_TRUE(message.ok());
     EXPECT_EQ(message->shard, shard);
     EXPECT_EQ(message->message.kind, replication::MessageKind::kReleased);
@@ -125,7 +125,7 @@ TEST_F(ReplicaDirectoryTest, RemovedReplicaReleasesItsLease) {
     request.kind = replication::MessageKind::kReleaseRequest;
     request.from = kOther;
     request.to = kSelf;
-    directory().take(kOther, encode(ShardMessage{shard, request}));
+    directory().receive(kOther, encode(ShardMessage{shard, request}));
     ASSERT_EQ(other_.messages.lock()->size(), sent.size() + 1);
     EXPECT_EQ(other_.messages.lock()->back(), sent.back());
 }
@@ -141,18 +141,18 @@ TEST_F(ReplicaDirectoryTest, DeliversMessagesOnlyToAddressedReplica) {
     append.epoch = Epoch(1);
     const auto response_count = [&] { return other_.messages.lock()->size(); };
     const auto deliver = [&](PeerId from, const GlobalShardId& name) {
-        directory().take(from, encode(ShardMessage{name, append}));
+        directory().receive(from, encode(ShardMessage{name, append}));
     };
     deliver(kOther, shard);
     ASSERT_TRUE(eventually([&] { return response_count() > 0; }));
-    const auto response = decode_shard_message(other_.messages.lock()->front());
+    const auto response = from_wire<ShardMessage>(other_.messages.lock()->front());
     ASSERT_TRUE(response.ok());
     EXPECT_EQ(response->message.to, kOther);
     const auto before = response_count();
     deliver(kSelf, shard);                         // the sender does not match the message
     deliver(kOther, {shard.uid, 5, ShardId(0)});   // another incarnation
     deliver(kOther, {shard.uid, 77, ShardId(9)});  // no such shard
-    directory().take(kOther, "not a message");
+    directory().receive(kOther, "not a message");
     append.to = kOther;
     deliver(kOther, shard);  // for another peer
     append.to = kSelf;

@@ -42,7 +42,7 @@ TEST(ReplicaReportCollector, CollectsReportsOfResponsivePeersOnly) {
         calls.handlers[peer] = &table;
     const auto collect = [&](const GlobalShardId& shard) {
         std::promise<ReplicaReportMap> promise;
-        requester.ask(
+        requester.collect(
             shard, {kRequester, kHolder, kClosed, kUnresponsive}, Deadline::never(),
             [&](Result<ReplicaReportMap> reports) { promise.set_value(*std::move(reports)); });
         return promise.get_future().get();

@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_calls.hpp>
 
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::cluster {
 
+namespace {
+
+template <typename Message>
+void check_stable_encoding(std::string_view input) {
+    const auto message = from_wire<Message>(input);
+    if (!message.ok()) return;
+    const auto bytes = to_wire(*message);
+    const auto again = from_wire<Message>(bytes);
+    QD_HOLDS(again.ok() && to_wire(*again) == bytes);
+}
+
+}  // namespace
+
 QD_FUZZ_TARGET(replica_wire_fuzz) {
-    // The newer encoding can represent every message of either format.
-    if (const auto message = decode_shard_message(input); message.ok()) {
-        const auto bytes = encode(*message, true);
-        const auto again = decode_shard_message(bytes);
-        QD_HOLDS(again.ok() && encode(*again, true) == bytes);
-    }
-    if (const auto heartbeat = decode_peer_heartbeat(input); heartbeat.ok()) {
-        const auto bytes = encode(*heartbeat, true);
-        const auto again = decode_peer_heartbeat(bytes);
-        QD_HOLDS(again.ok() && again->shards == heartbeat->shards && encode(*again, true) == bytes);
-    }
-    if (const auto response = decode_lease_response(input); response.ok()) {
-        const auto bytes = encode(*response, true);
-        const auto again = decode_lease_response(bytes);
-        QD_HOLDS(again.ok() && encode(*again, true) == bytes);
-    }
-    if (const auto changes = decode_shard_changes(input); changes.ok()) {
-        const auto again = decode_shard_changes(encode(*changes));
-        QD_HOLDS(again.ok() && *again == *changes);
-    }
+    check_stable_encoding<ShardMessage>(input);
+    check_stable_encoding<PeerHeartbeat>(input);
+    check_stable_encoding<LeaseResponse>(input);
+    check_stable_encoding<ShardChanges>(input);
+    check_stable_encoding<replica_calls::MergeRequest>(input);
+    check_stable_encoding<replica_calls::UnmergedReport>(input);
+    check_stable_encoding<replica_calls::DigestResponse>(input);
 }
 
 }  // namespace qdrantd::cluster

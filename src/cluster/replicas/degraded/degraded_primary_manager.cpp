@@ -5,7 +5,7 @@
 
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
-#include <qdrantd/cluster/calls/shard_call.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_calls.hpp>
 
 namespace qdrantd::cluster {
 
@@ -20,27 +20,17 @@ constexpr std::size_t kDegradedShardsMax = 10'000;
 
 TimePoint time_now() { return SystemClock::instance().now(); }
 
-ShardAddress address_of(const GlobalShardId& shard) {
-    return {shard.uid, shard.incarnation, shard.shard};
-}
-
 }  // namespace
 
 void DegradedPrimaryManager::register_handlers(CallTable& table) {
-    table.serve(CallKind::kGetLeader,
-                [this](PeerId, const std::string&, Deadline, Reply<std::string> reply) {
-                    reply(encode_number_response(deps_.consensus->status().leader.value));
-                });
-    table.serve(CallKind::kDegradedPrimary, [this](PeerId, const std::string& body, Deadline,
-                                                   Reply<std::string> reply) {
-        std::string_view bytes = body;
-        const auto address = consume_address(bytes);
-        if (!address.ok()) return reply(address.error());
-        const GlobalShardId shard{address->uid, address->incarnation, address->shard};
-        wanted(shard);
+    replica_calls::kGetLeader.serve_inline(table, [this](PeerId, NoFields) {
+        return NumberResponse{deps_.consensus->status().leader.value};
+    });
+    replica_calls::kDegradedPrimary.serve_inline(table, [this](PeerId, const auto& request) {
+        on_stalled(request.shard);
         const std::lock_guard lock(mutex_);
-        const auto it = local_primaries_.find(shard);
-        reply(encode_number_response(it == local_primaries_.end() ? 0 : it->second.epoch.value));
+        const auto it = local_primaries_.find(request.shard);
+        return NumberResponse{it == local_primaries_.end() ? 0 : it->second.epoch.value};
     });
 }
 
@@ -49,10 +39,10 @@ void DegradedPrimaryManager::stop() {
     stopped_ = true;
 }
 
-void DegradedPrimaryManager::wanted(const GlobalShardId& shard) {
+void DegradedPrimaryManager::on_stalled(const GlobalShardId& shard) {
     const std::lock_guard lock(mutex_);
     if (shards_.size() < kDegradedShardsMax || shards_.contains(shard))
-        shards_[shard].wanted = time_now();
+        shards_[shard].stalled_at = time_now();
 }
 
 std::optional<std::string> DegradedPrimaryManager::unavailable_reason(
@@ -76,7 +66,7 @@ void DegradedPrimaryManager::tick(bool leader_known, bool partitioned) {
             had_contacts = !contacts_.empty();
             contacts_.clear();
             std::erase_if(shards_, [&](const auto& entry) {
-                return now - entry.second.wanted >= kDegradedDemandTtl;
+                return now - entry.second.stalled_at >= kDegradedDemandTtl;
             });
             for (auto& [shard, entry] : shards_)
                 entry.evaluated_at = {};
@@ -91,52 +81,53 @@ void DegradedPrimaryManager::tick(bool leader_known, bool partitioned) {
             check_local_replicas(now);
             follow_chosen_primaries(reachable);
         }
-        std::vector<GlobalShardId> wanted;
+        std::vector<GlobalShardId> stalled;
         {
             const std::lock_guard lock(mutex_);
             for (const auto& [shard, entry] : shards_) {
-                if (now - entry.wanted < kDegradedDemandTtl) wanted.push_back(shard);
+                if (now - entry.stalled_at < kDegradedDemandTtl) stalled.push_back(shard);
             }
         }
-        for (const auto& shard : wanted)
+        for (const auto& shard : stalled)
             evaluate(shard, reachable, partitioned, now);
     }
-    remove_finished(now);
-    update_metrics(states());
-}
-
-void DegradedPrimaryManager::update_metrics(const std::vector<DegradedShardInfo>& degraded_shards) {
-    gauge("qdrantd_cluster_stand_ins",
-          "Shards for which this peer is the degraded primary, accepting writes without quorum.")
-        .set(static_cast<std::int64_t>(degraded_shards.size()));
-    std::uint64_t operations = 0;
-    for (const auto& entry : degraded_shards)
-        operations += entry.operations;
-    const auto before = std::exchange(operations_, operations);
-    counter("qdrantd_cluster_stand_in_operations_total",
-            "Operations that a degraded primary accepted without quorum.")
-        .add(operations - std::min(operations, before));
+    review_local_primaries(now);
 }
 
 /// A replica leaves degraded mode on its own: when the replica set changes, when it is reopened, or
 /// when it learns of a later epoch.
-void DegradedPrimaryManager::remove_finished(TimePoint now) {
-    std::vector<std::pair<GlobalShardId, Epoch>> established;
-    {
-        const std::lock_guard lock(mutex_);
-        for (const auto& [shard, entry] : local_primaries_) {
-            // A replica that has just started may not report its mode yet.
-            if (now - entry.started_at >= kDegradedRetryInterval)
-                established.emplace_back(shard, entry.epoch);
-        }
-    }
-    for (const auto& [shard, epoch] : established) {
+void DegradedPrimaryManager::review_local_primaries(TimePoint now) {
+    std::unique_lock lock(mutex_);
+    const auto primaries = local_primaries_;
+    lock.unlock();
+    std::int64_t active = 0;
+    std::uint64_t operations = 0;
+    for (const auto& [shard, primary] : primaries) {
         const auto replica = deps_.directory->local_replica(shard);
         const auto report = replica ? replica->report() : std::nullopt;
-        if (report && replica->degraded_mode() && report->epoch <= epoch) continue;
-        const std::lock_guard lock(mutex_);
-        local_primaries_.erase(shard);
+        const auto mode = replica ? replica->degraded_mode() : std::nullopt;
+        // A replica that has just started may not report its mode yet.
+        if (now - primary.started_at >= kDegradedRetryInterval &&
+            !(report && mode && report->epoch <= primary.epoch)) {
+            const auto set = deps_.directory->find_set(shard);
+            log_info("cluster", "degraded_primary_ended",
+                     "collection={:?} shard={} peer={} primary={}",
+                     deps_.directory->collection_of(shard), shard.shard.value, deps_.self.value,
+                     set ? set->primary.value : 0);
+            const std::lock_guard erasing(mutex_);
+            local_primaries_.erase(shard);
+        } else if (mode) {
+            ++active;
+            operations += mode->operations;
+        }
     }
+    gauge("qdrantd_cluster_stand_ins",
+          "Shards for which this peer is the degraded primary, accepting writes without quorum.")
+        .set(active);
+    const auto before = std::exchange(operations_, operations);
+    counter("qdrantd_cluster_stand_in_operations_total",
+            "Operations that a degraded primary accepted without quorum.")
+        .add(operations - std::min(operations, before));
 }
 
 void DegradedPrimaryManager::probe_peers(const std::map<PeerId, std::string>& members,
@@ -150,21 +141,18 @@ void DegradedPrimaryManager::probe_peers(const std::map<PeerId, std::string>& me
             targets.push_back(peer);
         }
     }
+    // Not a broadcast, because an unresponsive peer must not delay the responses of the others.
     for (const auto peer : targets) {
-        deps_.calls->call(peer, CallKind::kGetLeader, {}, Deadline::at(now + kDegradedCallTimeout),
-                          [weak = weak_from_this(), peer](const Result<std::string>& response) {
-                              const auto self = weak.lock();
-                              if (!self) return;
-                              const auto leader = response.ok()
-                                                      ? decode_number_response(*response)
-                                                      : Result<std::uint64_t>(response.error());
-                              const std::lock_guard lock(self->mutex_);
-                              auto& contact = self->contacts_[peer];
-                              contact.request_pending = false;
-                              if (!leader.ok()) return;
-                              contact.at = time_now();
-                              contact.leader = PeerId(*leader);
-                          });
+        replica_calls::kGetLeader.call(
+            *deps_.calls, peer, {}, Deadline::at(now + kDegradedCallTimeout),
+            [weak = weak_from_this(), peer](const Result<NumberResponse>& leader) {
+                const auto self = weak.lock();
+                if (!self) return;
+                const std::lock_guard lock(self->mutex_);
+                auto& contact = self->contacts_[peer];
+                contact.request_pending = false;
+                if (leader.ok()) contact = {time_now(), false, PeerId(leader->value)};
+            });
     }
 }
 
@@ -189,11 +177,10 @@ Reachability DegradedPrimaryManager::reachability(const std::map<PeerId, std::st
 /// may have the writes that it accepted.
 void DegradedPrimaryManager::check_local_replicas(TimePoint now) {
     for (const auto& [shard, set] : deps_.directory->local_shards()) {
-        const auto replica = deps_.directory->local_replica(shard);
-        const auto report = replica ? replica->report() : std::nullopt;
+        const auto report = deps_.directory->local_report(shard);
         if (!report || !report->divergence || !set->in_sync(deps_.self)) continue;
         const std::lock_guard lock(mutex_);
-        shards_[shard].wanted = now;
+        shards_[shard].stalled_at = now;
     }
 }
 
@@ -233,7 +220,7 @@ void DegradedPrimaryManager::evaluate(const GlobalShardId& shard, const Reachabi
         if (starts) entry.started_at = now;
     }
     if (starts && choice.peer == deps_.self) {
-        choice.unavailable_reason = start_locally(shard, *set).value_or("");
+        choice.unavailable_reason = start_locally(shard, *set, reachability).value_or("");
     } else if (starts) {
         request_remote_start(shard, *set, choice.peer);
     }
@@ -246,33 +233,35 @@ void DegradedPrimaryManager::evaluate(const GlobalShardId& shard, const Reachabi
 }
 
 /// Returns the reason if the local replica cannot become degraded primary.
-std::optional<std::string> DegradedPrimaryManager::start_locally(
-    const GlobalShardId& shard, const replication::ReplicaSet& set) {
+std::optional<std::string> DegradedPrimaryManager::start_locally(const GlobalShardId& shard,
+                                                                 const replication::ReplicaSet& set,
+                                                                 const Reachability& reachability) {
     const auto replica = deps_.directory->local_replica(shard);
     auto report = replica ? replica->report() : std::nullopt;
     if (report) report->is_listener = deps_.directory->is_listener();
     if (auto reason = ineligibility_reason(report)) return reason;
     const auto epoch =
         degraded_epoch(std::max(report->epoch, set.epoch), deps_.self, report->start);
+    auto fields = fmt::format("collection={:?} shard={} peer={} old_primary={}",
+                              deps_.directory->collection_of(shard), shard.shard.value,
+                              deps_.self.value, set.primary.value);
     replica->become_degraded_primary(epoch, [weak = weak_from_this(), shard, epoch,
-                                             version = set.version](const Status& status) {
+                                             version = set.version, fields = std::move(fields),
+                                             reachability](const Status& status) {
         const auto self = weak.lock();
         if (!self) return;
-        if (!status.ok()) {
-            log_info("cluster", "degraded_primary_rejected", "collection={:?} shard={} why={:?}",
-                     self->deps_.directory->collection_of(shard), shard.shard.value,
-                     status.error().message);
-            return;
-        }
+        if (!status.ok())
+            return log_info("cluster", "degraded_primary_rejected", "{} reason={:?}", fields,
+                            status.error().message);
         {
             const std::lock_guard lock(self->mutex_);
             if (self->stopped_) return;
             self->local_primaries_[shard] = {epoch, time_now()};
         }
         log_warn("cluster", "degraded_primary_started",
-                 "collection={:?} shard={} epoch={} reason=\"no majority of the cluster's peers is "
-                 "reachable\"",
-                 self->deps_.directory->collection_of(shard), shard.shard.value, epoch.value);
+                 "{} epoch={} reason=\"only {} of {} peers are reachable, so this replica accepts "
+                 "writes without quorum\"",
+                 fields, epoch.value, reachability.reachable.size(), reachability.members);
         self->deps_.directory->route_to_degraded_primary(shard, version, self->deps_.self, epoch);
     });
     return std::nullopt;
@@ -281,41 +270,19 @@ std::optional<std::string> DegradedPrimaryManager::start_locally(
 /// The remote peer decides for itself, and responds with its epoch once it is degraded primary.
 void DegradedPrimaryManager::request_remote_start(const GlobalShardId& shard,
                                                   const replication::ReplicaSet& set, PeerId peer) {
-    std::string body;
-    append_address(address_of(shard), body);
-    deps_.calls->call(
-        peer, CallKind::kDegradedPrimary, std::move(body), Deadline::after(kDegradedCallTimeout),
+    replica_calls::kDegradedPrimary.call(
+        *deps_.calls, peer, {shard}, Deadline::after(kDegradedCallTimeout),
         [weak = weak_from_this(), shard, peer,
-         version = set.version](const Result<std::string>& response) {
+         version = set.version](const Result<NumberResponse>& epoch) {
             const auto self = weak.lock();
-            const auto epoch = response.ok() ? decode_number_response(*response)
-                                             : Result<std::uint64_t>(response.error());
-            if (!self || !epoch.ok() || *epoch == 0) return;
+            if (!self || !epoch.ok() || epoch->value == 0) return;
             {
                 const std::lock_guard lock(self->mutex_);
                 if (self->stopped_) return;
             }
-            self->deps_.directory->route_to_degraded_primary(shard, version, peer, Epoch(*epoch));
+            self->deps_.directory->route_to_degraded_primary(shard, version, peer,
+                                                             Epoch(epoch->value));
         });
-}
-
-std::vector<DegradedShardInfo> DegradedPrimaryManager::states() const {
-    std::vector<GlobalShardId> shards_served;
-    {
-        const std::lock_guard lock(mutex_);
-        for (const auto& [shard, entry] : local_primaries_)
-            shards_served.push_back(shard);
-    }
-    std::vector<DegradedShardInfo> states;
-    if (shards_served.empty()) return states;
-    for (const auto& shard : shards_served) {
-        const auto replica = deps_.directory->local_replica(shard);
-        const auto mode = replica ? replica->degraded_mode() : std::nullopt;
-        if (!mode) continue;
-        states.push_back({deps_.directory->collection_of(shard), shard.shard, deps_.self,
-                          static_cast<std::int64_t>(mode->since.value), mode->operations});
-    }
-    return states;
 }
 
 }  // namespace qdrantd::cluster

@@ -3,7 +3,6 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
 #include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
@@ -21,89 +20,27 @@ constexpr Duration kMergeRetryDelay = std::chrono::milliseconds(500);
 constexpr Duration kMergeFailureBackoff = std::chrono::seconds(30);
 /// How often tick() looks for work while no merge is running.
 constexpr Duration kMergePollInterval = std::chrono::seconds(1);
-constexpr std::uint8_t kMergeVersion = 1;
 /// How long a finished merge appears in the collection's status.
 constexpr Duration kMergeReportPeriod = std::chrono::hours(24);
 
-Error malformed_merge_message() {
-    return {ErrorCode::kChecksum, "a merge message is truncated or has trailing bytes"};
-}
-
 }  // namespace
 
-std::string encode(const MergeRequest& call) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u8(kMergeVersion);
-    out.u64(call.id.origin);
-    out.varint(call.id.counter);
-    ShardMessage carried{call.shard, {}};
-    carried.message.entries = call.entries;
-    return bytes + encode(carried, true);
-}
-
-Result<MergeRequest> decode_merge_request(std::string_view bytes) {
-    ByteReader in(bytes);
-    MergeRequest call;
-    if (const auto version = in.u8(); version != kMergeVersion)
-        return Error{ErrorCode::kFormat,
-                     fmt::format("unsupported merge message version {}", version)};
-    call.id.origin = in.u64();
-    call.id.counter = in.varint();
-    if (!in.ok()) return malformed_merge_message();
-    QD_ASSIGN(auto carried, decode_shard_message(bytes.substr(bytes.size() - in.left())));
-    call.shard = carried.shard;
-    call.entries = std::move(carried.message.entries);
-    return call;
-}
-
-std::string encode(const shard::MergeOutcome& outcome) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u8(kMergeVersion);
-    out.varint(outcome.operations);
-    out.varint(outcome.merged);
-    out.varint(outcome.lost_conflicts);
-    return bytes;
-}
-
-Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes) {
-    ByteReader in(bytes);
-    if (const auto version = in.u8(); version != kMergeVersion)
-        return Error{ErrorCode::kFormat,
-                     fmt::format("unsupported merge message version {}", version)};
-    shard::MergeOutcome outcome;
-    outcome.operations = in.varint();
-    outcome.merged = in.varint();
-    outcome.lost_conflicts = in.varint();
-    if (!in.ok() || !in.at_end()) return malformed_merge_message();
-    return outcome;
-}
-
 void DivergentLogMerger::register_handlers(CallTable& table) {
-    table.serve(CallKind::kMerge, [this](PeerId from, const std::string& body, Deadline deadline,
-                                         Reply<std::string> reply) {
-        auto call = decode_merge_request(body);
-        if (!call.ok()) return reply(std::move(call).error());
-        receive(from, std::move(*call), deadline, std::move(reply));
-    });
+    replica_calls::kMerge.serve(table, std::bind_front(&DivergentLogMerger::receive, this));
 }
 
 void DivergentLogMerger::receive(PeerId from, MergeRequest call, Deadline deadline,
-                                 Reply<std::string> reply) {
-    const auto replica = deps_.directory->local_replica(call.shard);
-    if (!replica) {
-        return reply(
-            Error{ErrorCode::kUnavailable, fmt::format("shard {} is not open on peer {}",
-                                                       call.shard.shard.value, deps_.self.value)});
-    }
-    replica->merge(std::move(call.entries), call.id, deadline,
-                   [weak = weak_from_this(), from, name = call.shard,
+                                 Reply<MergeResponse> reply) {
+    const auto shard = call.batch.shard;
+    const auto replica = deps_.directory->local_replica(shard);
+    if (!replica) return reply(deps_.directory->not_open_error(ErrorCode::kUnavailable, shard));
+    replica->merge(std::move(call.batch.message.entries), call.id, deadline,
+                   [weak = weak_from_this(), from, shard,
                     reply = std::move(reply)](const Result<shard::MergeOutcome>& outcome) mutable {
                        if (!outcome.ok()) return reply(outcome.error());
                        if (const auto self = weak.lock())
-                           self->record_outcome(name, from, *outcome);
-                       reply(encode(*outcome));
+                           self->record_outcome(shard, from, *outcome);
+                       reply(MergeResponse{*outcome});
                    });
 }
 
@@ -154,8 +91,10 @@ void DivergentLogMerger::track_divergence(const GlobalShardId& shard,
             "Replicas whose writes without quorum were discarded by a forced promotion or a "
             "snapshot recovery.")
         .add();
-    log_warn("cluster", "unmerged_writes_discarded", "collection={:?} shard={}",
-             deps_.directory->collection_of(shard), shard.shard.value);
+    log_warn("cluster", "unmerged_writes_discarded",
+             "collection={:?} shard={} peer={} reason=\"a forced promotion or a snapshot recovery "
+             "replaced the writes that this replica accepted without quorum\"",
+             deps_.directory->collection_of(shard), shard.shard.value, deps_.self.value);
 }
 
 void DivergentLogMerger::tick() {
@@ -229,7 +168,7 @@ void DivergentLogMerger::step(const Source& source) {
         if (run.calls.empty()) return post(source);
     }
     const auto& call = run.calls.back();
-    const auto* target = find_placement(*record, call.shard.shard);
+    const auto* target = find_placement(*record, call.batch.shard.shard);
     if (target == nullptr || target->set.primary == replication::kNoPeer)
         return pause(source, kMergeRetryDelay);
     send(source, call, target->set.primary);
@@ -289,8 +228,8 @@ Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(
         return Error{ErrorCode::kChecksum, "the log ends before the last unmerged write"};
     QD_ASSIGN(auto routed, shard::route_entries(page.entries, source.shard.shard, *router));
     for (auto& [target, entries] : routed) {
-        run.calls.push_back(
-            {{record.uid, record.incarnation, target}, deps_.next_id(), std::move(entries)});
+        const GlobalShardId name{record.uid, record.incarnation, target};
+        run.calls.push_back({deps_.next_id(), {name, {.entries = std::move(entries)}, true}});
     }
     run.keys_version = record.keys_version;
     run.read = page.next;
@@ -299,33 +238,29 @@ Result<DivergentLogMerger::Progress> DivergentLogMerger::prepare(
 }
 
 void DivergentLogMerger::send(const Source& source, const MergeRequest& call, PeerId primary) {
-    Reply<std::string> reply = [weak = weak_from_this(),
-                                source](const Result<std::string>& response) {
-        const auto self = weak.lock();
-        if (!self) return;
-        self->on_response(source, response.ok() ? decode_merge_outcome(*response)
-                                                : Result<shard::MergeOutcome>(response.error()));
+    auto reply = [weak = weak_from_this(), source, primary](const Result<MergeResponse>& response) {
+        if (const auto self = weak.lock()) self->on_response(source, primary, response);
     };
     const auto deadline = Deadline::after(kMergeTimeout);
     if (primary == deps_.self) return receive(deps_.self, call, deadline, std::move(reply));
-    deps_.calls->call(primary, CallKind::kMerge, encode(call), deadline, std::move(reply));
+    replica_calls::kMerge.call(*deps_.calls, primary, call, deadline, std::move(reply));
 }
 
-void DivergentLogMerger::on_response(const Source& source,
-                                     const Result<shard::MergeOutcome>& outcome) {
+void DivergentLogMerger::on_response(const Source& source, PeerId primary,
+                                     const Result<MergeResponse>& response) {
     const auto pass = gate_.enter();
     if (!pass) return;
-    if (!outcome.ok()) {
-        log_info("cluster", "merge_retried", "collection={:?} shard={} error={:?}",
+    if (!response.ok()) {
+        log_info("cluster", "merge_retried", "collection={:?} shard={} primary={} error={:?}",
                  deps_.directory->collection_of(source.shard), source.shard.shard.value,
-                 outcome.error().message);
+                 primary.value, response.error().message);
         return pause(source, kMergeRetryDelay);
     }
     auto& run = run_of(source);
     run.calls.pop_back();
     if (run.calls.empty()) run.merged = run.read;
-    run.sum.operations += outcome->operations;
-    run.sum.lost_conflicts += outcome->lost_conflicts;
+    run.sum.operations += response->outcome.operations;
+    run.sum.lost_conflicts += response->outcome.lost_conflicts;
     post(source);
 }
 
@@ -361,9 +296,9 @@ void DivergentLogMerger::end(const Source& source, Run& run, Progress progress) 
         const auto replica = source.quarantined ? nullptr : deps_.directory->local_replica(shard);
         if (replica) replica->divergence_merged();
         log_info("cluster", "unmerged_writes_merged",
-                 "collection={:?} shard={} operations={} overruled={}",
-                 deps_.directory->collection_of(shard), shard.shard.value, sum.operations,
-                 sum.lost_conflicts);
+                 "collection={:?} shard={} peer={} operations={} lost_to_later_writes={}",
+                 deps_.directory->collection_of(shard), shard.shard.value, deps_.self.value,
+                 sum.operations, sum.lost_conflicts);
     }
     // The run is forgotten once its source is no longer listed.
     pause(source, kMergeRetryDelay);

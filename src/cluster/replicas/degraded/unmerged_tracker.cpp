@@ -8,9 +8,9 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/cluster/replicas/degraded/unmerged_rules.hpp>
 #include <qdrantd/storage/file.hpp>
 
@@ -18,7 +18,6 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kUnmergedWireVersion = 1;
 constexpr Duration kUnmergedPollInterval = std::chrono::seconds(2);
 /// A peer accepts writes without quorum after 3 s of isolation at the earliest, so a report of this
 /// age still covers all writes that happened before it was requested.
@@ -28,10 +27,6 @@ constexpr Duration kUnmergedReportLifetime = std::chrono::seconds(3);
 std::string superseded_file(const std::string& directory) { return directory + "/superseded"; }
 
 TimePoint tracker_now() { return SystemClock::instance().now(); }
-
-Error malformed_unmerged_message() {
-    return {ErrorCode::kFormat, "malformed message about unmerged writes"};
-}
 
 /// Parses `<uid>-<incarnation>-<shard>-<random number>`.
 std::optional<GlobalShardId> parse_quarantined_name(const std::string& name) {
@@ -45,15 +40,6 @@ std::optional<GlobalShardId> parse_quarantined_name(const std::string& name) {
     }
     if (numbers[2] > UINT32_MAX) return std::nullopt;
     return GlobalShardId{numbers[0], numbers[1], ShardId(static_cast<std::uint32_t>(numbers[2]))};
-}
-
-bool has_any_replica(const meta::State& state, PeerId peer) {
-    for (const auto& [name, record] : state.collections()) {
-        for (const auto& placement : record->shards) {
-            if (placement.has(peer)) return true;
-        }
-    }
-    return false;
 }
 
 /// For a peer that cannot report, the metadata is the only evidence: its replica returns to the
@@ -90,8 +76,7 @@ Error peer_may_hold_writes(PeerId peer) {
 }  // namespace
 
 UnmergedTracker::UnmergedTracker(Dependencies dependencies)
-    : deps_(std::move(dependencies)),
-      pool_({.name = "unmerged", .threads = 1, .queue_capacity = 256}) {}
+    : deps_(std::move(dependencies)), strand_({.name = "unmerged-writes", .queue_capacity = 256}) {}
 
 std::string UnmergedTracker::directory_of(const GlobalShardId& shard) const {
     return fmt::format("{}/collections/{}-{}/{}", deps_.storage_path, shard.uid, shard.incarnation,
@@ -189,83 +174,61 @@ void UnmergedTracker::refresh_quarantined() {
 }
 
 void UnmergedTracker::register_handlers(CallTable& table) {
-    table.serve(CallKind::kUnmergedWrites,
-                [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
-                    respond(body, std::move(reply));
-                });
+    replica_calls::kUnmergedWrites.serve(
+        table, [this](PeerId, const auto& query, const Deadline&, auto reply) {
+            respond(query, std::move(reply));
+        });
 }
 
-void UnmergedTracker::respond(const std::string& body, Reply<std::string> reply) {
-    // Shared, because the pool destroys a task that it rejects.
-    auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
-    const auto posted = pool_.post([this, body, shared_reply] { (*shared_reply)(report(body)); });
-    if (!posted.ok()) (*shared_reply)(posted.error());
-}
-
-Result<std::string> UnmergedTracker::report(std::string_view body) const {
-    ByteReader in(body);
-    const auto version = in.u8();
-    const auto uid = in.varint();
-    const auto incarnation = in.u64();
-    const auto keys_version = in.varint();
-    if (!in.ok() || version != kUnmergedWireVersion) return malformed_unmerged_message();
-    if (keys_version > 0) {
-        // Checked before the scan: from then on this peer rejects writes that older routes sent.
-        const auto collection = deps_.registry->find(uid, incarnation);
-        if (!collection || collection->routing_versions().newest < keys_version)
-            return Error{ErrorCode::kUnavailable, "this peer has not applied the change yet"};
-    }
-    const bool has_replicas = has_any_replica(deps_.log->published()->state, deps_.self);
-    QD_ASSIGN(const auto unmerged_shards, scan());
-    std::set<std::uint64_t> uids;
-    for (const auto& unmerged : unmerged_shards) {
-        if (!unmerged.superseded) uids.insert(unmerged.shard.uid);
-    }
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u8(kUnmergedWireVersion);
-    out.u8(has_replicas ? 1 : 0);
-    out.varint(uids.size());
-    for (const auto unmerged_uid : uids)
-        out.varint(unmerged_uid);
-    return bytes;
+void UnmergedTracker::respond(const replica_calls::UnmergedQuery& query,
+                              Reply<replica_calls::UnmergedReport> reply) {
+    const auto shared = std::make_shared<decltype(reply)>(std::move(reply));
+    post_or_reply_error(strand_, shared, [this, query, shared]() -> Status {
+        if (query.keys_version > 0) {
+            // Checked before the scan: from then on this peer rejects writes that older routes
+            // sent.
+            const auto collection = deps_.registry->find(query.uid, query.incarnation);
+            if (!collection || collection->routing_versions().newest < query.keys_version)
+                return Error{
+                    ErrorCode::kUnavailable,
+                    fmt::format("peer {} has not applied the change yet", deps_.self.value)};
+        }
+        const bool has_replicas = deps_.log->published()->state.has_replicas(deps_.self);
+        QD_ASSIGN(const auto unmerged_shards, scan());
+        std::set<std::uint64_t> uids;
+        for (const auto& unmerged : unmerged_shards) {
+            if (!unmerged.superseded) uids.insert(unmerged.shard.uid);
+        }
+        (*shared)(replica_calls::UnmergedReport{has_replicas, {uids.begin(), uids.end()}});
+        return {};
+    });
 }
 
 void UnmergedTracker::request(PeerId peer, const meta::CollectionRecord* record, Deadline deadline,
                               Reply<PeerReport> reply) {
-    std::string body;
-    ByteWriter out(body);
-    out.u8(kUnmergedWireVersion);
-    out.varint(record != nullptr ? record->uid : 0);
-    out.u64(record != nullptr ? record->incarnation : 0);
-    out.varint(record != nullptr ? record->keys_version : 0);
-    Reply<std::string> decode = [requested = tracker_now(), reply = std::move(reply)](
-                                    const Result<std::string>& response) mutable {
-        PeerReport decoded;
-        decoded.requested = requested;
-        if (!response.ok()) {
-            if (response.error().code != ErrorCode::kUnsupported) return reply(response.error());
-            decoded.supported = false;
-            return reply(std::move(decoded));
-        }
-        ByteReader in(*response);
-        const auto version = in.u8();
-        decoded.has_replicas = in.u8() != 0;
-        for (auto left = in.varint(); left > 0 && in.ok(); --left)
-            decoded.unmerged.insert(in.varint());
-        if (!in.ok() || version != kUnmergedWireVersion) return reply(malformed_unmerged_message());
-        reply(std::move(decoded));
+    replica_calls::UnmergedQuery query;
+    if (record != nullptr) query = {record->uid, record->incarnation, record->keys_version};
+    auto on_response = [requested = tracker_now(), reply = std::move(reply)](
+                           Result<replica_calls::UnmergedReport> response) mutable {
+        if (response.ok()) return reply(PeerReport{*std::move(response), true, requested});
+        if (response.error().code != ErrorCode::kUnsupported) return reply(response.error());
+        reply(PeerReport{{}, false, requested});
     };
-    if (peer == deps_.self) return respond(body, std::move(decode));
-    deps_.calls->call(peer, CallKind::kUnmergedWrites, std::move(body), deadline,
-                      std::move(decode));
+    if (peer == deps_.self) return respond(query, std::move(on_response));
+    replica_calls::kUnmergedWrites.call(*deps_.calls, peer, query, deadline,
+                                        std::move(on_response));
+}
+
+bool UnmergedTracker::is_unreachable(PeerId peer) const {
+    return peer != deps_.self &&
+           (deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer));
 }
 
 void UnmergedTracker::tick() {
     const auto now = tracker_now();
     if (now - polled_ < kUnmergedPollInterval) return;
     polled_ = now;
-    ignore_result(pool_.post([this] {
+    ignore_result(strand_.post([this] {
         refresh_quarantined();
         poll(deps_.log->published()->state);
     }),
@@ -281,7 +244,7 @@ void UnmergedTracker::poll(const meta::State& state) {
         times_needed_.clear();
         for (const auto& [peer, uri] : state.peers()) {
             const auto* last = recent_report(peer);
-            if (last != nullptr) times_needed_.insert(last->unmerged.begin(), last->unmerged.end());
+            if (last != nullptr) times_needed_.insert(last->uids.begin(), last->uids.end());
             for (const auto& [name, record] : state.collections()) {
                 if (!has_had_replica(*record, peer)) continue;
                 relevant.insert(peer);
@@ -317,9 +280,9 @@ const UnmergedTracker::PeerReport* UnmergedTracker::recent_report(PeerId peer) c
 bool UnmergedTracker::is_suspect(const meta::State& state, const meta::CollectionRecord& record,
                                  PeerId peer) const {
     if (const auto last = reports_.find(peer); last != reports_.end()) {
-        if (last->second.unmerged.contains(record.uid)) return true;
+        if (last->second.holds(record.uid)) return true;
         // A drained peer that reported nothing cannot have accepted a write since.
-        if (!last->second.has_replicas && !has_any_replica(state, peer)) return false;
+        if (!last->second.has_replicas && !state.has_replicas(peer)) return false;
     }
     return deps_.writes_without_quorum && has_had_replica(record, peer) &&
            allows_writes_without_quorum(record, state.peers().size());
@@ -351,14 +314,13 @@ void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline d
                           part = gather->part(i)](const Result<PeerReport>& response) mutable {
             if (!response.ok()) {
                 if (suspect) return part(peer_may_hold_writes(peer));
-            } else if (response->unmerged.contains(record->uid) ||
+            } else if (response->holds(record->uid) ||
                        (suspect && !response->supported && has_dead_replica(*record, peer))) {
                 return part(peer_holds_writes(peer));
             }
             part(true);
         };
-        if (peer != deps_.self &&
-            (deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer))) {
+        if (is_unreachable(peer)) {
             on_report(peer_may_hold_writes(peer));
         } else {
             request(peer, suspect ? record.get() : nullptr, deadline, std::move(on_report));
@@ -369,7 +331,7 @@ void UnmergedTracker::check_merged(const meta::CollectionPtr& record, Deadline d
 Status UnmergedTracker::check_removal(PeerId peer, bool force) const {
     const auto published = deps_.log->published();
     const auto& state = published->state;
-    if (!state.peers().contains(peer) || (!force && has_any_replica(state, peer))) return {};
+    if (!state.peers().contains(peer) || (!force && state.has_replicas(peer))) return {};
     const bool down = peer != deps_.self && deps_.calls->connection_refused(peer);
     const bool unresponsive = peer != deps_.self && deps_.calls->unresponsive(peer);
     const std::lock_guard lock(mutex_);
@@ -378,7 +340,7 @@ Status UnmergedTracker::check_removal(PeerId peer, bool force) const {
     const bool outdated = last != reports_.end() && recent_report(peer) == nullptr;
     const bool no_recent_report = down || unresponsive || (outdated && peer != deps_.self);
     for (const auto& [name, record] : state.collections()) {
-        const bool holds = last != reports_.end() && last->second.unmerged.contains(record->uid);
+        const bool holds = last != reports_.end() && last->second.holds(record->uid);
         if (!holds && !(no_recent_report && is_suspect(state, *record, peer))) continue;
         const auto reason = (holds ? peer_holds_writes(peer) : peer_may_hold_writes(peer)).message;
         // Replacing a peer that is known to be down must stay possible without `force`.
@@ -403,9 +365,7 @@ std::vector<std::string> UnmergedTracker::warnings_of(std::uint64_t uid) const {
     for (const auto& [name, record] : state.collections()) {
         if (record->uid != uid || !moves_points(*record)) continue;
         for (const auto& [peer, uri] : state.peers()) {
-            if (peer == deps_.self ||
-                !(deps_.calls->connection_refused(peer) || deps_.calls->unresponsive(peer)))
-                continue;
+            if (!is_unreachable(peer)) continue;
             const std::lock_guard lock(mutex_);
             if (!is_suspect(state, *record, peer)) continue;
             warnings.push_back(fmt::format(

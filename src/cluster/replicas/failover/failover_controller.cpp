@@ -33,6 +33,16 @@ bool is_past(const SetChange& change, const ReplicaSet& set) {
     return change.epoch < set.epoch || change.version < set.version;
 }
 
+SetChange state_change(const ReplicaSet& set, const replication::ReplicaRecord& replica,
+                       ReplicaState state) {
+    return {.kind = ChangeKind::kSetState,
+            .epoch = set.epoch,
+            .version = set.version,
+            .peer = replica.peer,
+            .incarnation = replica.incarnation,
+            .state = state};
+}
+
 /// Replicas may propose these kinds; the others come from the controller or an operator.
 bool may_be_proposed(ChangeKind kind) {
     return kind == ChangeKind::kAdmit || kind == ChangeKind::kRemove ||
@@ -162,7 +172,6 @@ std::map<PeerId, bool> FailoverController::record_refused_connections(
     return refusing;
 }
 
-/// Collects what is known about the replicas of one shard.
 PeerViews FailoverController::views_of(const GlobalShardId& shard, const ReplicaSet& set,
                                        const IsConnectionRefused& connection_refused,
                                        TimePoint now) const {
@@ -307,14 +316,7 @@ std::optional<SetChange> FailoverController::choose_activation(const GlobalShard
         if (!caught_up && now - indexing.last_progress < options_.indexing_stall_timeout &&
             now - indexing.since < options_.indexing_wait_max)
             continue;
-        SetChange change;
-        change.kind = ChangeKind::kSetState;
-        change.epoch = set.epoch;
-        change.version = set.version;
-        change.peer = replica.peer;
-        change.incarnation = replica.incarnation;
-        change.state = ReplicaState::kActive;
-        return change;
+        return state_change(set, replica, ReplicaState::kActive);
     }
     return std::nullopt;
 }
@@ -328,12 +330,6 @@ std::optional<SetChange> FailoverController::choose_recovery(const GlobalShardId
         if (replica.state != ReplicaState::kDead) dead_since_.erase(name);
         if (replica.state != ReplicaState::kDead && views.at(replica.peer).report.full)
             peers_.at(replica.peer).ran_full.insert(shard);
-        SetChange change;
-        change.kind = ChangeKind::kSetState;
-        change.epoch = set.epoch;
-        change.version = set.version;
-        change.peer = replica.peer;
-        change.incarnation = replica.incarnation;
         if (replica.state == ReplicaState::kDead) {
             const auto since = dead_since_.try_emplace(name, now).first->second;
             const bool can_recover = is_healthy(views, replica.peer, options_.limits) &&
@@ -348,16 +344,13 @@ std::optional<SetChange> FailoverController::choose_recovery(const GlobalShardId
             recover_immediately_.erase(name);
             ++incoming_[{shard.uid, replica.peer}];
             ++outgoing_[{shard.uid, set.primary}];
-            change.state = ReplicaState::kCatchingUp;
-            return change;
+            return state_change(set, replica, ReplicaState::kCatchingUp);
         }
         const auto view = views.find(replica.peer);
         if (replica.state == ReplicaState::kCatchingUp && !replica.in_sync && view != views.end() &&
             (view->second.unresponsive_ms >= to_ms(options_.catch_up_timeout) ||
-             !is_progressing(name, options_.stall_timeout, now))) {
-            change.state = ReplicaState::kDead;
-            return change;
-        }
+             !is_progressing(name, options_.stall_timeout, now)))
+            return state_change(set, replica, ReplicaState::kDead);
     }
     return std::nullopt;
 }
@@ -500,20 +493,17 @@ void FailoverController::drop_obsolete_changes(const ReplicaSetTable& table) {
         const auto set = table.sets.find(hold.shard);
         return set == table.sets.end() || is_past(hold.change, set->second);
     });
-    std::erase_if(proposals_, [&](const auto& entry) { return !table.sets.contains(entry.first); });
-    std::erase_if(dead_since_,
-                  [&](const auto& entry) { return !table.sets.contains(entry.first.first); });
     std::erase_if(degraded_primaries_, [&](const auto& entry) {
         const auto set = table.sets.find(entry.first);
         return set == table.sets.end() || set->second.version > entry.second.version;
     });
-    std::erase_if(recover_immediately_,
-                  [&](const ReplicaId& name) { return !table.sets.contains(name.first); });
     const auto is_deleted = [&](const auto& entry) { return !table.sets.contains(entry.first); };
-    std::erase_if(recovery_progress_,
-                  [&](const auto& entry) { return !table.sets.contains(entry.first.first); });
-    std::erase_if(indexing_progress_,
-                  [&](const auto& entry) { return !table.sets.contains(entry.first.first); });
+    const auto replica_is_deleted = [&](const auto& entry) { return is_deleted(entry.first); };
+    std::erase_if(proposals_, is_deleted);
+    std::erase_if(recover_immediately_, is_deleted);
+    std::erase_if(dead_since_, replica_is_deleted);
+    std::erase_if(recovery_progress_, replica_is_deleted);
+    std::erase_if(indexing_progress_, replica_is_deleted);
     for (auto& [peer, peer_state] : peers_) {
         std::erase_if(peer_state.reports, is_deleted);
         std::erase_if(peer_state.absent, is_deleted);
@@ -525,12 +515,7 @@ void FailoverController::drop_obsolete_changes(const ReplicaSetTable& table) {
 void FailoverController::on_applied(const std::vector<ShardChange>& changes,
                                     const ReplicaSetTable& table) {
     drop_obsolete_changes(table);
-    release(changes, table);
-}
-
-/// Releases the changes of an applied entry that had no effect on their replica sets.
-void FailoverController::release(const std::vector<ShardChange>& changes,
-                                 const ReplicaSetTable& table) {
+    // What remains of the entry had no effect on its replica sets.
     for (const auto& [shard, change] : changes) {
         if (const auto it = pending_changes_.find(shard);
             it != pending_changes_.end() && it->second.change == change)

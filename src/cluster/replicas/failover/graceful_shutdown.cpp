@@ -44,10 +44,10 @@ void leave_replica_sets(const ShutdownDependencies& deps, Duration timeout) {
     const auto deadline = Deadline::after(timeout);
     auto transfer_at = now() + kOlderLeaderFallbackDelay;
     auto counts = count_shards();
-    log_info("cluster", "graceful_shutdown_started", "shards={} only_copies={}", counts.shared,
-             counts.alone);
+    log_info("cluster", "graceful_shutdown_started", "peer={} shards={} sole_replicas={}",
+             deps.self.value, counts.shared, counts.alone);
     while (counts.shared > 0 && !deadline.passed()) {
-        deps.lane->begin_shutdown();
+        deps.control_loop->begin_shutdown();
         if (now() >= transfer_at) {
             deps.directory->transfer_leadership();
             transfer_at = now() + kLeadershipTransferInterval;
@@ -57,13 +57,15 @@ void leave_replica_sets(const ShutdownDependencies& deps, Duration timeout) {
     }
     if (counts.shared > 0) {
         log_warn("cluster", "not_handed_over",
-                 "shards={} reason=\"no other peer took over in time\"", counts.shared);
+                 "peer={} shards={} reason=\"the leadership transfers did not finish in time\"",
+                 deps.self.value, counts.shared);
     }
     if (counts.alone > 0) {
-        log_info("cluster", "only_copies_leave",
-                 "shards={} reason=\"no other in-sync replica is reachable, so these shards are "
-                 "unavailable until this peer is back\"",
-                 counts.alone);
+        log_info(
+            "cluster", "only_copies_leave",
+            "peer={} shards={} reason=\"no other in-sync replica is reachable, so these shards are "
+            "unavailable until this peer is back\"",
+            deps.self.value, counts.alone);
     }
 }
 

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 
-#include <qdrantd/base/bytes.hpp>
+#include <fmt/format.h>
+
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
-#include <qdrantd/cluster/calls/shard_call.hpp>
+#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/cluster/replicas/failover/failover_events.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_calls.hpp>
 #include <qdrantd/meta/feature_version.hpp>
-#include <qdrantd/replication/describe.hpp>
 
 namespace qdrantd::cluster {
 
@@ -39,10 +41,6 @@ constexpr int kFastPollDutyFactor = 4;
 
 TimePoint now() { return SystemClock::instance().now(); }
 
-Error not_leader_error() {
-    return {ErrorCode::kUnavailable, "this peer is not the consensus leader"};
-}
-
 bool is_raft_leader(const consensus::ConsensusStatus& status) {
     return status.role == raft::Role::kLeader;
 }
@@ -50,39 +48,79 @@ bool is_raft_leader(const consensus::ConsensusStatus& status) {
 }  // namespace
 
 ReplicaControlLoop::ReplicaControlLoop(const Dependencies& dependencies)
-    : deps_(dependencies), pool_({.name = "replicas", .threads = 1, .queue_capacity = 10'000}) {}
+    : deps_(dependencies),
+      connection_refused_([this](PeerId peer) {
+          return peer != deps_.self && deps_.calls->connection_refused(peer);
+      }),
+      strand_({.name = "replica-control", .queue_capacity = 10'000}),
+      ticks_(strand_, replication::kLeaseRenewalInterval, [this] { run_once(); }) {}
+
+void ReplicaControlLoop::register_handlers(CallTable& table) {
+    replica_calls::kHeartbeat.serve(table, [this](PeerId from, PeerHeartbeat received,
+                                                  const Deadline&, Reply<LeaseResponse> reply) {
+        const auto shared = std::make_shared<Reply<LeaseResponse>>(std::move(reply));
+        post_or_reply_error(strand_, shared, [this, from, heartbeat = std::move(received), shared] {
+            process_heartbeat(from, heartbeat, std::move(*shared));
+            return Status();
+        });
+    });
+    replica_calls::kPropose.serve_inline(table, [this](PeerId, ShardChanges request) {
+        post([this, changes = std::move(request.changes)] { process_proposals(changes); });
+        return NoFields();
+    });
+    replica_calls::kTransferLeadership.serve_inline(table, [this](PeerId, const auto& request) {
+        deps_.directory->transfer_leadership(request.changes);
+        return NoFields();
+    });
+    replica_calls::kLeaseRemaining.serve(
+        table, [this](PeerId, const auto& query, const Deadline&, Reply<NumberResponse> respond) {
+            local_lease_remaining(
+                query.peer, query.index,
+                [reply = std::move(respond)](const Result<Duration>& left) mutable {
+                    if (!left.ok()) return reply(left.error());
+                    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(*left).count();
+                    reply(NumberResponse{static_cast<std::uint64_t>(ms)});
+                });
+        });
+}
 
 void ReplicaControlLoop::start() {
-    poll_faster();
-    schedule();
+    fast_polling_since_ = now();
+    started_ = true;
+    ticks_.run_within(fast_poll_interval());
 }
 
 void ReplicaControlLoop::stop() {
-    if (stopped_.exchange(true)) return;
-    {
-        const std::lock_guard lock(mutex_);
-        Timer::instance().cancel(timer_);
-    }
-    pool_.stop();
-    for (auto& pending : pending_leases_)
-        pending.reply(not_leader_error());
-    pending_leases_.clear();
+    ticks_.stop();
+    strand_.stop();
+    reject(std::exchange(pending_leases_, {}));
 }
 
-bool ReplicaControlLoop::post(Task task) { return !stopped_ && pool_.post(std::move(task)).ok(); }
+bool ReplicaControlLoop::post(Task task) { return strand_.post(std::move(task)).ok(); }
+
+Error ReplicaControlLoop::not_leader_error() const {
+    return {ErrorCode::kUnavailable,
+            fmt::format("peer {} is not the consensus leader", deps_.self.value)};
+}
+
+void ReplicaControlLoop::reject(std::vector<PendingLease> requests) const {
+    for (auto& pending : requests)
+        pending.reply(not_leader_error());
+}
 
 void ReplicaControlLoop::poll_faster() {
-    const std::lock_guard lock(mutex_);
     const auto at = now();
-    const bool slow = at - fast_polling_ >= kFastPollPeriod;
-    fast_polling_ = at;
-    // If the timer has already fired, its task sets the next timer.
-    if (slow && Timer::instance().cancel(timer_)) set_timer(at);
+    const bool was_slow = at - fast_polling_since_.exchange(at) >= kFastPollPeriod;
+    if (was_slow && started_) ticks_.run_within(fast_poll_interval());
 }
 
-bool ReplicaControlLoop::is_polling_faster(TimePoint at) {
-    const std::lock_guard lock(mutex_);
-    return at - fast_polling_ < kFastPollPeriod;
+bool ReplicaControlLoop::is_polling_faster(TimePoint at) const {
+    return at - fast_polling_since_.load() < kFastPollPeriod;
+}
+
+Duration ReplicaControlLoop::fast_poll_interval() const {
+    return std::clamp<Duration>(kFastPollDutyFactor * step_duration_.load(), kFastPollIntervalMin,
+                                replication::kLeaseRenewalInterval);
 }
 
 void ReplicaControlLoop::begin_shutdown() {
@@ -90,46 +128,28 @@ void ReplicaControlLoop::begin_shutdown() {
     poll_faster();
 }
 
-void ReplicaControlLoop::schedule() {
-    const std::lock_guard lock(mutex_);
-    set_timer(now());
-}
-
-/// Requires the mutex.
-void ReplicaControlLoop::set_timer(TimePoint at) {
-    if (stopped_) return;
-    const bool polls_faster = at - fast_polling_ < kFastPollPeriod;
-    const Duration pause =
-        polls_faster
-            ? std::clamp<Duration>(kFastPollDutyFactor * step_duration_.load(),
-                                   kFastPollIntervalMin, replication::kLeaseRenewalInterval)
-            : replication::kLeaseRenewalInterval;
-    // A tick is skipped if the queue is full.
-    timer_ = Timer::instance().after(pause, [this, polls_faster] {
-        post([this, polls_faster] {
-            if (!polls_faster || now() - last_tick_ >= replication::kLeaseRenewalInterval -
-                                                           kFastPollIntervalMin / 2) {
-                tick();
-            } else {
-                step();
-            }
-        });
-        schedule();
-    });
-}
-
-void ReplicaControlLoop::step() {
-    const auto begin = now();
-    const auto status = deps_.consensus->status();
-    follow_leadership(status, begin);
-    if (!*reported_) report(status);
-    control();
-    step_duration_ = now() - begin;
-}
-
-void ReplicaControlLoop::tick() {
-    const auto status = deps_.consensus->status();
+void ReplicaControlLoop::run_once() {
     const auto at = now();
+    // Failure detection counts ticks, so the interval is measured from the start of this run.
+    ticks_.run_within(is_polling_faster(at) ? fast_poll_interval()
+                                            : replication::kLeaseRenewalInterval);
+    if (at - last_tick_ >= replication::kLeaseRenewalInterval - kFastPollIntervalMin / 2) {
+        tick(at);
+    } else {
+        step(at);
+    }
+}
+
+void ReplicaControlLoop::step(TimePoint at) {
+    const auto status = deps_.consensus->status();
+    follow_leadership(status, at);
+    if (!heartbeat_->in_flight) send_heartbeat(status);
+    control();
+    step_duration_ = now() - at;
+}
+
+void ReplicaControlLoop::tick(TimePoint at) {
+    const auto status = deps_.consensus->status();
     const bool majority = status.leader != PeerId();
     // After a pause or a partition, the local replicas have to catch up. A new leader needs their
     // reports, and a lost leader will soon have a successor.
@@ -142,8 +162,9 @@ void ReplicaControlLoop::tick() {
         deps_.directory->set_quorum_available(majority);
     }
     update_quorum_status(at);
+    log_lease_changes();
     follow_leadership(status, at);
-    report(status);
+    send_heartbeat(status);
     if (deps_.on_tick) deps_.on_tick();
     flush();
     control();
@@ -153,20 +174,36 @@ void ReplicaControlLoop::tick() {
 void ReplicaControlLoop::update_quorum_status(TimePoint at) {
     const auto published = deps_.consensus->published();
     const auto& members = published->state.peers();
-    const auto refusing = std::count_if(members.begin(), members.end(), [this](const auto& member) {
-        return member.first != deps_.self && deps_.calls->connection_refused(member.first);
-    });
-    const bool majority_down = static_cast<std::size_t>(refusing) * 2 >= members.size();
-    const bool leader_known = leader_responded_->exchange(false);
+    std::vector<std::uint64_t> down;
+    for (const auto& [peer, uri] : members) {
+        if (connection_refused_(peer)) down.push_back(peer.value);
+    }
+    const bool leader_known = heartbeat_->leader_responded.exchange(false);
     if (leader_known) leader_responded_at_ = at;
     deps_.directory->set_feature_version(published->state.feature_version());
-    const bool lost = quorum_loss_.tick(leader_known, refusing > 0 && majority_down);
+    const bool lost =
+        quorum_loss_.tick(leader_known, !down.empty() && down.size() * 2 >= members.size());
     if (quorum_lost_.exchange(lost) != lost)
-        log_info("cluster", lost ? "quorum_lost" : "quorum_restored", "refusing={}", refusing);
+        log_info("cluster", lost ? "quorum_lost" : "quorum_restored",
+                 "peer={} leader={} members={} peers_down=[{}]", deps_.self.value, leader_.value,
+                 members.size(), fmt::join(down, ","));
     if (deps_.on_quorum_status) deps_.on_quorum_status(leader_known, lost);
 }
 
-bool ReplicaControlLoop::cut_off() const {
+void ReplicaControlLoop::log_lease_changes() {
+    const bool valid = deps_.directory->lease().may_serve(UINT64_MAX, SystemClock::boot_now());
+    if (has_lease_ && *has_lease_ != valid) {
+        log_info("cluster", valid ? "read_lease_restored" : "read_lease_lost",
+                 "peer={} leader={} replicas={}{}", deps_.self.value, leader_.value,
+                 deps_.directory->local_shards().size(),
+                 valid ? ""
+                       : " reason=\"no leader has renewed the lease, so the local replicas cannot "
+                         "confirm that they are in sync\"");
+    }
+    if (valid || has_lease_) has_lease_ = valid;
+}
+
+bool ReplicaControlLoop::is_partitioned() const {
     return quorum_lost_.load(std::memory_order_relaxed) &&
            !deps_.directory->lease().may_serve(deps_.directory->applied(), SystemClock::boot_now());
 }
@@ -174,9 +211,7 @@ bool ReplicaControlLoop::cut_off() const {
 void ReplicaControlLoop::follow_leadership(const consensus::ConsensusStatus& status, TimePoint at) {
     if (!is_raft_leader(status)) {
         controller_.reset();
-        for (auto& pending : std::exchange(pending_leases_, {}))
-            pending.reply(not_leader_error());
-        return;
+        return reject(std::exchange(pending_leases_, {}));
     }
     if (controller_ && term_ == status.term) return;
     term_ = status.term;
@@ -192,50 +227,29 @@ void ReplicaControlLoop::follow_leadership(const consensus::ConsensusStatus& sta
               awaits_reports);
 }
 
-void ReplicaControlLoop::report(const consensus::ConsensusStatus& status) {
+void ReplicaControlLoop::send_heartbeat(const consensus::ConsensusStatus& status) {
     auto& lease = deps_.directory->lease();
     auto& time = deps_.directory->time();
     auto heartbeat = lease.make_request(deps_.directory->reports(), status.term,
                                         deps_.directory->applied(), SystemClock::boot_now());
     heartbeat.has_timestamps = deps_.directory->has_timestamps();
     heartbeat.time = time.advertised(SystemClock::boot_now());
-    if (status.leader == PeerId()) {
-        lease.on_report_lost();
-        return;
-    }
-    *reported_ = true;
-    Reply<std::string> on_response = [reported = reported_, leader_responded = leader_responded_,
-                                      &lease, &time](const Result<std::string>& bytes) {
-        *reported = false;
-        const auto response =
-            bytes.ok() ? decode_lease_response(*bytes) : Result<LeaseResponse>(bytes.error());
+    if (status.leader == PeerId()) return lease.on_report_lost();
+    heartbeat_->in_flight = true;
+    auto on_response = [state = heartbeat_, &lease, &time](const Result<LeaseResponse>& response) {
+        state->in_flight = false;
         if (!response.ok()) return lease.on_report_lost();
-        *leader_responded = true;
+        state->leader_responded = true;
         time.observe(response->time, SystemClock::boot_now());
         if (response->grant) lease.on_grant(*response->grant, SystemClock::boot_now());
     };
-    if (status.leader == deps_.self) {
-        process_report(deps_.self, heartbeat, std::move(on_response));
-    } else {
-        deps_.calls->call(status.leader, CallKind::kReport,
-                          encode(heartbeat, heartbeat.has_timestamps),
-                          Deadline::after(kControlCallTimeout), std::move(on_response));
-    }
+    if (status.leader == deps_.self) return process_heartbeat(deps_.self, heartbeat, on_response);
+    replica_calls::kHeartbeat.call(*deps_.calls, status.leader, heartbeat,
+                                   Deadline::after(kControlCallTimeout), on_response);
 }
 
-void ReplicaControlLoop::handle_report(PeerId from, const std::string& body,
-                                       Reply<std::string> reply) {
-    auto heartbeat = decode_peer_heartbeat(body);
-    if (!heartbeat.ok()) return reply(std::move(heartbeat).error());
-    auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
-    const bool posted = post([this, from, shared_reply, heartbeat = std::move(*heartbeat)] {
-        process_report(from, heartbeat, std::move(*shared_reply));
-    });
-    if (!posted) (*shared_reply)(not_leader_error());
-}
-
-void ReplicaControlLoop::process_report(PeerId from, const PeerHeartbeat& heartbeat,
-                                        Reply<std::string> reply) {
+void ReplicaControlLoop::process_heartbeat(PeerId from, const PeerHeartbeat& heartbeat,
+                                           Reply<LeaseResponse> reply) {
     if (!controller_ || heartbeat.lease.peer != from ||
         pending_leases_.size() >= kPendingRequestsMax)
         return reply(not_leader_error());
@@ -265,8 +279,7 @@ void ReplicaControlLoop::begin_round() {
                                  if (posted) return;
                                  // The queue is full. The next heartbeat starts another round.
                                  in_round_ = false;
-                                 for (auto& pending : *requests)
-                                     pending.reply(not_leader_error());
+                                 reject(std::move(*requests));
                              });
 }
 
@@ -276,107 +289,72 @@ void ReplicaControlLoop::end_round(std::uint64_t term, const Result<std::uint64_
     const auto status = deps_.consensus->status();
     const bool still_leader =
         controller_ && term_ == term && is_raft_leader(status) && status.term == term;
-    if (!still_leader || !index.ok()) {
-        for (auto& pending : requests)
-            pending.reply(not_leader_error());
-        return;
-    }
+    if (!still_leader || !index.ok()) return reject(std::move(requests));
     leadership_confirmed_at_ = now();
     const auto published = deps_.consensus->published();
-    // The status may lag behind the published index, which handle_lease_remaining() relies on.
+    // The status may lag behind the published index, which local_lease_remaining() relies on.
     const auto commit = std::max({*index, status.commit, published->index});
     const auto& members = published->state.peers();
     for (auto& pending : requests) {
         LeaseResponse response;
-        response.time = deps_.directory->time().now();
+        response.has_timestamps = pending.has_timestamps;
+        if (pending.has_timestamps) response.time = deps_.directory->time().now();
         if (members.contains(pending.from))
             response.grant = controller_->grant(pending.request, commit, now());
         if (response.grant) granted_[pending.from] = now();
-        pending.reply(encode(response, pending.has_timestamps));
+        pending.reply(response);
     }
 }
 
 void ReplicaControlLoop::lease_remaining(PeerId peer, std::uint64_t index, Reply<Duration> reply) {
-    std::string body;
-    ByteWriter out(body);
-    out.u64(peer.value);
-    out.varint(index);
-    Reply<std::string> decode =
-        [reply = std::move(reply)](const Result<std::string>& response) mutable {
-            const auto ms = response.ok() ? decode_number_response(*response)
-                                          : Result<std::uint64_t>(response.error());
-            if (!ms.ok()) return reply(ms.error());
-            reply(Duration(std::chrono::milliseconds(std::min<std::uint64_t>(*ms, UINT32_MAX))));
-        };
     const auto leader = deps_.consensus->status().leader;
-    if (leader == deps_.self) return handle_lease_remaining(body, std::move(decode));
-    deps_.calls->call(leader, CallKind::kLeaseRemaining, std::move(body),
-                      Deadline::after(kControlCallTimeout), std::move(decode));
-}
-
-/// Once the entry is applied here, every later grant requires it, so only earlier grants count.
-void ReplicaControlLoop::handle_lease_remaining(const std::string& body, Reply<std::string> reply) {
-    ByteReader in(body);
-    const PeerId peer(in.u64());
-    const auto index = in.varint();
-    if (!in.ok())
-        return reply(Error{ErrorCode::kFormat, "malformed lease query from another peer"});
-    const auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
-    const auto respond = [this, peer, shared_reply] {
-        const auto status = deps_.consensus->status();
-        if (!controller_ || !is_raft_leader(status) || status.term != term_)
-            return (*shared_reply)(not_leader_error());
-        // The previous leader may have granted a lease just before the election.
-        const auto last = granted_.contains(peer) ? granted_.at(peer) : elected_;
-        const auto left =
-            std::max(last + replication::kLeaseDurationWithDrift - now(), Duration::zero());
-        (*shared_reply)(encode_number_response(static_cast<std::uint64_t>(
-            std::chrono::ceil<std::chrono::milliseconds>(left).count())));
-    };
-    deps_.consensus->wait_applied(
-        index, Deadline::after(kControlCallTimeout),
-        [this, shared_reply, respond](const Result<std::uint64_t>& applied) {
-            if (!applied.ok() || !post(respond)) (*shared_reply)(not_leader_error());
+    if (leader == deps_.self) return local_lease_remaining(peer, index, std::move(reply));
+    replica_calls::kLeaseRemaining.call(
+        *deps_.calls, leader, {peer, index}, Deadline::after(kControlCallTimeout),
+        [reply = std::move(reply)](const Result<NumberResponse>& ms) mutable {
+            if (!ms.ok()) return reply(ms.error());
+            reply(Duration(
+                std::chrono::milliseconds(std::min<std::uint64_t>(ms->value, UINT32_MAX))));
         });
 }
 
+/// Once the entry is applied here, every later grant requires it, so only earlier grants count.
+void ReplicaControlLoop::local_lease_remaining(PeerId peer, std::uint64_t index,
+                                               Reply<Duration> reply) {
+    const auto shared = std::make_shared<Reply<Duration>>(std::move(reply));
+    const auto respond = [this, peer, shared] {
+        const auto status = deps_.consensus->status();
+        if (!controller_ || !is_raft_leader(status) || status.term != term_)
+            return (*shared)(not_leader_error());
+        // The previous leader may have granted a lease just before the election.
+        const auto last = granted_.contains(peer) ? granted_.at(peer) : elected_;
+        (*shared)(std::max(last + replication::kLeaseDurationWithDrift - now(), Duration::zero()));
+    };
+    deps_.consensus->wait_applied(index, Deadline::after(kControlCallTimeout),
+                                  [this, shared, respond](const Result<std::uint64_t>& applied) {
+                                      if (!applied.ok() || !post(respond))
+                                          (*shared)(not_leader_error());
+                                  });
+}
+
 void ReplicaControlLoop::propose(const ShardChange& change) {
-    bool first = false;
-    {
-        const std::lock_guard lock(mutex_);
-        if (outbox_.size() >= kOutboxMax) return;
-        first = outbox_.empty();
-        outbox_.push_back(change);
-    }
-    if (first) post([this] { flush(); });
+    const auto outbox = outbox_.lock();
+    if (outbox->size() >= kOutboxMax) return;
+    if (outbox->empty()) post([this] { flush(); });
+    outbox->push_back(change);
 }
 
 void ReplicaControlLoop::flush() {
-    std::vector<ShardChange> changes;
-    {
-        const std::lock_guard lock(mutex_);
-        changes.swap(outbox_);
-    }
+    auto changes = std::exchange(*outbox_.lock(), {});
     if (changes.empty()) return;
-    if (controller_) {
-        process_proposals(changes);
-        return;
-    }
+    if (controller_) return process_proposals(changes);
     const auto leader = deps_.consensus->status().leader;
     if (leader == PeerId() || leader == deps_.self) return;
-    deps_.calls->call(leader, CallKind::kPropose, encode(changes),
-                      Deadline::after(kControlCallTimeout), [](const Result<std::string>& done) {
-                          ignore_result(done,
-                                        "the replica repeats its proposal until it is applied");
-                      });
-}
-
-void ReplicaControlLoop::handle_proposals(PeerId /*from*/, const std::string& body,
-                                          Reply<std::string> reply) {
-    auto changes = decode_shard_changes(body);
-    if (!changes.ok()) return reply(std::move(changes).error());
-    post([this, changes = std::move(*changes)] { process_proposals(changes); });
-    reply(std::string());
+    replica_calls::kPropose.call(
+        *deps_.calls, leader, {std::move(changes)}, Deadline::after(kControlCallTimeout),
+        [](const Result<NoFields>& done) {
+            ignore_result(done, "the replica repeats its proposal until it is applied");
+        });
 }
 
 void ReplicaControlLoop::process_proposals(const std::vector<ShardChange>& changes) {
@@ -408,29 +386,32 @@ const ReplicaSetTable& ReplicaControlLoop::table() {
 
 void ReplicaControlLoop::control() {
     if (!controller_ || now() - leadership_confirmed_at_ > kLeadershipProofTtl) return;
-    const auto connection_refused = [this](PeerId peer) {
-        return peer != deps_.self && deps_.calls->connection_refused(peer);
-    };
     resolve_unknown_outcomes();
     for (;;) {
-        const auto changes = controller_->next(table(), connection_refused, now());
+        const auto changes = controller_->next(table(), connection_refused_, now());
         if (changes.empty()) return;
-        meta::ChangeReplicas entry;
-        entry.lease_term = term_;
-        for (const auto& [shard, change] : changes) {
-            log_info("cluster", "replica_set_change", "collection={:?} shard={} change=\"{}\"",
-                     names_[shard.uid], shard.shard.value, replication::describe(change));
-            entry.changes.push_back({names_[shard.uid], shard.incarnation, shard.shard, change});
-        }
-        deps_.consensus->propose(
-            std::move(entry), Deadline::after(kSetChangeTimeout),
-            [this, changes, term = term_](const Result<bool>& done) {
-                if (!done.ok())
-                    log_info("cluster", "replica_set_change_unconfirmed", "error={:?}",
-                             done.error().message);
-                post([this, changes, term, known = done.ok()] { end_entry(term, changes, known); });
-            });
+        propose_entry(changes);
     }
+}
+
+/// REQUIRES: table_ is the one for which the controller chose the changes.
+void ReplicaControlLoop::propose_entry(const std::vector<ShardChange>& changes) {
+    meta::ChangeReplicas entry;
+    entry.lease_term = term_;
+    for (const auto& [shard, change] : changes) {
+        const auto& set = table_.sets.at(shard);
+        const auto event = describe_failover_event(
+            set, change, controller_->views_of(shard, set, connection_refused_, now()),
+            deps_.controller.limits);
+        log_info("cluster", event.name, "collection={:?} shard={} {}", names_[shard.uid],
+                 shard.shard.value, event.fields);
+        entry.changes.push_back({names_[shard.uid], shard.incarnation, shard.shard, change});
+    }
+    deps_.consensus->propose(
+        std::move(entry), Deadline::after(kSetChangeTimeout),
+        [this, changes, term = term_](const Result<bool>& done) {
+            post([this, changes, term, done] { end_entry(term, changes, done); });
+        });
 }
 
 void ReplicaControlLoop::balance() {
@@ -439,26 +420,19 @@ void ReplicaControlLoop::balance() {
         at - last_rebalance_ < kRebalanceInterval)
         return;
     last_rebalance_ = at;
-    const auto connection_refused = [this](PeerId peer) {
-        return peer != deps_.self && deps_.calls->connection_refused(peer);
-    };
-    std::map<PeerId, std::vector<ShardChange>> by_peer;
-    for (const auto& step : controller_->plan_rebalance(table(), connection_refused, at)) {
-        ShardChange wanted{step.shard, {}};
-        wanted.change.kind = replication::ChangeKind::kPromote;
-        wanted.change.peer = step.to;
-        by_peer[step.from].push_back(wanted);
+    std::map<PeerId, ShardChanges> by_primary;
+    for (const auto& move : controller_->plan_rebalance(table(), connection_refused_, at)) {
+        by_primary[move.from].changes.push_back(
+            {move.shard, {.kind = replication::ChangeKind::kPromote, .peer = move.to}});
     }
-    for (const auto& [peer, wanted] : by_peer) {
+    for (const auto& [peer, request] : by_primary) {
         if (peer == deps_.self) {
-            deps_.directory->transfer_leadership(wanted);
+            deps_.directory->transfer_leadership(request.changes);
             continue;
         }
-        deps_.calls->call(peer, CallKind::kTransferLeadership, encode(wanted),
-                          Deadline::after(kControlCallTimeout),
-                          [](const Result<std::string>& response) {
-                              ignore_result(response, "the balancer plans again");
-                          });
+        replica_calls::kTransferLeadership.call(
+            *deps_.calls, peer, request, Deadline::after(kControlCallTimeout),
+            [](const Result<NoFields>& done) { ignore_result(done, "the balancer plans again"); });
     }
 }
 
@@ -481,9 +455,15 @@ void ReplicaControlLoop::resolve_unknown_outcomes() {
 }
 
 void ReplicaControlLoop::end_entry(std::uint64_t term, const std::vector<ShardChange>& changes,
-                                   bool known) {
+                                   const Result<bool>& done) {
+    if (!done.ok()) {
+        for (const auto& [shard, change] : changes)
+            log_info("cluster", "replica_set_change_unconfirmed",
+                     "collection={:?} shard={} peer={} error={:?}", names_[shard.uid],
+                     shard.shard.value, change.peer.value, done.error().message);
+    }
     if (!controller_ || term_ != term) return;
-    if (known) {
+    if (done.ok()) {
         const auto adopted = std::count_if(changes.begin(), changes.end(), [](const auto& item) {
             return item.change.kind == replication::ChangeKind::kForcePromote &&
                    item.change.epoch_floor != Epoch(0);

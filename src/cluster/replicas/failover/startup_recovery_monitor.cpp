@@ -45,12 +45,12 @@ bool StartupRecoveryMonitor::can_recover(const GlobalShardId& shard) const {
     // A full replica recovers within moments if it lacks little, and otherwise not at all.
     if (!set->in_sync(deps_.self) && deps_.is_full(shard)) return false;
     return std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& replica) {
-        return replica.in_sync && replica.peer != deps_.self && !deps_.away(replica.peer) &&
-               !deps_.is_corrupt(replica.peer, shard);
+        return replica.in_sync && replica.peer != deps_.self &&
+               !deps_.is_unreachable(replica.peer) && !deps_.is_corrupt(replica.peer, shard);
     });
 }
 
-void StartupRecoveryMonitor::look(Deadline deadline, UniqueFunction<void()> done) {
+void StartupRecoveryMonitor::probe(Deadline deadline, UniqueFunction<void()> done) {
     std::erase_if(pending_, [&](const auto& shard) { return !is_awaited(shard); });
     const auto count = std::min(pending_.size(), kPendingProbesMax);
     auto gather =
@@ -88,7 +88,7 @@ void StartupRecoveryMonitor::look(Deadline deadline, UniqueFunction<void()> done
 /// Whether the pending replicas have been without a source to recover from for long enough.
 bool StartupRecoveryMonitor::is_unrecoverable() {
     // A partitioned peer serves stale reads, so there is nothing to wait for.
-    if (deps_.cut_off()) return true;
+    if (deps_.is_partitioned()) return true;
     const bool has_source = std::any_of(pending_.begin(), pending_.end(),
                                         [&](const auto& shard) { return can_recover(shard); });
     const auto now = SystemClock::instance().now();
@@ -104,7 +104,8 @@ bool StartupRecoveryMonitor::is_complete() {
     if (pending_.empty()) return true;
     if (!is_unrecoverable()) return false;
     log_warn("cluster", "ready_without_copies",
-             "shards={} reason=\"no reachable replica can resync them\"", pending_.size());
+             "peer={} shards={} reason=\"no reachable replica can resync them\"", deps_.self.value,
+             pending_.size());
     return true;
 }
 

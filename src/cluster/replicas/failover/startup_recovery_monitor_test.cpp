@@ -17,20 +17,11 @@ constexpr PeerId kOther{2};
 /// A replica whose health the test controls. Only sizes() is called.
 class FakeReplica final : public collection::ShardClient {
   public:
-    void update(model::UpdateOperation, collection::WriteOptions,
-                Reply<model::UpdateResult>) override {}
-    void query(model::QueryRequest, collection::ReadOptions,
-               Reply<std::vector<model::ScoredPoint>>) override {}
-    void retrieve(model::RetrieveRequest, collection::ReadOptions,
-                  Reply<std::vector<model::Record>>) override {}
-    void scroll(model::ScrollRequest, collection::ReadOptions, Reply<model::ScrollPage>) override {}
-    void count(model::CountRequest, collection::ReadOptions, Reply<std::uint64_t>) override {}
-    void facet(model::FacetRequest, collection::ReadOptions,
-               Reply<std::vector<model::FacetHit>>) override {}
-    void info(collection::ReadOptions, Reply<shard::ShardInfo>) override {}
-    void sizes(collection::ReadOptions options, Reply<model::StoredSizes> reply) override {
+    void update(model::WriteBatch, collection::WriteOptions, Reply<model::UpdateResult>) override {}
+    void read(collection::SharedRequest, collection::ReadOptions options,
+              Reply<collection::ShardResponse> reply) override {
         EXPECT_FALSE(options.stale_allowed);
-        if (healthy) return reply(model::StoredSizes{});
+        if (healthy) return reply(collection::ShardResponse(model::StoredSizes{}));
         reply(Error{ErrorCode::kPreconditionFailed, "not caught up"});
     }
     void when_indexed(const model::JsonPath&, const model::FieldSchema&, Deadline,
@@ -57,11 +48,11 @@ class StartupRecoveryMonitorTest : public ::testing::Test {
     std::shared_ptr<StartupRecoveryMonitor> make(bool auto_recovery = true) {
         StartupRecoveryMonitor::Dependencies deps;
         deps.self = kSelf;
-        deps.own = [] { return std::vector{kFirst, kSecond}; };
+        deps.local_shards = [] { return std::vector{kFirst, kSecond}; };
         deps.set_of = [this](const GlobalShardId& shard) { return sets_[shard]; };
         deps.local_replica = [this](const GlobalShardId& shard) { return replicas_[shard]; };
-        deps.away = [this](PeerId peer) { return unreachable_.contains(peer); };
-        deps.cut_off = [this] { return partitioned_; };
+        deps.is_unreachable = [this](PeerId peer) { return unreachable_.contains(peer); };
+        deps.is_partitioned = [this] { return partitioned_; };
         deps.is_corrupt = [this](PeerId, const GlobalShardId& shard) {
             return corrupt_.contains(shard);
         };
@@ -74,7 +65,7 @@ class StartupRecoveryMonitorTest : public ::testing::Test {
     }
     static bool probe(StartupRecoveryMonitor& monitor) {
         bool looked = false;
-        monitor.look(Deadline::never(), [&] { looked = true; });
+        monitor.probe(Deadline::never(), [&] { looked = true; });
         EXPECT_TRUE(looked);
         return monitor.is_complete();
     }

@@ -14,11 +14,6 @@ namespace qdrantd::cluster {
 
 namespace {
 
-Counter& malformed_messages_counter() {
-    return counter("qdrantd_cluster_unread_replication_messages_total",
-                   "Malformed replication messages from other peers.");
-}
-
 bool has_catching_up_replica(const replication::ReplicaSet& set) {
     return std::any_of(set.replicas.begin(), set.replicas.end(), [](const auto& replica) {
         return replica.state == replication::ReplicaState::kCatchingUp;
@@ -33,9 +28,7 @@ class ReplicaDirectory::Port final : public shard::ReplicationPort {
     Port(ReplicaDirectory& directory, GlobalShardId name) : directory_(directory), name_(name) {}
 
     void send(replication::Message message) override {
-        const auto to = message.to;
-        directory_.deps_.calls->send_message(
-            to, encode(ShardMessage{name_, std::move(message)}, directory_.has_timestamps()));
+        directory_.send(name_, std::move(message), directory_.has_timestamps());
     }
     void propose(const replication::SetChange& change) override {
         directory_.propose_({name_, change});
@@ -138,7 +131,7 @@ void ReplicaDirectory::on_replaced(MetaSnapshotPtr snapshot) {
 }
 
 std::shared_ptr<ReplicaDirectory::CollectionReplicas> ReplicaDirectory::replicas_of(
-    std::uint64_t uid, std::uint64_t /*incarnation*/) {
+    std::uint64_t uid) {
     const std::lock_guard lock(mutex_);
     auto& known = collections_[uid];
     if (!known.replicas) known.replicas = std::make_shared<CollectionReplicas>();
@@ -149,7 +142,7 @@ void ReplicaDirectory::adopt(const MetaSnapshotPtr& snapshot) {
     std::set<std::uint64_t> alive;
     for (const auto& [name, record] : snapshot->state.collections()) {
         alive.insert(record->uid);
-        const auto replicas = replicas_of(record->uid, record->incarnation);
+        const auto replicas = replicas_of(record->uid);
         {
             const std::lock_guard lock(mutex_);
             auto& known = collections_[record->uid];
@@ -171,11 +164,8 @@ void ReplicaDirectory::adopt(const MetaSnapshotPtr& snapshot) {
             if (has_catching_up_replica(placement.set)) catch_up_changed_();
             const GlobalShardId shard{record->uid, record->incarnation, placement.shard};
             if (const auto replica = local_replica(shard)) replica->set_replicas(placement.set);
-            for (auto& message :
-                 replication::release_messages(*before, placement.set, deps_.self)) {
-                const auto to = message.to;
-                deps_.calls->send_message(to, encode(ShardMessage{shard, std::move(message)}));
-            }
+            for (auto& message : replication::release_messages(*before, placement.set, deps_.self))
+                send(shard, std::move(message));
         }
         replicas->clear_removed_shards(*record);
     }
@@ -200,7 +190,7 @@ std::uint64_t ReplicaDirectory::applied() const {
 
 std::function<std::optional<shard::ReplicationOptions>(ShardId)> ReplicaDirectory::options_of(
     const meta::CollectionRecord& record) {
-    return [this, replicas = replicas_of(record.uid, record.incarnation), uid = record.uid,
+    return [this, replicas = replicas_of(record.uid), uid = record.uid,
             incarnation =
                 record.incarnation](ShardId shard) -> std::optional<shard::ReplicationOptions> {
         shard::ReplicationOptions options;
@@ -220,8 +210,7 @@ std::function<std::optional<shard::ReplicationOptions>(ShardId)> ReplicaDirector
 void ReplicaDirectory::route_to_degraded_primary(const GlobalShardId& shard,
                                                  replication::SetVersion version, PeerId peer,
                                                  Epoch epoch) {
-    replicas_of(shard.uid, shard.incarnation)
-        ->route_to_degraded_primary(shard.shard, version, peer, epoch);
+    replicas_of(shard.uid)->route_to_degraded_primary(shard.shard, version, peer, epoch);
 }
 
 void ReplicaDirectory::clear_remote_degraded_routes() {
@@ -254,7 +243,7 @@ void ReplicaDirectory::set_feature_version(std::uint32_t feature_version) {
 }
 
 std::function<ReplicaDirectory::SetPtr()> ReplicaDirectory::set_of(const GlobalShardId& shard) {
-    return [replicas = replicas_of(shard.uid, shard.incarnation), number = shard.shard] {
+    return [replicas = replicas_of(shard.uid), number = shard.shard] {
         return replicas->set_of(number);
     };
 }
@@ -281,10 +270,29 @@ std::shared_ptr<collection::ShardReplica> ReplicaDirectory::local_replica(
     return found == table->by_incarnation.end() ? nullptr : found->second->replica(shard.shard);
 }
 
-void ReplicaDirectory::take(PeerId from, std::string_view bytes) {
-    auto message = decode_shard_message(bytes);
+std::optional<replication::ReplicaReport> ReplicaDirectory::local_report(
+    const GlobalShardId& shard) const {
+    const auto replica = local_replica(shard);
+    return replica ? replica->report() : std::nullopt;
+}
+
+Error ReplicaDirectory::not_open_error(ErrorCode code, const GlobalShardId& shard) const {
+    return {code, fmt::format("shard {} of `{}` is not open on peer {}", shard.shard.value,
+                              collection_of(shard), deps_.self.value)};
+}
+
+void ReplicaDirectory::send(const GlobalShardId& shard, replication::Message message,
+                            bool has_timestamps) const {
+    const auto to = message.to;
+    deps_.calls->send_message(to, encode({shard, std::move(message), has_timestamps}));
+}
+
+void ReplicaDirectory::receive(PeerId from, std::string_view bytes) {
+    auto message = from_wire<ShardMessage>(bytes);
     if (!message.ok() || message->message.from != from || message->message.to != deps_.self) {
-        malformed_messages_counter().add();
+        counter("qdrantd_cluster_unread_replication_messages_total",
+                "Malformed replication messages from other peers.")
+            .add();
         return;
     }
     if (message->message.kind == replication::MessageKind::kReleaseRequest) {
@@ -303,8 +311,7 @@ void ReplicaDirectory::handle_release_request(const ShardMessage& request) const
     if (!message) return;
     // As in adopt(), the replica must learn of its removal before any other peer relies on it.
     if (const auto replica = local_replica(request.shard)) replica->set_replicas(*set);
-    deps_.calls->send_message(request.message.from,
-                              encode(ShardMessage{request.shard, std::move(*message)}));
+    send(request.shard, std::move(*message));
 }
 
 /// In recovery mode a replica exists but accepts nothing. Without a response, the primary would
@@ -323,8 +330,7 @@ void ReplicaDirectory::respond_for_closed_replica(const ShardMessage& request) c
     response.epoch = request.message.epoch;
     response.incarnation = replica->incarnation;
     response.start = deps_.start;
-    deps_.calls->send_message(request.message.from,
-                              encode(ShardMessage{name, std::move(response)}));
+    send(name, std::move(response));
 }
 
 std::vector<std::pair<GlobalShardId, ReplicaDirectory::SetPtr>> ReplicaDirectory::local_shards()
@@ -361,11 +367,11 @@ std::vector<ShardReport> ReplicaDirectory::reports() const {
     for (const auto& [shard, set] : local_shards()) {
         const auto replica = local_replica(shard);
         auto report = replica ? replica->report() : std::nullopt;
-        const bool filling = set->primary != deps_.self && is_resyncing_(shard);
+        const bool resyncing = set->primary != deps_.self && is_resyncing_(shard);
         // The replica's files are being swapped.
-        if (!report && filling) report.emplace().start = deps_.start;
+        if (!report && resyncing) report.emplace().start = deps_.start;
         if (!report) continue;
-        report->filling = filling;
+        report->filling = resyncing;
         report->is_listener = deps_.is_listener;
         // The controller compares the index backlogs while an in-sync replica is still indexing.
         const bool indexing =
@@ -382,8 +388,8 @@ void ReplicaDirectory::transfer_leadership(const std::vector<ShardChange>& chang
     for (const auto& [shard, change] : changes) {
         const auto local = local_replica(shard);
         if (!local) continue;
-        log_info("cluster", "primary_rebalanced", "uid={} shard={} to={}", shard.uid,
-                 shard.shard.value, change.peer.value);
+        log_info("cluster", "primary_rebalanced", "collection={:?} shard={} from={} to={}",
+                 collection_of(shard), shard.shard.value, deps_.self.value, change.peer.value);
         local->transfer_leadership(change.peer, [](const Status& started) {
             ignore_result(started, "the controller checks the outcome");
         });

@@ -70,6 +70,12 @@ std::vector<ShardChange> full_changes() {
     return {item, item};
 }
 
+template <typename Message>
+std::string encode_as(Message message, bool has_timestamps) {
+    message.has_timestamps = has_timestamps;
+    return to_wire(message);
+}
+
 /// Expects that every truncation, a trailing byte and an unknown version are rejected.
 template <typename Decode>
 void expect_bounded(const std::string& bytes, Decode decode) {
@@ -83,11 +89,11 @@ void expect_bounded(const std::string& bytes, Decode decode) {
 
 TEST(ReplicaWire, RoundTripsMessage) {
     const auto sent = full_message();
-    const auto bytes = encode(sent);
-    const auto decoded = decode_shard_message(bytes);
+    const auto bytes = to_wire(sent);
+    const auto decoded = from_wire<ShardMessage>(bytes);
     ASSERT_TRUE(decoded.ok()) << describe(decoded.error());
     EXPECT_EQ(decoded->shard, sent.shard);
-    EXPECT_EQ(encode(*decoded), bytes);
+    EXPECT_EQ(to_wire(*decoded), bytes);
     EXPECT_EQ(replication::describe(decoded->message), replication::describe(sent.message));
     ASSERT_EQ(decoded->message.entries.size(), 2U);
     EXPECT_EQ(*decoded->message.entries[0].mutation, *sent.message.entries[0].mutation);
@@ -95,12 +101,12 @@ TEST(ReplicaWire, RoundTripsMessage) {
     EXPECT_EQ(decoded->message.entries[1].mutation, nullptr);
     EXPECT_EQ(decoded->message.history, sent.message.history);
     EXPECT_EQ(decoded->message.start, sent.message.start);
-    expect_bounded(bytes, decode_shard_message);
+    expect_bounded(bytes, from_wire<ShardMessage>);
 }
 
 TEST(ReplicaWire, RoundTripsHeartbeat) {
     const auto sent = full_report();
-    const auto decoded = decode_peer_heartbeat(encode(sent));
+    const auto decoded = from_wire<PeerHeartbeat>(to_wire(sent));
     ASSERT_TRUE(decoded.ok());
     EXPECT_EQ(decoded->lease.peer, sent.lease.peer);
     EXPECT_EQ(decoded->lease.number, sent.lease.number);
@@ -108,77 +114,77 @@ TEST(ReplicaWire, RoundTripsHeartbeat) {
     EXPECT_EQ(decoded->start, sent.start);
     EXPECT_TRUE(decoded->is_full_report);
     EXPECT_EQ(decoded->shards, sent.shards);
-    expect_bounded(encode(sent), decode_peer_heartbeat);
+    expect_bounded(to_wire(sent), from_wire<PeerHeartbeat>);
 }
 
 TEST(ReplicaWire, EncodesTimestampsOnlyOnRequest) {
     auto sent = full_message();
     sent.message.entries[0].time = replication::WriteTime(1'792'000'000'000'001);
-    const auto with_times = decode_shard_message(encode(sent, true));
+    const auto with_times = from_wire<ShardMessage>(encode_as(sent, true));
     ASSERT_TRUE(with_times.ok()) << describe(with_times.error());
     EXPECT_EQ(with_times->message.entries[0].time, sent.message.entries[0].time);
-    EXPECT_EQ(encode(*with_times, true), encode(sent, true));
-    expect_bounded(encode(sent, true), decode_shard_message);
-    EXPECT_EQ(decode_shard_message(encode(sent))->message.entries[0].time.value, 0U);
-    EXPECT_EQ(encode(sent)[0], 1) << "versions without timestamps can decode it";
+    EXPECT_EQ(encode_as(*with_times, true), encode_as(sent, true));
+    expect_bounded(encode_as(sent, true), from_wire<ShardMessage>);
+    EXPECT_EQ(from_wire<ShardMessage>(to_wire(sent))->message.entries[0].time.value, 0U);
+    EXPECT_EQ(to_wire(sent)[0], 1) << "versions without timestamps can decode it";
 
     auto heartbeat = full_report();
     heartbeat.time = replication::WriteTime(7);
     heartbeat.shards[2].report.divergence = true;
-    const auto report = decode_peer_heartbeat(encode(heartbeat, true));
+    const auto report = from_wire<PeerHeartbeat>(encode_as(heartbeat, true));
     ASSERT_TRUE(report.ok());
     EXPECT_TRUE(report->has_timestamps);
     EXPECT_EQ(report->time.value, 7U);
     EXPECT_EQ(report->shards, heartbeat.shards);
-    EXPECT_FALSE(decode_peer_heartbeat(encode(heartbeat))->has_timestamps);
-    EXPECT_EQ(decode_peer_heartbeat(encode(heartbeat))->time.value, 0U);
+    EXPECT_FALSE(from_wire<PeerHeartbeat>(to_wire(heartbeat))->has_timestamps);
+    EXPECT_EQ(from_wire<PeerHeartbeat>(to_wire(heartbeat))->time.value, 0U);
 }
 
 TEST(ReplicaWire, HeartbeatCarriesShutdownFlag) {
     auto sent = full_report();
-    EXPECT_FALSE(decode_peer_heartbeat(encode(sent))->shutting_down);
-    const auto usual = encode(sent);
+    EXPECT_FALSE(from_wire<PeerHeartbeat>(to_wire(sent))->shutting_down);
+    const auto usual = to_wire(sent);
     sent.shutting_down = true;
-    const auto decoded = decode_peer_heartbeat(encode(sent));
+    const auto decoded = from_wire<PeerHeartbeat>(to_wire(sent));
     ASSERT_TRUE(decoded.ok());
     EXPECT_TRUE(decoded->shutting_down && decoded->is_full_report);
-    EXPECT_EQ(encode(sent).size(), usual.size()) << "older peers can still decode the rest";
+    EXPECT_EQ(to_wire(sent).size(), usual.size()) << "older peers can still decode the rest";
 }
 
 TEST(ReplicaWire, RoundTripsGrantAndChanges) {
     for (const bool has_timestamps : {false, true}) {
         const LeaseResponse response{replication::LeaseGrant{12, 345}, replication::WriteTime(99)};
-        const auto decoded = decode_lease_response(encode(response, has_timestamps));
+        const auto decoded = from_wire<LeaseResponse>(encode_as(response, has_timestamps));
         ASSERT_TRUE(decoded.ok());
         ASSERT_TRUE(decoded->grant.has_value());
         EXPECT_EQ(decoded->grant->number, 12U);
         EXPECT_EQ(decoded->grant->commit, 345U);
         EXPECT_EQ(decoded->time.value, has_timestamps ? 99U : 0U);
-        EXPECT_FALSE(decode_lease_response(encode(LeaseResponse(), has_timestamps))->grant);
-        expect_bounded(encode(response, has_timestamps), decode_lease_response);
+        EXPECT_FALSE(from_wire<LeaseResponse>(encode_as(LeaseResponse(), has_timestamps))->grant);
+        expect_bounded(encode_as(response, has_timestamps), from_wire<LeaseResponse>);
     }
 
     const auto changes = full_changes();
-    EXPECT_EQ(decode_shard_changes(encode(changes)).value(), changes);
-    expect_bounded(encode(changes), decode_shard_changes);
+    EXPECT_EQ(from_wire<ShardChanges>(to_wire(ShardChanges{changes}))->changes, changes);
+    expect_bounded(to_wire(ShardChanges{changes}), from_wire<ShardChanges>);
 }
 
 TEST(ReplicaWire, RejectsUnknownKinds) {
-    auto bytes = encode(full_changes());
+    auto bytes = to_wire(ShardChanges{full_changes()});
     // Skip the version, the count, and the uid, incarnation and shard of the first change.
     bytes[1 + 1 + 1 + 8 + 1] = 9;
-    EXPECT_EQ(decode_shard_changes(bytes).error().code, ErrorCode::kFormat);
-    auto message = encode(full_message());
+    EXPECT_EQ(from_wire<ShardChanges>(bytes).error().code, ErrorCode::kFormat);
+    auto message = to_wire(full_message());
     message[1 + 1 + 8 + 1] = 9;
-    EXPECT_EQ(decode_shard_message(message).error().code, ErrorCode::kFormat);
+    EXPECT_EQ(from_wire<ShardMessage>(message).error().code, ErrorCode::kFormat);
 }
 
 TEST(ReplicaWire, RejectsForgedCountWithoutAllocating) {
     PeerHeartbeat empty;
-    auto bytes = encode(empty);
+    auto bytes = to_wire(empty);
     bytes.pop_back();
     bytes += std::string("\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\x7F", 9);
-    EXPECT_EQ(decode_peer_heartbeat(bytes).error().code, ErrorCode::kChecksum);
+    EXPECT_EQ(from_wire<PeerHeartbeat>(bytes).error().code, ErrorCode::kFormat);
 }
 
 }  // namespace

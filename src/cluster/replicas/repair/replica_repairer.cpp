@@ -18,18 +18,6 @@ constexpr std::uint32_t kRepairsWithoutBackoff = 2;
 constexpr Duration kRepairBackoffMin = std::chrono::minutes(1);
 constexpr Duration kRepairBackoffMax = std::chrono::hours(6);
 
-Gauge& corrupt_replicas_gauge() {
-    static auto& metric = gauge("qdrantd_cluster_damaged_copies",
-                                "Local replicas that are corrupt and not repaired yet.");
-    return metric;
-}
-
-Counter& repaired_replicas_counter() {
-    static auto& metric = counter("qdrantd_cluster_copies_mended_total",
-                                  "Corrupt local replicas that were repaired by a resync.");
-    return metric;
-}
-
 }  // namespace
 
 RepairStep next_repair_step(const replication::ReplicaSet& set, PeerId self,
@@ -71,13 +59,16 @@ void ReplicaRepairer::tick() {
         ++corrupt;
         repair(shard, *set, *replica, *corruption);
     }
-    corrupt_replicas_gauge().set(corrupt);
+    gauge("qdrantd_cluster_damaged_copies", "Local replicas that are corrupt and not repaired yet.")
+        .set(corrupt);
 }
 
 void ReplicaRepairer::finish_repair(const GlobalShardId& shard) {
-    log_info("cluster", "replica_repaired", "collection={:?} uid={} shard={}",
-             deps_.directory->collection_of(shard), shard.uid, shard.shard.value);
-    repaired_replicas_counter().add();
+    log_info("cluster", "replica_repaired", "collection={:?} shard={} peer={}",
+             deps_.directory->collection_of(shard), shard.shard.value, deps_.self.value);
+    counter("qdrantd_cluster_copies_mended_total",
+            "Corrupt local replicas that were repaired by a resync.")
+        .add();
     const auto now = deps_.clock->now();
     std::erase_if(history_, [&](const auto& entry) {
         return now - entry.second.last > 2 * kRepairBackoffMax;
@@ -104,8 +95,9 @@ void ReplicaRepairer::repair(const GlobalShardId& shard, const replication::Repl
     auto& state = shards_[shard];
     if (state.start != corruption.start) {
         state = {corruption.start, now, now + backoff_of(shard)};
-        log_warn("cluster", "copy_damaged", "uid={} shard={} rest_sec={} reason={:?}", shard.uid,
-                 shard.shard.value,
+        log_warn("cluster", "copy_damaged",
+                 "collection={:?} shard={} peer={} repair_in_sec={} reason={:?}",
+                 deps_.directory->collection_of(shard), shard.shard.value, deps_.self.value,
                  std::chrono::duration_cast<std::chrono::seconds>(state.retry_at - now).count(),
                  corruption.reason.message);
     }
@@ -124,14 +116,13 @@ void ReplicaRepairer::repair(const GlobalShardId& shard, const replication::Repl
     }
     const auto& record = *set.find(deps_.self);
     if (step == RepairStep::kFetch) return deps_.fetch(shard, record.incarnation, set.primary);
-    replication::SetChange change;
-    change.kind = replication::ChangeKind::kRemove;
-    change.epoch = set.epoch;
-    change.version = set.version;
-    change.peer = deps_.self;
-    change.incarnation = record.incarnation;
-    change.start = corruption.start;
-    deps_.propose({shard, change});
+    deps_.propose({shard,
+                   {.kind = replication::ChangeKind::kRemove,
+                    .epoch = set.epoch,
+                    .version = set.version,
+                    .peer = deps_.self,
+                    .incarnation = record.incarnation,
+                    .start = corruption.start}});
 }
 
 }  // namespace qdrantd::cluster

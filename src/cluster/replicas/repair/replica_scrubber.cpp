@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// The message formats are in docs/formats/replica-wire.md.
 #include <qdrantd/cluster/replicas/repair/replica_scrubber.hpp>
 
 #include <algorithm>
@@ -7,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
@@ -16,91 +14,18 @@ namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kScrubWireVersion = 1;
 constexpr Duration kScrubPollInterval = std::chrono::seconds(1);
-/// Scanning a large shard can take hours. A peer that goes down fails the call sooner.
-constexpr Duration kDigestTimeout = std::chrono::hours(6);
 constexpr Duration kScrubResultTimeout = std::chrono::seconds(5);
-
-Error malformed_scrub_message() {
-    return {ErrorCode::kFormat, "malformed anti-entropy message from another peer"};
-}
-
-Counter& comparisons_counter() {
-    static auto& metric =
-        counter("qdrantd_cluster_comparisons_total",
-                "Anti-entropy checks of a shard's replicas that reached a verdict.");
-    return metric;
-}
-
-Counter& mismatches_counter() {
-    static auto& metric =
-        counter("qdrantd_cluster_copies_different_total",
-                "Replicas that an anti-entropy check found to differ from the others.");
-    return metric;
-}
-
-void write_shard(ByteWriter& out, const GlobalShardId& shard) {
-    out.u8(kScrubWireVersion);
-    out.u64(shard.uid);
-    out.u64(shard.incarnation);
-    out.u32(shard.shard.value);
-}
-
-std::optional<GlobalShardId> read_shard(ByteReader& in) {
-    if (in.u8() != kScrubWireVersion) return std::nullopt;
-    GlobalShardId shard;
-    shard.uid = in.u64();
-    shard.incarnation = in.u64();
-    shard.shard = ShardId(in.u32());
-    return shard;
-}
-
-std::string encode_digest(const shard::StateDigest& digest) {
-    std::string out;
-    ByteWriter writer(out);
-    writer.u64(digest.applied.value);
-    writer.u64(digest.points);
-    for (const auto word : digest.sum)
-        writer.u64(word);
-    writer.u64(static_cast<std::uint64_t>(digest.took.count()));
-    return out;
-}
-
-Result<shard::StateDigest> decode_digest(std::string_view bytes) {
-    ByteReader reader(bytes);
-    shard::StateDigest digest;
-    digest.applied = OpSeq(reader.u64());
-    digest.points = reader.u64();
-    for (auto& word : digest.sum)
-        word = reader.u64();
-    constexpr auto kDurationMax =
-        std::chrono::duration_cast<std::chrono::microseconds>(kDigestTimeout);
-    const auto took = std::min(reader.u64(), static_cast<std::uint64_t>(kDurationMax.count()));
-    digest.took = std::chrono::microseconds(took);
-    if (!reader.ok() || !reader.at_end()) return malformed_scrub_message();
-    return digest;
-}
-
-Reply<shard::StateDigest> as_vote(PeerId peer, Reply<ReplicaDigest> part) {
-    return [peer, part = std::move(part)](const Result<shard::StateDigest>& digest) mutable {
-        part(digest.ok() ? ReplicaDigest{peer, *digest} : ReplicaDigest{peer, std::nullopt});
-    };
-}
 
 }  // namespace
 
 void ReplicaScrubber::register_handlers(CallTable& table) {
-    table.serve(CallKind::kDigest,
-                [this](PeerId, const std::string& body, Deadline, Reply<std::string> reply) {
-                    handle_digest_request(body, std::move(reply));
-                });
-    table.serve(CallKind::kScrubResult,
-                [this](PeerId from, const std::string& body, Deadline, Reply<std::string> reply) {
-                    auto status = handle_outcome(from, body);
-                    if (!status.ok()) return reply(std::move(status).error());
-                    reply(std::string());
-                });
+    replica_calls::kDigest.serve(table,
+                                 [this](PeerId, const auto& request, const Deadline&, auto reply) {
+                                     digest(request.shard, request.at, std::move(reply));
+                                 });
+    replica_calls::kScrubResult.serve_inline(
+        table, std::bind_front(&ReplicaScrubber::handle_outcome, this));
 }
 
 std::optional<ScrubResult> ReplicaScrubber::last_of(const GlobalShardId& shard) const {
@@ -111,11 +36,7 @@ std::optional<ScrubResult> ReplicaScrubber::last_of(const GlobalShardId& shard) 
 
 void ReplicaScrubber::tick() {
     if (round_) {
-        std::optional<std::vector<ReplicaDigest>> votes;
-        {
-            const std::lock_guard lock(inbox_->mutex);
-            votes = std::exchange(inbox_->votes, std::nullopt);
-        }
+        const auto votes = std::exchange(*inbox_->lock(), std::nullopt);
         if (!votes) return;
         end(*std::exchange(round_, std::nullopt), *votes);
     }
@@ -154,26 +75,23 @@ void ReplicaScrubber::begin(const ScrubSchedule::ScrubTarget& chosen) {
     inbox_ = std::make_shared<Inbox>();
     auto gather = Gather<ReplicaDigest>::make(
         round.replicas.size(), [inbox = inbox_](Result<std::vector<ReplicaDigest>> votes) {
-            const std::lock_guard lock(inbox->mutex);
-            inbox->votes = votes.ok() ? *std::move(votes) : std::vector<ReplicaDigest>();
+            *inbox->lock() = *std::move(votes);
         });
     round_ = round;
     for (std::size_t i = 0; i < round.replicas.size(); ++i) {
         const auto peer = round.replicas[i].peer;
-        auto vote = as_vote(peer, gather->part(i));
+        auto vote = [peer, part = gather->part(i)](
+                        const Result<replica_calls::DigestResponse>& response) mutable {
+            part(ReplicaDigest{peer,
+                               response.ok() ? std::optional(response->digest) : std::nullopt});
+        };
         if (peer == deps_.self) {
             digest(chosen.shard, chosen.at.applied, std::move(vote));
-            continue;
+        } else {
+            replica_calls::kDigest.call(*deps_.calls, peer, {chosen.shard, chosen.at.applied},
+                                        Deadline::after(replica_calls::kDigestTimeout),
+                                        std::move(vote));
         }
-        std::string body;
-        ByteWriter writer(body);
-        write_shard(writer, chosen.shard);
-        writer.u64(chosen.at.applied.value);
-        deps_.calls->call(peer, CallKind::kDigest, std::move(body), Deadline::after(kDigestTimeout),
-                          [vote = std::move(vote)](const Result<std::string>& response) mutable {
-                              vote(response.ok() ? decode_digest(*response)
-                                                 : Result<shard::StateDigest>(response.error()));
-                          });
     }
 }
 
@@ -189,7 +107,9 @@ void ReplicaScrubber::end(const Round& round, const std::vector<ReplicaDigest>& 
     }
     plan_.on_finished(chosen, verdict.kind, took, deps_.clock->now());
     if (verdict.kind == Kind::kNone) return;
-    comparisons_counter().add();
+    counter("qdrantd_cluster_comparisons_total",
+            "Anti-entropy checks of a shard's replicas that reached a verdict.")
+        .add();
     if (verdict.kind == Kind::kEqual) {
         suspected_mismatches_.erase(chosen.shard);
         return send_outcome(round, {});
@@ -207,7 +127,9 @@ void ReplicaScrubber::end(const Round& round, const std::vector<ReplicaDigest>& 
     before = suspicion;
     if (!confirmed) return;
     suspected_mismatches_.erase(chosen.shard);
-    mismatches_counter().add(verdict.different.size());
+    counter("qdrantd_cluster_copies_different_total",
+            "Replicas that an anti-entropy check found to differ from the others.")
+        .add(verdict.different.size());
     send_outcome(round, verdict.different);
 }
 
@@ -220,17 +142,12 @@ void ReplicaScrubber::send_outcome(const Round& round, const std::vector<PeerId>
             record_outcome(chosen.shard, chosen.at.applied, equal);
             continue;
         }
-        std::string body;
-        ByteWriter writer(body);
-        write_shard(writer, chosen.shard);
-        writer.u64(replica.incarnation.value);
-        writer.u64(chosen.at.applied.value);
-        writer.u8(equal ? 1 : 0);
-        deps_.calls->call(replica.peer, CallKind::kScrubResult, std::move(body),
-                          Deadline::after(kScrubResultTimeout),
-                          [](const Result<std::string>& status) {
-                              ignore_result(status, "the next check repeats the result");
-                          });
+        replica_calls::kScrubResult.call(
+            *deps_.calls, replica.peer,
+            {chosen.shard, replica.incarnation, chosen.at.applied, equal},
+            Deadline::after(kScrubResultTimeout), [](const Result<NoFields>& done) {
+                ignore_result(done, "the next check repeats the result");
+            });
     }
 }
 
@@ -247,48 +164,33 @@ void ReplicaScrubber::record_outcome(const GlobalShardId& shard, OpSeq at, bool 
 }
 
 void ReplicaScrubber::digest(const GlobalShardId& shard, OpSeq at,
-                             Reply<shard::StateDigest> reply) {
+                             Reply<replica_calls::DigestResponse> reply) {
     const auto replica = deps_.directory->local_replica(shard);
-    if (!replica) return reply(Error{ErrorCode::kNotFound, "the shard is not on this peer"});
+    if (!replica) return reply(deps_.directory->not_open_error(ErrorCode::kNotFound, shard));
     if (digests_running_->fetch_add(1) >= kDigestsMax) {
         digests_running_->fetch_sub(1);
-        return reply(
-            Error{ErrorCode::kUnavailable, "too many digests are being computed on this peer", 1});
+        return reply(Error{ErrorCode::kUnavailable,
+                           fmt::format("peer {} is computing too many digests", deps_.self.value),
+                           1});
     }
-    replica->digest_at(at, [digesting = digests_running_,
-                            reply = std::move(reply)](Result<shard::StateDigest> digest) mutable {
-        digesting->fetch_sub(1);
-        reply(std::move(digest));
+    replica->digest_at(at, [running = digests_running_, reply = std::move(reply)](
+                               const Result<shard::StateDigest>& digest) mutable {
+        running->fetch_sub(1);
+        if (!digest.ok()) return reply(digest.error());
+        reply(replica_calls::DigestResponse{*digest});
     });
 }
 
-void ReplicaScrubber::handle_digest_request(const std::string& body, Reply<std::string> reply) {
-    ByteReader reader(body);
-    const auto shard = read_shard(reader);
-    const OpSeq at(reader.u64());
-    if (!shard || !reader.ok() || !reader.at_end()) return reply(malformed_scrub_message());
-    digest(*shard, at,
-           [reply = std::move(reply)](const Result<shard::StateDigest>& digest) mutable {
-               if (!digest.ok()) return reply(digest.error());
-               reply(encode_digest(*digest));
-           });
-}
-
 /// Accepts a verdict only from the primary, and only for the incarnation that it checked.
-Status ReplicaScrubber::handle_outcome(PeerId from, const std::string& body) {
-    ByteReader reader(body);
-    const auto shard = read_shard(reader);
-    const replication::Incarnation incarnation(reader.u64());
-    const OpSeq at(reader.u64());
-    const bool equal = reader.u8() != 0;
-    if (!shard || !reader.ok() || !reader.at_end()) return malformed_scrub_message();
-    const auto set = deps_.directory->find_set(*shard);
+Result<NoFields> ReplicaScrubber::handle_outcome(PeerId from,
+                                                 const replica_calls::ScrubOutcome& outcome) {
+    const auto set = deps_.directory->find_set(outcome.shard);
     const auto* replica = set ? set->find(deps_.self) : nullptr;
-    if (replica == nullptr || !replica->in_sync || replica->incarnation != incarnation ||
+    if (replica == nullptr || !replica->in_sync || replica->incarnation != outcome.incarnation ||
         set->primary != from)
         return Error{ErrorCode::kPreconditionFailed, "the replica set has changed since the check"};
-    record_outcome(*shard, at, equal);
-    return {};
+    record_outcome(outcome.shard, outcome.at, outcome.equal);
+    return NoFields();
 }
 
 }  // namespace qdrantd::cluster

@@ -2,8 +2,9 @@
 // The cluster clock, which orders conflicting writes from both sides of a partition (last write
 // wins); see docs/internals/replication.md. It is the latest time received from any peer, advanced
 // by the local monotonic clock. The wall clock is used only until a time has been received or
-// restored, so peers differ by no more than the drift of their clocks. How to use: observe() the
-// times that peers send, stamp local writes with now(), and send advertised() to the other peers.
+// restored, so peers differ by no more than the drift of their clocks.
+// How to use: observe() the times that peers send, stamp local writes with now(), and send
+// advertised() to the other peers.
 // Thread safety: all methods.
 // Units: microseconds, since the Unix epoch if the source of the time was set correctly.
 #pragma once

@@ -5,7 +5,7 @@
 // probes which peers are reachable and routes to a degraded primary on one of them. See
 // docs/internals/replication.md and docs/formats/peer-wire.md.
 // How to use: register_handlers() during start-up, tick() four times a second on one thread, and
-// wanted() for each stalled write.
+// on_stalled() for each stalled write.
 // Thread safety: all methods; none blocks.
 // Ownership: borrows the Dependencies; late responses hold it weakly.
 // Errors: none; unavailable_reason() explains why a shard has no degraded primary.
@@ -17,7 +17,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/replicas/degraded/degraded_write_policy.hpp>
@@ -25,15 +24,6 @@
 #include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {
-
-/// A shard whose degraded primary is on this peer.
-struct DegradedShardInfo {
-    std::string collection;
-    ShardId shard;
-    PeerId peer;
-    std::int64_t since = 0;        // microseconds since the Unix epoch; 0: unknown
-    std::uint64_t operations = 0;  // that may exist on this replica only
-};
 
 class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrimaryManager> {
   public:
@@ -52,7 +42,7 @@ class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrima
 
     /// Reports that a write to the shard has stayed uncommitted for a while, or that a read needs
     /// the local uncommitted tail.
-    void wanted(const GlobalShardId& shard);
+    void on_stalled(const GlobalShardId& shard);
     /// Explains why the shard has no degraded primary; nullopt while it has one or may yet get one.
     [[nodiscard]] std::optional<std::string> unavailable_reason(const GlobalShardId& shard) const;
 
@@ -62,9 +52,6 @@ class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrima
     /// Stops all activity, including the handling of late responses.
     void stop();
 
-    /// The shards for which this peer is currently the degraded primary.
-    [[nodiscard]] std::vector<DegradedShardInfo> states() const;
-
   private:
     struct PeerContact {
         TimePoint at{};
@@ -73,7 +60,7 @@ class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrima
     };
     /// A shard that needs a degraded primary.
     struct ShardState {
-        TimePoint wanted{};      // the last request for one
+        TimePoint stalled_at{};  // the last request for one
         TimePoint started_at{};  // the last attempt to start one
         std::string unavailable_reason;
         TimePoint evaluated_at{};
@@ -87,12 +74,13 @@ class DegradedPrimaryManager : public std::enable_shared_from_this<DegradedPrima
     void check_local_replicas(TimePoint now);
     void follow_chosen_primaries(const Reachability& reachability);
     [[nodiscard]] DegradedWritePolicy policy_for(const GlobalShardId& shard) const;
-    void remove_finished(TimePoint now);
-    void update_metrics(const std::vector<DegradedShardInfo>& degraded_shards);
+    /// Forgets the local degraded primaries that have ended, and updates the metrics.
+    void review_local_primaries(TimePoint now);
     void evaluate(const GlobalShardId& shard, const Reachability& reachability, bool partitioned,
                   TimePoint now);
     std::optional<std::string> start_locally(const GlobalShardId& shard,
-                                             const replication::ReplicaSet& set);
+                                             const replication::ReplicaSet& set,
+                                             const Reachability& reachability);
     void request_remote_start(const GlobalShardId& shard, const replication::ReplicaSet& set,
                               PeerId peer);
 

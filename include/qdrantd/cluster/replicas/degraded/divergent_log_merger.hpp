@@ -2,9 +2,10 @@
 // Merges the writes that local replicas acknowledged without quorum into the shards that now own
 // their points. The source is either a replica outside the in-sync set, which is resynced
 // afterwards, or a quarantined replica, whose files are deleted afterwards. See
-// docs/internals/replication.md and docs/formats/replica-wire.md. How to use: register_handlers()
-// during start-up; tick() several times a second, on one thread. Thread safety: all methods; only
-// stop() blocks. Ownership: borrows the Dependencies until stop(); late responses hold it weakly.
+// docs/internals/replication.md and docs/formats/replica-wire.md.
+// How to use: register_handlers() during start-up; tick() several times a second, on one thread.
+// Thread safety: all methods; only stop() blocks.
+// Ownership: borrows the Dependencies until stop(); late responses hold it weakly.
 // Errors: a failed call is retried, which is harmless; unreadable files are reported to the
 // tracker.
 // Limits: a call carries at most 4 MiB, unless a single point is larger.
@@ -20,24 +21,11 @@
 
 #include <qdrantd/base/concurrency/executor.hpp>
 #include <qdrantd/base/concurrency/gate.hpp>
-#include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/shard/unmerged_writes.hpp>
 
 namespace qdrantd::cluster {
-
-/// One call to the primary.
-struct MergeRequest {
-    GlobalShardId shard;
-    OperationId id;  // the same in every attempt
-    std::vector<replication::Entry> entries;
-};
-std::string encode(const MergeRequest& call);
-Result<MergeRequest> decode_merge_request(std::string_view bytes);
-/// Encodes the response to a MergeRequest. The point ids in the outcome are not sent.
-std::string encode(const shard::MergeOutcome& outcome);
-Result<shard::MergeOutcome> decode_merge_outcome(std::string_view bytes);
 
 /// The merges of one shard since this process started.
 struct MergeSummary {
@@ -74,6 +62,8 @@ class DivergentLogMerger : public std::enable_shared_from_this<DivergentLogMerge
     [[nodiscard]] std::vector<std::string> status_messages(std::uint64_t uid) const;
 
   private:
+    using MergeRequest = replica_calls::MergeRequest;
+    using MergeResponse = replica_calls::MergeResponse;
     struct Source {
         GlobalShardId shard;
         std::string directory;
@@ -97,7 +87,7 @@ class DivergentLogMerger : public std::enable_shared_from_this<DivergentLogMerge
     explicit DivergentLogMerger(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
     void track_divergence(const GlobalShardId& shard, collection::ShardReplica* replica);
-    void receive(PeerId from, MergeRequest call, Deadline deadline, Reply<std::string> reply);
+    void receive(PeerId from, MergeRequest call, Deadline deadline, Reply<MergeResponse> reply);
     [[nodiscard]] Run& run_of(const Source& source);
     void step(const Source& source);
     Result<Progress> prepare(const Source& source, Run& run, const meta::CollectionRecord& record);
@@ -105,7 +95,7 @@ class DivergentLogMerger : public std::enable_shared_from_this<DivergentLogMerge
     Result<std::optional<replication::DivergentRange>> open_source(
         const Source& source, Run& run, const meta::CollectionRecord& record);
     void send(const Source& source, const MergeRequest& call, PeerId primary);
-    void on_response(const Source& source, const Result<shard::MergeOutcome>& outcome);
+    void on_response(const Source& source, PeerId primary, const Result<MergeResponse>& response);
     void fail(const Source& source, const Error& error);
     void end(const Source& source, Run& run, Progress progress);
     void pause(const Source& source, Duration time);

@@ -17,10 +17,9 @@
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/cluster/calls/call_table.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
-#include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_calls.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 namespace qdrantd::cluster {
@@ -51,7 +50,7 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
 
     void register_handlers(CallTable& table);
     void tick();
-    void stop() { pool_.stop(); }
+    void stop() { strand_.stop(); }
 
     /// Blocks on disk I/O.
     [[nodiscard]] Result<std::vector<UnmergedShard>> scan() const;
@@ -77,9 +76,7 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
     [[nodiscard]] std::vector<std::string> warnings_of(std::uint64_t uid) const;
 
   private:
-    struct PeerReport {
-        std::set<std::uint64_t> unmerged;  // uids of collections
-        bool has_replicas = true;
+    struct PeerReport : replica_calls::UnmergedReport {
         bool supported = true;  // false if the peer is too old for this call
         TimePoint requested{};
     };
@@ -89,8 +86,9 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
     /// Unless `record` is null, the peer responds only once it routes by that record.
     void request(PeerId peer, const meta::CollectionRecord* record, Deadline deadline,
                  Reply<PeerReport> reply);
-    void respond(const std::string& body, Reply<std::string> reply);
-    [[nodiscard]] Result<std::string> report(std::string_view body) const;
+    void respond(const replica_calls::UnmergedQuery& query,
+                 Reply<replica_calls::UnmergedReport> reply);
+    [[nodiscard]] bool is_unreachable(PeerId peer) const;
     void poll(const meta::State& state);
     void refresh_quarantined();
     /// The next two methods require the mutex. recent_report() returns null for an outdated report.
@@ -100,13 +98,13 @@ class UnmergedTracker : public std::enable_shared_from_this<UnmergedTracker> {
 
     const Dependencies deps_;
     TimePoint polled_{};        // used only by tick()
-    mutable std::mutex mutex_;  // guards the rest, except the pool
+    mutable std::mutex mutex_;  // guards the rest, except the strand
     std::map<PeerId, PeerReport> reports_;
     std::vector<UnmergedShard> quarantined_;
     std::map<std::string, std::string> failures_;  // by directory
     std::set<std::uint64_t> times_needed_;         // uids of collections
     TimePoint times_checked_at_{};
-    ThreadPool pool_;
+    TaskQueue strand_;
 };
 
 }  // namespace qdrantd::cluster

@@ -2,13 +2,15 @@
 // The failover controller, which runs on the Raft leader; see docs/internals/replication.md. It
 // chooses the primary of each shard, removes unresponsive replicas from in-sync sets, screens the
 // changes that replicas propose, starts the recovery of dead replicas, and grants serving leases.
-// It is pure: time and all other inputs are arguments. How to use: create one per election and feed
-// it heartbeats and proposals. Put the result of next() into a single Raft entry and report the
-// outcome with on_applied() or outcome_unknown(). Call grant() only after a read barrier that began
-// after the lease request arrived. Thread safety: none. Units: times are on the leader's monotonic
-// clock. Invariants: each shard has at most one pending change from this controller. The grantor
-// holds every removal from before it is proposed until the replica set has moved on, or until the
-// entry is known never to commit.
+// It is pure: time and all other inputs are arguments.
+// How to use: create one per election and feed it heartbeats and proposals. Put the result of
+// next() into a single Raft entry and report the outcome with on_applied() or outcome_unknown().
+// Call grant() only after a read barrier that began after the lease request arrived.
+// Thread safety: none.
+// Units: times are on the leader's monotonic clock.
+// Invariants: each shard has at most one pending change from this controller. The grantor holds
+// every removal from before it is proposed until the replica set has moved on, or until the entry
+// is known never to commit.
 #pragma once
 
 #include <cstdint>
@@ -95,6 +97,12 @@ class FailoverController {
     [[nodiscard]] std::vector<std::uint64_t> unresolved_holds() const;
     void resolve_holds(const std::vector<std::uint64_t>& numbers, const ReplicaSetTable& table);
 
+    /// What is known about the replicas of one shard.
+    [[nodiscard]] replication::PeerViews views_of(const GlobalShardId& shard,
+                                                  const replication::ReplicaSet& set,
+                                                  const IsConnectionRefused& connection_refused,
+                                                  TimePoint now) const;
+
     /// Plans leadership transfers that spread the primaries evenly over the peers.
     std::vector<PrimaryMove> plan_rebalance(const ReplicaSetTable& table,
                                             const IsConnectionRefused& connection_refused,
@@ -158,16 +166,11 @@ class FailoverController {
     [[nodiscard]] std::map<PeerId, bool> record_refused_connections(
         const ReplicaSetTable& table, const IsConnectionRefused& connection_refused, TimePoint now);
     void drop_obsolete_changes(const ReplicaSetTable& table);
-    void release(const std::vector<ShardChange>& changes, const ReplicaSetTable& table);
     void mark_hold_unknown(const GlobalShardId& shard, const replication::SetChange& change);
     /// Ends the holds for which `is_over` is true: `table` includes their entries, or those entries
     /// will never commit.
     template <typename IsOver>
     void end_holds(const ReplicaSetTable& table, IsOver is_over);
-    [[nodiscard]] replication::PeerViews views_of(const GlobalShardId& shard,
-                                                  const replication::ReplicaSet& set,
-                                                  const IsConnectionRefused& connection_refused,
-                                                  TimePoint now) const;
     [[nodiscard]] bool primary_restarted(const GlobalShardId& shard,
                                          const replication::ReplicaSet& set) const;
     [[nodiscard]] std::optional<replication::SetChange> choose_change(

@@ -2,9 +2,9 @@
 // The replication side of a graceful shutdown; see docs/internals/replication.md. The peer
 // announces the shutdown in its heartbeats, and the failover controller moves its primaries to
 // other peers and removes its replicas from their in-sync sets, so that no write waits for them
-// afterwards. How to use: call leave_replica_sets() while the peer is still serving. Thread safety:
-// one caller, which it blocks. Ownership: borrows the dependencies. Errors: none; shards that could
-// not be transferred are logged.
+// afterwards.
+// How to use: call leave_replica_sets() while the peer is still serving.
+// Errors: none; shards that could not be transferred are logged.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ struct InSyncShardCounts {
 
 struct ShutdownDependencies {
     PeerId self;
-    ReplicaControlLoop* lane = nullptr;
+    ReplicaControlLoop* control_loop = nullptr;
     ReplicaDirectory* directory = nullptr;
     const PeerCalls* calls = nullptr;
 };

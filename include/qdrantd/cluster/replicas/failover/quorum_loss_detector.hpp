@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Detects that this peer has been partitioned from the majority for long enough to allow degraded
 // primaries and stale reads; see docs/internals/replication.md. An election or a failover does not
-// count, because both end by themselves and clients wait for them. How to use: call tick() four
-// times a second. Thread safety: none. Units: ticks rather than time, so that a paused process does
-// not mistake its own pause for a partition.
+// count, because both end by themselves and clients wait for them.
+// How to use: call tick() four times a second.
+// Thread safety: none.
+// Units: ticks rather than time, so that a paused process does not mistake its own pause for a
+// partition.
 #pragma once
 
 #include <cstdint>

@@ -3,8 +3,9 @@
 // active and proven to have every acknowledged write; see docs/internals/replication.md. The state
 // in the metadata is not trusted, because the other peers may not have noticed the restart yet. A
 // replica without a source to recover from does not block readiness forever, so that peers can be
-// started one after another. How to use: collect() once the metadata has caught up, then look()
-// until is_complete(). Thread safety: calls must not overlap; look() may complete on any thread.
+// started one after another.
+// How to use: collect() once the metadata has caught up, then probe() until is_complete().
+// Thread safety: calls must not overlap; probe() may complete on any thread.
 // Ownership: borrows the Dependencies; late responses do not touch them.
 #pragma once
 
@@ -26,14 +27,14 @@ class StartupRecoveryMonitor : public std::enable_shared_from_this<StartupRecove
     struct Dependencies {
         PeerId self;
         /// The shards that have a local replica.
-        std::function<std::vector<GlobalShardId>()> own;
+        std::function<std::vector<GlobalShardId>()> local_shards;
         /// The latest applied replica set; null for an unknown shard.
         std::function<std::shared_ptr<const replication::ReplicaSet>(const GlobalShardId&)> set_of;
         /// Null if the replica is not open.
         std::function<std::shared_ptr<collection::ShardClient>(const GlobalShardId&)> local_replica;
-        std::function<bool(PeerId)> away;  // the peer is down or unresponsive
+        std::function<bool(PeerId)> is_unreachable;  // the peer is down or unresponsive
         /// Whether this peer is partitioned from the majority; see ReplicaRouter::Dependencies.
-        std::function<bool()> cut_off;
+        std::function<bool()> is_partitioned;
         /// Whether that peer's replica is corrupt, which disqualifies it as a source of recovery.
         std::function<bool(PeerId, const GlobalShardId&)> is_corrupt;
         /// Whether the local replica is out of disk space or over a quota.
@@ -45,10 +46,10 @@ class StartupRecoveryMonitor : public std::enable_shared_from_this<StartupRecove
     };
     explicit StartupRecoveryMonitor(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
-    void collect() { pending_ = deps_.own(); }
+    void collect() { pending_ = deps_.local_shards(); }
     /// Probes the pending replicas. Calls `done` at the deadline at the latest.
-    void look(Deadline deadline, UniqueFunction<void()> done);
-    /// Whether no replica is awaited any more. Do not call it while look() is running.
+    void probe(Deadline deadline, UniqueFunction<void()> done);
+    /// Whether no replica is awaited any more. Do not call it while probe() is running.
     [[nodiscard]] bool is_complete();
 
   private:

@@ -2,7 +2,7 @@
 // Tracks the replicated shards that this peer knows: the latest applied replica set of each, for
 // routers, and the port through which a local replica communicates.
 // How to use: register it as a metadata observer ahead of the reconciler, pass options_of() to the
-// collections, deliver messages from other peers with take(), and poll reports().
+// collections, deliver messages from other peers with receive(), and poll reports().
 // Thread safety: all methods; none blocks.
 // Ownership: a port lives as long as the result of options_of(), and so outlives its shard. Borrows
 // the Dependencies.
@@ -101,7 +101,7 @@ class ReplicaDirectory final : public consensus::MetaObserver {
     [[nodiscard]] SetPtr find_set(const GlobalShardId& shard) const;
 
     /// Delivers a message from a replica on another peer.
-    void take(PeerId from, std::string_view bytes);
+    void receive(PeerId from, std::string_view bytes);
     void set_quorum_available(bool available);
     /// The reports of the open local replicas.
     [[nodiscard]] std::vector<ShardReport> reports() const;
@@ -122,6 +122,11 @@ class ReplicaDirectory final : public consensus::MetaObserver {
     void transfer_leadership(const std::vector<ShardChange>& changes);
     [[nodiscard]] std::shared_ptr<collection::ShardReplica> local_replica(
         const GlobalShardId& shard) const;
+    /// Returns nullopt unless a local replica is open.
+    [[nodiscard]] std::optional<replication::ReplicaReport> local_report(
+        const GlobalShardId& shard) const;
+    /// The error for a request to a local replica that does not exist.
+    [[nodiscard]] Error not_open_error(ErrorCode code, const GlobalShardId& shard) const;
 
   private:
     class Port;
@@ -133,10 +138,11 @@ class ReplicaDirectory final : public consensus::MetaObserver {
     };
 
     void adopt(const MetaSnapshotPtr& snapshot);
+    void send(const GlobalShardId& shard, replication::Message message,
+              bool has_timestamps = false) const;
     void respond_for_closed_replica(const ShardMessage& request) const;
     void handle_release_request(const ShardMessage& request) const;
-    [[nodiscard]] std::shared_ptr<CollectionReplicas> replicas_of(std::uint64_t uid,
-                                                                  std::uint64_t incarnation);
+    [[nodiscard]] std::shared_ptr<CollectionReplicas> replicas_of(std::uint64_t uid);
 
     const Dependencies deps_;
     LeaseClient lease_;

@@ -2,7 +2,7 @@
 // Collects the current reports of a shard's replicas from their peers. It is used before an
 // operator's change that would be unsafe if the remaining replicas were unresponsive or behind
 // another one. The format is in docs/formats/replica-wire.md.
-// How to use: register_handlers() during start-up, then ask().
+// How to use: register_handlers() during start-up, then collect().
 // Thread safety: all methods; none blocks.
 // Ownership: borrows the Dependencies.
 // Errors: none; a peer that does not respond is omitted.
@@ -26,15 +26,15 @@ class ReplicaReportCollector {
         PeerId self;
         PeerCalls* calls = nullptr;
         /// The report of the local replica; nullopt while it is not open.
-        std::function<std::optional<replication::ReplicaReport>(const GlobalShardId&)> here;
+        std::function<std::optional<replication::ReplicaReport>(const GlobalShardId&)> local_report;
     };
     explicit ReplicaReportCollector(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 
     void register_handlers(CallTable& table);
     /// Replies with the reports of those `peers` that respond within two seconds and have an open
     /// replica.
-    void ask(const GlobalShardId& shard, const std::vector<PeerId>& peers, Deadline deadline,
-             Reply<ReplicaReportMap> reply) const;
+    void collect(const GlobalShardId& shard, const std::vector<PeerId>& peers, Deadline deadline,
+                 Reply<ReplicaReportMap> reply) const;
 
   private:
     const Dependencies deps_;

@@ -2,21 +2,19 @@
 // Wire format of the traffic between replicas and the failover controller: replication messages,
 // heartbeats with lease requests, lease grants, and proposed replica set changes; see
 // docs/formats/replica-wire.md.
-// With `has_timestamps`, the encoders include the times of entries and peers, which peers below
+// How to use: to_wire() and from_wire(), or the methods of replica_calls.hpp. A message with
+// `has_timestamps` includes the times of entries and peers, which peers below
 // meta::kFeatureVersionDegradedWrites cannot decode. The decoders accept both forms.
-// Thread safety: pure functions.
-// Errors: kFormat for an unknown version; kChecksum for truncated input or trailing bytes. No
-// allocation is sized by a decoded count.
+// Errors: kFormat for an unknown version, truncated input or trailing bytes.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <qdrantd/base/ids.hpp>
-#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/replication/message.hpp>
 #include <qdrantd/replication/replica.hpp>
 #include <qdrantd/replication/replica_set.hpp>
@@ -35,6 +33,7 @@ struct GlobalShardId {
 struct ShardMessage {
     GlobalShardId shard;
     replication::Message message;
+    bool has_timestamps = false;
 };
 
 struct ShardReport {
@@ -50,7 +49,7 @@ struct PeerHeartbeat {
     /// The sender's cluster clock; 0 if it has observed no time since it started, or is an older
     /// version.
     replication::WriteTime time = {};
-    /// Set by the decoder; the response may then carry a time too.
+    /// If set, the response may carry a time too.
     bool has_timestamps = false;
     /// Whether `shards` lists all of the peer's shards, not only those that changed.
     bool is_full_report = false;
@@ -62,6 +61,7 @@ struct PeerHeartbeat {
 struct LeaseResponse {
     std::optional<replication::LeaseGrant> grant;  // nullopt if denied for now
     replication::WriteTime time = {};              // the leader's cluster clock; 0 if absent
+    bool has_timestamps = false;
 };
 
 struct ShardChange {
@@ -70,16 +70,17 @@ struct ShardChange {
     bool operator==(const ShardChange&) const = default;
 };
 
-std::string encode(const ShardMessage& message, bool has_timestamps = false);
-Result<ShardMessage> decode_shard_message(std::string_view bytes);
+struct ShardChanges {
+    std::vector<ShardChange> changes;
+};
 
-std::string encode(const PeerHeartbeat& report, bool has_timestamps = false);
-Result<PeerHeartbeat> decode_peer_heartbeat(std::string_view bytes);
+void serialize(WireCodec& codec, GlobalShardId& shard);
+void serialize(WireCodec& codec, ShardMessage& message);
+void serialize(WireCodec& codec, PeerHeartbeat& heartbeat);
+void serialize(WireCodec& codec, LeaseResponse& response);
+void serialize(WireCodec& codec, ShardChanges& message);
 
-std::string encode(const LeaseResponse& response, bool has_timestamps = false);
-Result<LeaseResponse> decode_lease_response(std::string_view bytes);
-
-std::string encode(const std::vector<ShardChange>& changes);
-Result<std::vector<ShardChange>> decode_shard_changes(std::string_view bytes);
+/// Like to_wire(), but allocates once, so that each mutation is copied only once.
+std::string encode(ShardMessage message);
 
 }  // namespace qdrantd::cluster

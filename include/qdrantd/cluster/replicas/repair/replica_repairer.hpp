@@ -2,8 +2,10 @@
 // Repairs corrupt local replicas without an operator; see docs/internals/replication.md. A corrupt
 // replica gives up the primary role, gets its own removal committed, which voids all its
 // acknowledgements, and then replaces its files with a snapshot from the primary. The last in-sync
-// replica is left as it is. How to use: tick() several times a second, on one thread. Thread
-// safety: none. Ownership: borrows the Dependencies. Errors: none; a failed step is repeated.
+// replica is left as it is.
+// How to use: tick() several times a second, on one thread.
+// Ownership: borrows the Dependencies.
+// Errors: none; a failed step is repeated.
 #pragma once
 
 #include <functional>

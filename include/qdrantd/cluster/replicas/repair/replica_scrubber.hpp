@@ -2,9 +2,10 @@
 // Runs anti-entropy checks, one shard at a time, on the shards whose primary is local; see
 // docs/internals/replication.md. All in-sync replicas compute a digest after the same operation. If
 // a second check of the same replica set confirms a mismatch, the differing replicas are marked
-// corrupt and so get resynced. The scrubber also computes the digests that other peers request. How
-// to use: register_handlers(), then tick() several times a second. Thread safety: tick() on one
-// thread, the rest on any. Ownership: borrows the Dependencies, which must outlive every response.
+// corrupt and so get resynced. The scrubber also computes the digests that other peers request.
+// How to use: register_handlers(), then tick() several times a second.
+// Thread safety: tick() on one thread, the rest on any.
+// Ownership: borrows the Dependencies, which must outlive every response.
 // Errors: none; a failed check is repeated.
 #pragma once
 
@@ -15,7 +16,7 @@
 #include <optional>
 
 #include <qdrantd/base/clock.hpp>
-#include <qdrantd/cluster/calls/call_table.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_calls.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
 #include <qdrantd/cluster/replicas/repair/scrub_schedule.hpp>
 #include <qdrantd/cluster/services/collection_cluster.hpp>
@@ -51,10 +52,7 @@ class ReplicaScrubber {
         std::vector<Participant> replicas;
     };
     /// Passes the digests of a round to the next tick. Shared with responses that arrive late.
-    struct Inbox {
-        std::mutex mutex;
-        std::optional<std::vector<ReplicaDigest>> votes;
-    };
+    using Inbox = Guarded<std::optional<std::vector<ReplicaDigest>>>;
     struct SuspectedMismatch {
         replication::SetVersion set;
         std::vector<PeerId> different;
@@ -66,9 +64,8 @@ class ReplicaScrubber {
     void end(const Round& round, const std::vector<ReplicaDigest>& votes);
     void send_outcome(const Round& round, const std::vector<PeerId>& different);
     void record_outcome(const GlobalShardId& shard, OpSeq at, bool equal);
-    void digest(const GlobalShardId& shard, OpSeq at, Reply<shard::StateDigest> reply);
-    void handle_digest_request(const std::string& body, Reply<std::string> reply);
-    Status handle_outcome(PeerId from, const std::string& body);
+    void digest(const GlobalShardId& shard, OpSeq at, Reply<replica_calls::DigestResponse> reply);
+    Result<NoFields> handle_outcome(PeerId from, const replica_calls::ScrubOutcome& outcome);
 
     const Dependencies deps_;
     const std::shared_ptr<std::atomic<std::uint32_t>> digests_running_ =
