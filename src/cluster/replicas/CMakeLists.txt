@@ -13,13 +13,14 @@ qd_module(cluster/replicas
     protocol/lease_client.cpp
     degraded/cluster_clock.cpp
     migration/point_migration.cpp
-    migration/point_migration_scheduler.cpp
-    migration/migration_base.cpp
+    migration/migration_scheduler.cpp
+    migration/migration_job.cpp
     failover/primary_balancer.cpp
+    failover/failover_events.cpp
     protocol/replica_directory.cpp
     failover/replica_control_loop.cpp
     protocol/replica_wire.cpp
-    migration/resharding_scheduler.cpp
+    migration/shard_key_job.cpp
     migration/resharding_job.cpp
     failover/startup_recovery_monitor.cpp
     degraded/degraded_write_policy.cpp
@@ -48,6 +49,9 @@ qd_module(cluster/replicas
     resync/resync_manager_test.cpp
     degraded/cluster_clock_file_test.cpp
     migration/migration_limits_test.cpp
+    migration/point_migration_test.cpp
+    failover/failover_events_test.cpp
+    protocol/replica_calls_test.cpp
     degraded/unmerged_rules_test.cpp
   FUZZ replica_wire_fuzz.cpp
   FUZZED protocol/replica_wire.cpp)

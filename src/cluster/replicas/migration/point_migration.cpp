@@ -3,349 +3,358 @@
 
 #include <algorithm>
 #include <set>
+#include <thread>
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
-#include <qdrantd/model/wire.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-using meta::ShardStage;
-
-constexpr std::size_t kRecopyBatchPoints = MigrationPageSize::kPointsMax;
-/// The log is followed during the scan, so that it is not truncated before the scan ends.
+constexpr std::size_t kCleanupPageIds = 1000;
+/// The logs are followed during the scan, so that they are not truncated before the scan ends.
 constexpr std::size_t kPagesPerFollow = 32;
 constexpr Duration kMigrationRequestTimeout = std::chrono::seconds(30);
-constexpr Duration kMigrationProposalTimeout = std::chrono::seconds(10);
+constexpr Duration kHeldRequestTimeout = std::chrono::seconds(10);
 /// How long peers may take to confirm that they hold no unmerged writes.
 constexpr Duration kMergeCheckTimeout = std::chrono::seconds(1);
+constexpr Duration kHeldMergeCheckTimeout = std::chrono::seconds(3);
+/// How long a new primary may take to apply what its predecessor had applied.
+constexpr Duration kNewPrimaryApplyTimeout = std::chrono::seconds(3);
 constexpr Duration kMigrationPollInterval = std::chrono::milliseconds(5);
+constexpr Duration kUnavailableRetryDelay = std::chrono::milliseconds(200);
 
-Error transfer_ended_error() { return {ErrorCode::kCancelled, "the transfer is no longer listed"}; }
+/// Whether the error comes from a peer or a shard that is unavailable or overloaded.
+bool is_transient_shard_error(const Error& error) {
+    return error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kTimeout ||
+           error.code == ErrorCode::kRateLimited || error.code == ErrorCode::kInternal;
+}
 
-/// Returns the filter that selects the points to copy.
-Result<std::optional<model::Filter>> filter_of(const meta::Transfer& transfer) {
-    if (transfer.filter.empty()) return std::optional<model::Filter>();
-    QD_ASSIGN(auto request, model::read_wire<model::CountRequest>(transfer.filter));
-    return std::move(request.filter);
+Error migration_timeout(std::string_view awaited, ShardId shard) {
+    return {ErrorCode::kTimeout,
+            fmt::format("timed out waiting for {} of shard {}", awaited, shard.value)};
+}
+
+std::vector<model::PointId> record_ids(const std::vector<model::Record>& records) {
+    std::vector<model::PointId> ids;
+    for (const auto& record : records)
+        ids.push_back(record.id);
+    return ids;
+}
+
+std::optional<model::Filter> filter_unless_empty(model::Filter filter) {
+    return filter.empty() ? std::nullopt : std::optional(std::move(filter));
 }
 
 }  // namespace
 
-/// The transfer according to the latest metadata.
-struct PointMigration::CurrentState {
-    std::shared_ptr<const consensus::MetaSnapshot> published;
-    std::string name;
-    meta::CollectionPtr record;
-    CollectionRegistry::CollectionPtr collection;
-    meta::ShardPlacement source, target;
-    std::optional<model::Filter> filter;
-    Client local_source;   // the replica of the source on this peer
-    Client target_client;  // routes to the replicas of the target
-    /// Whether the target must mirror the source. Otherwise it has its own points, which stay.
-    [[nodiscard]] bool mirrors() const { return target.stage != ShardStage::kActive; }
-    /// Reads include deferred points, because the migration must not miss any.
-    [[nodiscard]] collection::ReadOptions read_options() const {
-        collection::ReadOptions options;
-        options.deadline = Deadline::after(kMigrationRequestTimeout);
-        options.include_deferred =
-            collection->config()->optimizers.prevent_unoptimized.value_or(false);
-        return options;
-    }
-};
-
-Result<PointMigration::CurrentState> PointMigration::current_state() const {
-    QD_TRY(check_cancelled());
-    CurrentState current;
-    current.published = deps_.log->published();
-    current.collection = deps_.registry->find(shard_.uid, shard_.incarnation);
-    for (const auto& [name, record] : current.published->state.collections()) {
-        if (record->uid != shard_.uid || record->incarnation != shard_.incarnation) continue;
-        const auto listed =
-            std::find_if(record->transfers.begin(), record->transfers.end(),
-                         [this](const auto& transfer) { return transfer.key == key_; });
-        if (listed == record->transfers.end() || !current.collection) return transfer_ended_error();
-        current.name = name;
-        current.record = record;
-        QD_ASSIGN(current.filter, filter_of(*listed));
-        for (const auto& placement : record->shards) {
-            if (placement.shard == key_.shard) current.source = placement;
-            if (placement.shard == *key_.to_shard) current.target = placement;
-        }
-        current.local_source = current.collection->here(key_.shard);
-        current.target_client = current.collection->shard(*key_.to_shard);
-        if (current.local_source && current.target_client) return current;
-        return Error{ErrorCode::kUnavailable,
-                     "this peer does not know the source and target shards yet"};
-    }
-    return transfer_ended_error();
+Status PointMigration::check_valid() {
+    QD_ASSIGN(const auto generation, context_.generation());
+    if (std::exchange(generation_, generation) == generation || phase_ == Phase::kIdle) return {};
+    phase_ = Phase::kIdle;
+    return Error{ErrorCode::kPreconditionFailed,
+                 "a source or target was replaced during the migration, which starts again"};
 }
 
-Status PointMigration::run() {
-    for (;;) {
-        QD_ASSIGN(const auto current, current_state());
-        switch (current.target.stage) {
-            case ShardStage::kAbandoned:
-                return transfer_ended_error();
-            case ShardStage::kClosing:
-                // An earlier attempt left writes held, so release them first.
-                QD_TRY(step(ShardStage::kClosing, ShardStage::kPartial));
-                break;
-            case ShardStage::kPartial:
-                QD_TRY(fill());
-                QD_TRY(cut_over());
-                break;
-            case ShardStage::kActiveRead: {
-                // Until a peer has applied this stage, it reads from the source, which has
-                // everything.
-                const auto applied = sync_wait<bool>([&](Reply<bool> reply) {
-                    deps_.when_applied_on_peers(
-                        *current.published, Deadline::after(kMigrationProposalTimeout),
-                        [reply = std::move(reply)]() mutable { reply(true); });
-                });
-                if (!applied.ok()) return applied.error();
-                QD_TRY(step(ShardStage::kActiveRead, ShardStage::kActive));
-                return {};
-            }
-            case ShardStage::kActive:
-                QD_TRY(fill());
-                QD_TRY(step(ShardStage::kActive, ShardStage::kActive));
-                return {};
-        }
+Result<bool> PointMigration::is_scanned() {
+    QD_ASSIGN(const auto generation, context_.generation());
+    if (generation != generation_ || phase_ == Phase::kScanning) phase_ = Phase::kIdle;
+    return phase_ == Phase::kScanned;
+}
+
+Deadline PointMigration::request_deadline() const {
+    return Deadline::after(hold_deadline_.is_never() ? kMigrationRequestTimeout
+                                                     : kHeldRequestTimeout);
+}
+
+bool PointMigration::wait_for_retry(const Error& error, TimePoint first_attempt) const {
+    if (!is_transient_shard_error(error) || hold_deadline_.passed() ||
+        SystemClock::instance().now() - first_attempt >= options_.retry_timeout)
+        return false;
+    std::this_thread::sleep_for(hold_deadline_.is_never() ? kUnavailableRetryDelay
+                                                          : kMigrationPollInterval);
+    return true;
+}
+
+template <typename T, typename Call>
+Result<T> PointMigration::request(ShardId shard, Role role, const Call& call) {
+    const bool from_source = role != Role::kReplicas;
+    const auto attempt = [&]() -> Result<T> {
+        QD_ASSIGN(const auto client,
+                  from_source ? context_.reader_of(shard) : context_.client_of(shard));
+        collection::ReadOptions options{request_deadline()};
+        options.stale_allowed = from_source && options_.fixed_source_replica;
+        options.include_deferred = context_.defers_points();  // no point may be missed
+        return context_.await<T>([&](Reply<T> reply) { call(*client, options, std::move(reply)); });
+    };
+    for (const auto first_attempt = SystemClock::instance().now();;) {
+        QD_TRY(check_valid());
+        auto result = attempt();
+        if (result.ok()) return result;
+        // The response may have been too large.
+        const bool smaller = role == Role::kSourcePage && page_size_.shrink();
+        if (smaller && !is_transient_shard_error(result.error())) continue;
+        if (!wait_for_retry(result.error(), first_attempt))
+            return with_context(fmt::format("shard {}", shard.value), std::move(result).error());
     }
 }
 
-/// Copies until the target lacks little, or until following the log no longer helps.
-Status PointMigration::fill() {
-    QD_ASSIGN(const auto current, current_state());
-    QD_TRY(check_source(current));
-    if (!copied_) QD_TRY(copy_all(current));
+Status PointMigration::scan(MigrationPlan plan) {
+    reset();
+    QD_TRY(check_valid());
+    phase_ = Phase::kScanning;
+    plan_ = std::move(plan);
+    covered_.clear();
+    scanned_points_ = 0;
+    for (const auto& [source, filter] : plan_->sources)
+        QD_TRY(scan_source(source));
+    phase_ = Phase::kScanned;
+    return {};
+}
+
+Status PointMigration::scan_source(ShardId source) {
+    QD_ASSIGN(covered_[source], applied_seq(source));
+    model::ScrollRequest scroll;
+    scroll.filter = filter_unless_empty(plan_->sources.at(source));
+    const auto scanned_before = scanned_points();
+    for (std::size_t pages = 1;; ++pages) {
+        QD_ASSIGN(const auto copied, copy_page(source, scroll));
+        scanned_points_ += copied.size();
+        if (!scroll.offset) break;
+        if (pages % kPagesPerFollow != 0) continue;
+        for (const auto& [followed, seq] : covered_)
+            QD_TRY(follow(followed));
+    }
+    log_info("cluster", "shard_points_migrated", "collection={:?} from={} points={}",
+             context_.collection_name(), source.value, scanned_points() - scanned_before);
+    return {};
+}
+
+Result<std::vector<model::PointId>> PointMigration::copy_page(ShardId source,
+                                                              model::ScrollRequest& scroll) {
+    scroll.with_vector = model::VectorSelector::all();
+    const auto read = [&](auto& client, const auto& options, auto reply) {
+        scroll.limit = page_size_.points();
+        client.scroll(scroll, options, std::move(reply));
+    };
+    QD_ASSIGN(auto page, request<model::ScrollPage>(source, Role::kSourcePage, read));
+    page_size_.observe(page.points);
+    scroll.offset = page.next_offset;
+    auto ids = record_ids(page.points);
+    std::map<ShardId, std::vector<model::Record>> by_target;
+    for (auto& record : page.points)
+        by_target[plan_->after.owner(record.id)].push_back(std::move(record));
+    for (auto& [target, records] : by_target) {
+        for (auto& upsert : split_into_upserts(std::move(records))) {
+            if (!plan_->mirror) upsert.mode = model::UpdateMode::kInsertOnly;
+            QD_TRY(write(target, std::move(upsert)));
+        }
+    }
+    return ids;
+}
+
+Status PointMigration::write(ShardId shard, const model::WriteBatch& batch) {
+    const auto send = [&](auto& client, const auto& read, auto reply) {
+        auto options = context_.write_options();
+        options.deadline = read.deadline;
+        client.update(batch, options, std::move(reply));
+    };
+    QD_ASSIGN(const auto result, request<model::UpdateResult>(shard, Role::kReplicas, send));
+    if (result.status == model::UpdateStatus::kCompleted) return {};
+    return migration_timeout("a migration write", shard);
+}
+
+Result<OpSeq> PointMigration::applied_seq(ShardId source) {
+    const auto read = [](auto& client, const auto& options, auto reply) {
+        client.info(options, std::move(reply));
+    };
+    QD_ASSIGN(const auto info, request<shard::ShardInfo>(source, Role::kSource, read));
+    return info.applied;
+}
+
+Result<std::uint64_t> PointMigration::count(ShardId source, const model::Filter& filter) {
+    return request<std::uint64_t>(
+        source, Role::kSource, [&](auto& client, const auto& options, auto reply) {
+            client.count({filter_unless_empty(filter), true}, options, std::move(reply));
+        });
+}
+
+Status PointMigration::catch_up() {
     // Also checked before writes are held, so that an unreachable peer does not delay them.
-    auto merged = wait_until_merged(current.record, Deadline::after(kMergeCheckTimeout));
-    if (merged.ok() && current.mirrors()) return catch_up_.run([this] { return catch_up(); });
-    // An active target needs only the points that exist now.
-    QD_TRY(catch_up());
+    auto merged = wait_until_merged(kMergeCheckTimeout);
+    if (merged.ok() && plan_->mirror) return catch_up_.run([this] { return follow_all(); });
+    // One round keeps the logs from being truncated past this migration. A target that does not
+    // mirror needs only the points that exist now.
+    QD_TRY(follow_all());
     return merged;
 }
 
-Status PointMigration::check_source(const CurrentState& current) {
-    const auto* replica = current.source.set.find(deps_.self);
-    if (replica == nullptr || !replica->in_sync)
-        return Error{ErrorCode::kUnavailable, "the source replica on this peer is not in sync"};
-    // A resync may have replaced the log that `covered_` refers to.
-    if (std::exchange(incarnation_, replica->incarnation) != replica->incarnation) copied_ = false;
-    return {};
+/// A write merged after the switch would be compared with a migrated point, which has lost its
+/// timestamp.
+Status PointMigration::wait_until_merged(Duration timeout) {
+    const auto deadline = Deadline::after(timeout);
+    for (Duration backoff = std::chrono::milliseconds(2);; backoff *= 2) {
+        auto merged = context_.check_merged();
+        if (merged.ok() || deadline.passed() || !is_transient_shard_error(merged.error()))
+            return merged;
+        std::this_thread::sleep_for(std::min(backoff, deadline.left()));
+    }
 }
 
-Result<std::size_t> PointMigration::catch_up() {
-    QD_ASSIGN(const auto current, current_state());
-    QD_ASSIGN(const auto end, sync_wait<shard::ShardInfo>([&](auto reply) {
-                  current.local_source->info({Deadline::after(kMigrationRequestTimeout)},
-                                             std::move(reply));
-              }));
-    std::size_t touched = 0;
-    while (covered_ < end.applied) {
-        QD_TRY(current_state());
-        const auto before = covered_;
-        QD_ASSIGN(const auto more, follow(current));
-        touched += more;
-        if (covered_ == before) break;
+Result<std::size_t> PointMigration::follow_all() {
+    std::size_t changed = 0;
+    for (const auto& [source, covered] : covered_) {
+        QD_ASSIGN(const auto end, applied_seq(source));
+        while (covered < end) {
+            const auto before = covered;
+            QD_ASSIGN(const auto more, follow(source));
+            changed += more;
+            // A new primary may not have applied that much yet.
+            if (covered == before) break;
+        }
     }
-    return touched;
+    return changed;
 }
 
-Status PointMigration::copy_all(const CurrentState& current) {
-    const auto count = [&](const Client& client, std::optional<model::Filter> filter) {
-        return sync_wait<std::uint64_t>([&](auto reply) {
-            client->count({std::move(filter), true}, current.read_options(), std::move(reply));
-        });
-    };
-    QD_ASSIGN(const auto total, count(current.local_source, current.filter));
-    *stage_.lock() = {TransferStage::Kind::kSending, SystemClock::instance().now(), 0, total};
-    log_info("cluster", "point_migration_started", "collection={:?} from={} to={} points={}",
-             current.name, key_.shard.value, key_.to_shard->value, total);
-    if (current.mirrors()) {
-        // Points from an earlier attempt may have been deleted from the source since.
-        QD_ASSIGN(const auto present, count(current.target_client, std::nullopt));
-        const auto emptied =
-            present == 0
-                ? Result<model::UpdateResult>(model::UpdateResult{})
-                : sync_wait<model::UpdateResult>([&](auto reply) {
-                      current.target_client->update(
-                          model::DeletePoints{model::Filter{}},
-                          {true, Deadline::after(kMigrationRequestTimeout), {}}, std::move(reply));
-                  });
-        if (!emptied.ok()) return emptied.error();
+Result<std::size_t> PointMigration::follow(ShardId source) {
+    QD_ASSIGN(auto changes, next_changes(source));
+    auto& ids = changes.ids;
+    std::erase_if(ids, [&](const auto& id) {
+        return plan_->before.owner(id) != source || plan_->after.owner(id) == source;
+    });
+    for (auto first = ids.begin(); first != ids.end();) {
+        const auto last =
+            first + std::min<std::ptrdiff_t>(ids.end() - first, MigrationPageSize::kPointsMax);
+        QD_TRY(copy_changed(source, {first, last}));
+        first = last;
     }
-    QD_ASSIGN(const auto before, sync_wait<shard::ShardInfo>([&](auto reply) {
-                  current.local_source->info({Deadline::after(kMigrationRequestTimeout)},
-                                             std::move(reply));
-              }));
-    model::ScrollRequest request;
-    request.limit = kRecopyBatchPoints;
-    request.filter = current.filter;
-    request.with_vector = model::VectorSelector::all();
-    covered_ = before.applied;
-    for (std::size_t pages = 1;; ++pages) {
-        QD_TRY(current_state());
-        QD_ASSIGN(auto page, read_page(*current.local_source, request, current.read_options()));
-        const auto points = page.points.size();
-        QD_TRY(put(current, std::move(page.points)));
-        stage_.lock()->done += points;
-        request.offset = page.next_offset;
-        if (!request.offset) break;
-        if (pages % kPagesPerFollow == 0) QD_TRY(follow(current));
-    }
-    copied_ = true;
-    return {};
+    covered_[source] = changes.until;
+    return ids.size();
 }
 
-Result<std::size_t> PointMigration::follow(const CurrentState& current) {
-    const auto replica = current.collection->replica(key_.shard);
-    if (!replica)
-        return Error{ErrorCode::kUnavailable,
-                     fmt::format("shard {} of `{}` is not open on this peer", key_.shard.value,
-                                 current.name)};
-    auto appended = replica->changed_since(covered_);
-    // The log was truncated, so the next attempt scans again.
-    if (!appended.ok() && appended.error().code == ErrorCode::kNotFound) copied_ = false;
-    QD_ASSIGN(const auto changed, std::move(appended));
-    for (std::size_t offset = 0; offset < changed.ids.size(); offset += kRecopyBatchPoints) {
-        const auto end = std::min(offset + kRecopyBatchPoints, changed.ids.size());
-        QD_TRY(recopy_points(current, {changed.ids.begin() + static_cast<std::ptrdiff_t>(offset),
-                                       changed.ids.begin() + static_cast<std::ptrdiff_t>(end)}));
+Result<shard::ChangedPoints> PointMigration::next_changes(ShardId source) {
+    const auto apply_deadline = Deadline::after(kNewPrimaryApplyTimeout);
+    for (const auto first_attempt = SystemClock::instance().now();;) {
+        QD_TRY(check_valid());
+        auto changes = context_.changed_since(source, covered_[source]);
+        if (changes.ok()) return changes;
+        auto error =
+            with_context(fmt::format("the log of shard {}", source.value), changes.error());
+        if (error.code == ErrorCode::kNotFound) {
+            if (options_.fixed_source_replica || apply_deadline.passed()) {
+                phase_ = Phase::kIdle;  // the log was truncated, so the next attempt scans again
+                return error;
+            }
+            error.code = ErrorCode::kUnavailable;
+        }
+        if (!wait_for_retry(error, first_attempt)) return error;
     }
-    covered_ = changed.until;
-    return changed.ids.size();
 }
 
-/// Copies the current state of these points to the target.
-Status PointMigration::recopy_points(const CurrentState& current,
-                                     const std::vector<model::PointId>& ids) {
-    model::ScrollRequest request;
-    request.limit = ids.size();
-    request.filter.emplace().must.emplace_back(model::HasIdCondition{ids});
-    if (current.filter) {
-        request.filter->must.emplace_back(
-            model::SubFilter{std::make_shared<model::Filter>(*current.filter)});
-    }
-    request.with_vector = model::VectorSelector::all();
-    std::set<model::PointId> missing(ids.begin(), ids.end());
+/// Copies the current state of these points, which includes their absence.
+Status PointMigration::copy_changed(ShardId source, std::vector<model::PointId> ids) {
+    std::set<model::PointId> absent(ids.begin(), ids.end());
+    model::ScrollRequest scroll;
+    scroll.filter = plan_->sources.at(source);
+    scroll.filter->must.emplace_back(model::HasIdCondition{std::move(ids)});
     do {
-        QD_ASSIGN(auto page, read_page(*current.local_source, request, current.read_options()));
-        for (const auto& point : page.points)
-            missing.erase(point.id);
-        QD_TRY(put(current, std::move(page.points)));
-        request.offset = page.next_offset;
-    } while (request.offset);
-    if (current.mirrors()) {
-        std::vector<model::PointId> deleted(missing.begin(), missing.end());
-        // Most of these points may never have reached the target, and would only fill its log.
-        QD_ASSIGN(const auto present, sync_wait<std::vector<model::Record>>([&](auto reply) {
-                      current.target_client->retrieve({deleted, {}, {}}, current.read_options(),
-                                                      std::move(reply));
-                  }));
-        deleted.clear();
-        for (const auto& point : present)
-            deleted.push_back(point.id);
-        const auto removed =
-            deleted.empty()
-                ? Result<model::UpdateResult>(model::UpdateResult{})
-                : sync_wait<model::UpdateResult>([&](auto reply) {
-                      current.target_client->update(
-                          model::DeletePoints{deleted},
-                          {true, Deadline::after(kMigrationRequestTimeout), {}}, std::move(reply));
-                  });
-        if (!removed.ok()) return removed.error();
-    }
+        QD_ASSIGN(const auto copied, copy_page(source, scroll));
+        for (const auto& id : copied)
+            absent.erase(id);
+    } while (scroll.offset);
+    if (!plan_->mirror) return {};
+    std::map<ShardId, std::vector<model::PointId>> by_target;
+    for (const auto& id : absent)
+        by_target[plan_->after.owner(id)].push_back(id);
+    for (const auto& [target, deleted] : by_target)
+        QD_TRY(delete_existing(target, deleted));
     return {};
 }
 
-Status PointMigration::put(const CurrentState& current, std::vector<model::Record> records) {
-    for (auto& upsert : split_into_upserts(std::move(records))) {
-        if (!current.mirrors()) upsert.mode = model::UpdateMode::kInsertOnly;
-        QD_ASSIGN(const auto done, sync_wait<model::UpdateResult>([&](auto reply) {
-                      current.target_client->update(
-                          std::move(upsert), {true, Deadline::after(kMigrationRequestTimeout), {}},
-                          std::move(reply));
-                  }));
-        if (done.status != model::UpdateStatus::kCompleted)
-            return Error{ErrorCode::kTimeout,
-                         "the target shard did not apply migrated points in time"};
-    }
-    return {};
+/// Most of these points may never have reached the target, and would only fill its log.
+Status PointMigration::delete_existing(ShardId target, const std::vector<model::PointId>& ids) {
+    const auto read = [&](auto& client, const auto& options, auto reply) {
+        client.retrieve({ids, {}, {}}, options, std::move(reply));
+    };
+    QD_ASSIGN(const auto existing,
+              request<std::vector<model::Record>>(target, Role::kReplicas, read));
+    if (existing.empty()) return {};
+    return write(target, model::DeletePoints{record_ids(existing)});
 }
 
-/// Writes for the target are held from the first step to the last.
+Result<std::size_t> PointMigration::delete_matching(ShardId shard, model::Filter filter) {
+    model::ScrollRequest scroll;
+    scroll.limit = kCleanupPageIds;
+    scroll.filter = filter_unless_empty(std::move(filter));
+    scroll.with_payload = {};
+    const auto read = [&](auto& client, const auto& options, auto reply) {
+        client.scroll(scroll, options, std::move(reply));
+    };
+    std::size_t deleted = 0;
+    do {
+        QD_ASSIGN(const auto page, request<model::ScrollPage>(shard, Role::kReplicas, read));
+        if (!page.points.empty())
+            QD_TRY(write(shard, model::DeletePoints{record_ids(page.points)}));
+        deleted += page.points.size();
+        scroll.offset = page.next_offset;
+    } while (scroll.offset);
+    return deleted;
+}
+
 Status PointMigration::cut_over() {
-    QD_TRY(step(ShardStage::kPartial, ShardStage::kClosing));
-    std::uint64_t fence_version = 0;
-    auto copied = copy_final_changes(fence_version);
-    if (copied.ok()) return step(ShardStage::kClosing, ShardStage::kActiveRead, fence_version);
-    const auto reopened = step(ShardStage::kClosing, ShardStage::kPartial);
-    if (!reopened.ok())
-        log_info("cluster", "write_fence_not_lifted", "uid={} shard={} error={:?}", shard_.uid,
-                 shard_.shard.value, describe(reopened.error()));
+    using Fence = MigrationContext::Fence;
+    QD_TRY(context_.set_fence(Fence::kHoldWrites));
+    hold_deadline_ = Deadline::after(catch_up_.hold());
+    auto copied = copy_final_changes();
+    hold_deadline_ = Deadline::never();
+    if (copied.ok()) return context_.set_fence(Fence::kSwitchToTargets);
+    if (const auto resumed = context_.set_fence(Fence::kResumeOnSources); !resumed.ok())
+        log_info("cluster", "write_fence_not_lifted", "collection={:?} error={:?}",
+                 context_.collection_name(), describe(resumed.error()));
     return copied;
 }
 
-Status PointMigration::copy_final_changes(std::uint64_t& fence_version) {
-    const auto deadline = Deadline::after(catch_up_.hold());
-    QD_ASSIGN(const auto current, current_state());
-    QD_TRY(check_source(current));
-    if (!copied_) return Error{ErrorCode::kUnavailable, "the source replica was resynced"};
-    fence_version = current.source.min_keys_version;
-    QD_TRY(wait_for_stale_writes(fence_version, current.published->index, deadline));
-    QD_TRY(wait_until_merged(current.record, Deadline::after(kMergeCheckTimeout)));
+Status PointMigration::copy_final_changes() {
+    for (const auto& [source, covered] : covered_)
+        QD_TRY(wait_for_stale_writes(source));
+    QD_TRY(wait_until_merged(kHeldMergeCheckTimeout));
+    for (const auto& [source, covered] : covered_)
+        QD_TRY(follow_to_barrier(source));
+    return check_valid();
+}
+
+Status PointMigration::wait_for_stale_writes(ShardId shard) {
+    for (;; std::this_thread::sleep_for(kMigrationPollInterval)) {
+        QD_TRY(check_valid());
+        const auto drained = context_.stale_writes_drained(shard);
+        if (drained.ok() && *drained) return {};
+        if (hold_deadline_.passed()) return migration_timeout("the earlier writes", shard);
+    }
+}
+
+Status PointMigration::follow_to_barrier(ShardId source) {
     // This no-op write is ordered after every write that was admitted earlier. It deletes no
     // vectors, because other peers would reject an empty list of points.
-    const auto source = current.collection->shard(key_.shard);
-    QD_ASSIGN(const auto last, sync_wait<model::UpdateResult>([&](auto reply) {
-                  source->update(model::DeleteVectors{}, {true, deadline, {}}, std::move(reply));
-              }));
-    if (!last.operation_id)
-        return Error{ErrorCode::kTimeout, "the source shard did not log the barrier write in time"};
-    while (covered_.value < *last.operation_id) {
-        if (deadline.passed()) {
+    const auto send = [&](auto& client, const auto& /*read*/, auto reply) {
+        auto options = context_.write_options();
+        options.deadline = hold_deadline_;
+        client.update(model::DeleteVectors{}, options, std::move(reply));
+    };
+    QD_ASSIGN(const auto barrier, request<model::UpdateResult>(source, Role::kReplicas, send));
+    if (!barrier.operation_id) return migration_timeout("the barrier write", source);
+    const auto& covered = covered_[source];
+    while (covered.value < *barrier.operation_id) {
+        if (hold_deadline_.passed()) {
             catch_up_.fell_behind();
-            return Error{ErrorCode::kTimeout, "timed out copying the final changes"};
+            return migration_timeout("the final changes", source);
         }
-        const auto before = covered_;
-        QD_TRY(follow(current));
-        if (covered_ == before) pause(kMigrationPollInterval);
+        const auto before = covered;
+        QD_TRY(follow(source));
+        if (covered == before) std::this_thread::sleep_for(kMigrationPollInterval);
     }
     return {};
-}
-
-Status PointMigration::wait_for_stale_writes(std::uint64_t keys_version, std::uint64_t index,
-                                             Deadline deadline) {
-    while (!deadline.passed()) {
-        QD_ASSIGN(const auto current, current_state());
-        const auto drained =
-            stale_writes_drained({shard_.uid, shard_.incarnation, key_.shard},
-                                 current.source.set.primary, {index, keys_version}, deadline);
-        if (drained.ok() && *drained) return {};
-        pause(kMigrationPollInterval);
-    }
-    return Error{ErrorCode::kTimeout, "earlier writes to the source did not finish in time"};
-}
-
-Status PointMigration::step(ShardStage before, ShardStage stage, std::uint64_t min_keys_version) {
-    QD_ASSIGN(const auto current, current_state());
-    meta::SetShardStage change{current.name, shard_.incarnation, key_, before,
-                               stage,        min_keys_version};
-    QD_ASSIGN(const bool done, sync_wait<bool>([&](auto reply) {
-                  deps_.log->propose(std::move(change), Deadline::after(kMigrationProposalTimeout),
-                                     std::move(reply));
-              }));
-    log_info("cluster", "point_migration_stage", "collection={:?} shard={} stage={} done={}",
-             current.name, key_.to_shard->value, static_cast<int>(stage), done);
-    if (done) return {};
-    return Error{ErrorCode::kUnavailable, "the target's stage has changed meanwhile"};
 }
 
 }  // namespace qdrantd::cluster
