@@ -4,9 +4,6 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -18,7 +15,7 @@
 
 #include <fmt/format.h>
 
-#include <qdrantd/storage/file.hpp>
+#include <qdrantd/storage/open_file.hpp>
 
 #include "storage/sha256.hpp"
 
@@ -35,49 +32,14 @@ Error bad_archive(std::string_view reason) {
             fmt::format("the snapshot is not a readable archive: {}", reason)};
 }
 
-class OwnedFile {
-  public:
-    explicit OwnedFile(int descriptor) : descriptor_(descriptor) {}
-    OwnedFile(const OwnedFile&) = delete;
-    OwnedFile& operator=(const OwnedFile&) = delete;
-    ~OwnedFile() {
-        if (descriptor_ >= 0) ::close(descriptor_);
-    }
-    [[nodiscard]] int get() const { return descriptor_; }
-
-  private:
-    int descriptor_;
-};
-
-Status write_archive_bytes(int file, std::string_view bytes, const std::string& path) {
-    while (!bytes.empty()) {
-        const auto n = ::write(file, bytes.data(), bytes.size());
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return file_error(errno, "write", path);
-        bytes.remove_prefix(static_cast<std::size_t>(n));
-    }
-    return {};
-}
-
-Result<std::size_t> read_some(int file, std::vector<char>& buffer, std::size_t size_max,
-                              const std::string& path) {
-    for (;;) {
-        const auto n = ::read(file, buffer.data(), std::min(size_max, buffer.size()));
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return file_error(errno, "read", path);
-        return static_cast<std::size_t>(n);
-    }
-}
-
 class TarWriter final : public ArchiveWriter {
   public:
-    TarWriter(std::string path, int file, CancellationCheck check_cancelled)
-        : path_(std::move(path)), file_(file), check_cancelled_(std::move(check_cancelled)) {}
+    explicit TarWriter(OpenFile file) : file_(std::move(file)) {}
 
     ~TarWriter() override {
         if (tar_ != nullptr) ::archive_write_free(tar_);
         if (!finished_)
-            ignore_result(remove_file(path_), "a leftover file is recognized by its name");
+            ignore_result(remove_file(file_.path()), "a leftover file is recognized by its name");
     }
 
     Status open() {
@@ -94,34 +56,31 @@ class TarWriter final : public ArchiveWriter {
         return {};
     }
 
-    Status add_bytes(const std::string& name, std::string_view bytes) override {
-        QD_TRY(begin(name, bytes.size()));
-        return put(bytes);
+    Status begin_entry(const std::string& name, std::uint64_t bytes) override {
+        QD_TRY(observe_before(FileStep::kWrite, file_.path()));
+        auto* entry = ::archive_entry_new();
+        if (entry == nullptr) return Error{ErrorCode::kUnavailable, "out of memory for an archive"};
+        ::archive_entry_set_pathname(entry, name.c_str());
+        ::archive_entry_set_size(entry, static_cast<la_int64_t>(bytes));
+        ::archive_entry_set_filetype(entry, AE_IFREG);
+        ::archive_entry_set_perm(entry, 0644);
+        const auto status = ::archive_write_header(tar_, entry);
+        ::archive_entry_free(entry);
+        return status == ARCHIVE_OK ? Status() : failure();
     }
 
-    Status add_file(const std::string& name, const std::string& path,
-                    std::uint64_t bytes) override {
-        const OwnedFile source(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-        if (source.get() < 0) return file_error(errno, "open", path);
-        QD_TRY(begin(name, bytes));
-        std::vector<char> buffer(static_cast<std::size_t>(
-            std::clamp<std::uint64_t>(bytes, 1, std::uint64_t{kBufferBytes})));
-        for (std::uint64_t left = bytes; left > 0;) {
-            if (check_cancelled_) QD_TRY(check_cancelled_());
-            const auto size_max =
-                static_cast<std::size_t>(std::min<std::uint64_t>(left, kBufferBytes));
-            QD_ASSIGN(const auto bytes_read, read_some(source.get(), buffer, size_max, path));
-            if (bytes_read == 0)
-                return Error{ErrorCode::kChecksum, path + " was truncated while being archived"};
-            QD_TRY(put({buffer.data(), bytes_read}));
-            left -= bytes_read;
+    Status append(std::string_view bytes) override {
+        while (!bytes.empty()) {
+            const auto n = ::archive_write_data(tar_, bytes.data(), bytes.size());
+            if (n <= 0) return failure();
+            bytes.remove_prefix(static_cast<std::size_t>(n));
         }
         return {};
     }
 
     Result<ArchiveSummary> finish() override {
         if (::archive_write_close(tar_) != ARCHIVE_OK) return failure().error();
-        QD_TRY(sync_file(file_.get(), path_));
+        QD_TRY(file_.sync());
         finished_ = true;
         return ArchiveSummary{bytes_, sha256_.finish()};
     }
@@ -130,8 +89,7 @@ class TarWriter final : public ArchiveWriter {
     static la_ssize_t on_write(archive* tar, void* self, const void* bytes, std::size_t size) {
         auto& writer = *static_cast<TarWriter*>(self);
         const std::string_view part(static_cast<const char*>(bytes), size);
-        if (auto written = write_archive_bytes(writer.file_.get(), part, writer.path_);
-            !written.ok()) {
+        if (auto written = writer.file_.write(part, writer.bytes_); !written.ok()) {
             ::archive_set_error(tar, EIO, "write");
             writer.error_ = written.error();
             return -1;
@@ -144,36 +102,11 @@ class TarWriter final : public ArchiveWriter {
     Status failure() {
         if (error_) return *error_;
         const char* text = ::archive_error_string(tar_);
-        return Error{ErrorCode::kIo, fmt::format("cannot write the archive {}: {}", path_,
+        return Error{ErrorCode::kIo, fmt::format("cannot write the archive {}: {}", file_.path(),
                                                  text == nullptr ? "" : text)};
     }
 
-    Status begin(const std::string& name, std::uint64_t bytes) {
-        if (check_cancelled_) QD_TRY(check_cancelled_());
-        QD_TRY(observe_before(FileStep::kWrite, path_));
-        auto* entry = ::archive_entry_new();
-        if (entry == nullptr) return Error{ErrorCode::kUnavailable, "out of memory for an archive"};
-        ::archive_entry_set_pathname(entry, name.c_str());
-        ::archive_entry_set_size(entry, static_cast<la_int64_t>(bytes));
-        ::archive_entry_set_filetype(entry, AE_IFREG);
-        ::archive_entry_set_perm(entry, 0644);
-        const auto status = ::archive_write_header(tar_, entry);
-        ::archive_entry_free(entry);
-        return status == ARCHIVE_OK ? Status() : failure();
-    }
-
-    Status put(std::string_view bytes) {
-        while (!bytes.empty()) {
-            const auto n = ::archive_write_data(tar_, bytes.data(), bytes.size());
-            if (n <= 0) return failure();
-            bytes.remove_prefix(static_cast<std::size_t>(n));
-        }
-        return {};
-    }
-
-    const std::string path_;
-    const OwnedFile file_;
-    const CancellationCheck check_cancelled_;
+    const OpenFile file_;
     archive* tar_ = nullptr;
     Sha256 sha256_;
     std::uint64_t bytes_ = 0;
@@ -254,14 +187,9 @@ class Extraction {
     }
 
     Status write_file(archive* tar, const std::string& target) {
-        QD_TRY(observe_before(FileStep::kWrite, target));
-        const OwnedFile file(
-            ::open(target.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644));
-        if (file.get() < 0) {
-            if (errno == EEXIST) return bad_archive("two entries have the same name");
-            return file_error(errno, "open", target);
-        }
-        for (;;) {
+        if (file_exists(target)) return bad_archive("two entries have the same name");
+        QD_ASSIGN(const auto file, OpenFile::create(target));
+        for (std::uint64_t offset = 0;;) {
             if (check_cancelled_) QD_TRY(check_cancelled_());
             const auto n = ::archive_read_data(tar, buffer_.data(), buffer_.size());
             if (n == 0) break;
@@ -271,9 +199,10 @@ class Extraction {
             if (size > bytes_left_)
                 return bad_archive("its content is larger than the archive itself");
             bytes_left_ -= size;
-            QD_TRY(write_archive_bytes(file.get(), {buffer_.data(), size}, target));
+            QD_TRY(file.write({buffer_.data(), size}, offset));
+            offset += size;
         }
-        return sync_file(file.get(), target);
+        return file.sync();
     }
 
     const std::string directory_;
@@ -286,12 +215,9 @@ class Extraction {
 
 }  // namespace
 
-Result<std::unique_ptr<ArchiveWriter>> ArchiveWriter::create(const std::string& path,
-                                                             CancellationCheck check_cancelled) {
-    QD_TRY(observe_before(FileStep::kWrite, path));
-    const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (file < 0) return file_error(errno, "open", path);
-    auto writer = std::make_unique<TarWriter>(path, file, std::move(check_cancelled));
+Result<std::unique_ptr<ArchiveWriter>> ArchiveWriter::create(const std::string& path) {
+    QD_ASSIGN(auto file, OpenFile::create(path));
+    auto writer = std::make_unique<TarWriter>(std::move(file));
     QD_TRY(writer->open());
     return std::unique_ptr<ArchiveWriter>(std::move(writer));
 }
@@ -315,16 +241,17 @@ std::string sha256_of(std::string_view bytes) {
 
 Result<std::string> sha256_of_file(const std::string& path,
                                    const CancellationCheck& check_cancelled) {
-    const OwnedFile file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (file.get() < 0) return file_error(errno, "open", path);
+    QD_ASSIGN(const auto file, OpenFile::open(path, O_RDONLY));
+    QD_ASSIGN(const auto info, file.stat());
+    const auto size = static_cast<std::uint64_t>(info.st_size);
     Sha256 sum;
-    std::vector<char> buffer(kBufferBytes);
-    for (;;) {
+    for (std::uint64_t offset = 0; offset < size; offset += kBufferBytes) {
         if (check_cancelled) QD_TRY(check_cancelled());
-        QD_ASSIGN(const auto bytes_read, read_some(file.get(), buffer, buffer.size(), path));
-        if (bytes_read == 0) return sum.finish();
-        sum.add({buffer.data(), bytes_read});
+        QD_ASSIGN(const auto bytes,
+                  file.read(offset, std::min<std::uint64_t>(kBufferBytes, size - offset)));
+        sum.add(bytes);
     }
+    return sum.finish();
 }
 
 }  // namespace qdrantd::storage

@@ -59,7 +59,6 @@ TEST_F(ArchiveTest, RoundTripsEntries) {
     std::string large(3'000'000, 'x');
     for (std::size_t i = 0; i < large.size(); ++i)
         large[i] = static_cast<char>(i * 31 >> 3);
-    ASSERT_TRUE(write_file_durably(root_ + "/large", large + "more").ok());
     auto writer = ArchiveWriter::create(tar_);
     ASSERT_TRUE(writer.ok());
     ASSERT_TRUE((*writer)->add_bytes("config.json", "{}").ok());
@@ -69,7 +68,9 @@ TEST_F(ArchiveTest, RoundTripsEntries) {
                                 "cher-\xE6\x9C\xAC.snapshot",
                                 "words")
                     .ok());
-    ASSERT_TRUE((*writer)->add_file("0/segments/1/vec", root_ + "/large", large.size()).ok());
+    ASSERT_TRUE((*writer)->begin_entry("0/segments/1/vec", large.size()).ok());
+    ASSERT_TRUE((*writer)->append(large.substr(0, 1000)).ok());
+    ASSERT_TRUE((*writer)->append(large.substr(1000)).ok());
     const auto summary = (*writer)->finish();
     ASSERT_TRUE(summary.ok());
     writer->reset();

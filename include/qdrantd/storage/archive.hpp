@@ -30,13 +30,15 @@ struct ArchiveSummary {
 class ArchiveWriter {
   public:
     /// REQUIRES: `path` does not exist.
-    static Result<std::unique_ptr<ArchiveWriter>> create(const std::string& path,
-                                                         CancellationCheck check_cancelled = {});
+    static Result<std::unique_ptr<ArchiveWriter>> create(const std::string& path);
     virtual ~ArchiveWriter() = default;
-    virtual Status add_bytes(const std::string& name, std::string_view bytes) = 0;
-    /// Adds the first `bytes` of the file at `path`. Returns kChecksum if the file is shorter.
-    virtual Status add_file(const std::string& name, const std::string& path,
-                            std::uint64_t bytes) = 0;
+    /// Begins a file of that size, whose content append() then supplies.
+    virtual Status begin_entry(const std::string& name, std::uint64_t bytes) = 0;
+    virtual Status append(std::string_view bytes) = 0;
+    Status add_bytes(const std::string& name, std::string_view bytes) {
+        QD_TRY(begin_entry(name, bytes.size()));
+        return append(bytes);
+    }
     /// Syncs the file. The caller makes its directory entry durable with sync_directory().
     virtual Result<ArchiveSummary> finish() = 0;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <qdrantd/cluster/replicas/resync/byte_rate_limiter.hpp>
+#include <qdrantd/cluster/transfer/byte_rate_limiter.hpp>
 
 #include <gtest/gtest.h>
 

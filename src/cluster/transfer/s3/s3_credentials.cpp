@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/backups/store/s3_credentials.hpp"
+#include "cluster/transfer/s3/s3_credentials.hpp"
 
 #include <algorithm>
 
@@ -11,8 +11,8 @@
 #include <qdrantd/net/http_session.hpp>
 #include <qdrantd/storage/file.hpp>
 
-#include "cluster/backups/store/s3_responses.hpp"
-#include "cluster/backups/store/s3_retry.hpp"
+#include "cluster/transfer/s3/s3_responses.hpp"
+#include "cluster/transfer/s3/s3_retry.hpp"
 
 namespace qdrantd::cluster {
 

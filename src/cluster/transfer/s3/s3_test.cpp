@@ -2,13 +2,51 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
-#include "cluster/backups/store/s3_address.hpp"
-#include "cluster/backups/store/s3_credentials.hpp"
-#include "cluster/backups/store/s3_responses.hpp"
-#include "cluster/backups/store/s3_retry.hpp"
+#include "cluster/transfer/s3/s3_address.hpp"
+#include "cluster/transfer/s3/s3_credentials.hpp"
+#include "cluster/transfer/s3/s3_responses.hpp"
+#include "cluster/transfer/s3/s3_retry.hpp"
 
 namespace qdrantd::cluster {
 namespace {
+
+std::map<std::string, std::uint64_t> listed_sizes(const S3ListPage& page) {
+    std::map<std::string, std::uint64_t> sizes;
+    for (const auto& [key, object] : page.objects)
+        sizes.emplace(key, object.bytes);
+    return sizes;
+}
+
+TEST(S3Xml, ParsesListsAndErrors) {
+    const std::string xml =
+        "<?xml "
+        "version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a&amp;b/c"
+        "</Key><Size>12</Size></Contents><Contents><Key>d</Key><Size>0</Size></Contents>"
+        "<NextContinuationToken>x+/=</NextContinuationToken></ListBucketResult>";
+    const auto page = parse_s3_list(xml, "");
+    ASSERT_TRUE(page.ok());
+    EXPECT_EQ(listed_sizes(*page), (std::map<std::string, std::uint64_t>{{"a&b/c", 12}, {"d", 0}}));
+    EXPECT_EQ(page->next, "x+/=");
+    EXPECT_FALSE(parse_s3_list(xml, "a&b/").ok()) << "a key lies outside the prefix";
+    EXPECT_FALSE(parse_s3_list("<html>", "").ok());
+    const auto error = parse_s3_error(
+        "<Error><Code>Denied</Code><Message>no</Message><AWSAccessKeyId>K"
+        "</AWSAccessKeyId></Error>");
+    EXPECT_EQ(error.code + error.message, "Deniedno");
+    EXPECT_EQ(percent_encoded("a b/c+~", true), "a%20b/c%2B~");
+    EXPECT_EQ(percent_encoded("a/b", false), "a%2Fb");
+}
+
+TEST(S3Xml, ListingHasModificationTimesAndOmitsCommonPrefixes) {
+    const auto page = parse_s3_list(
+        "<IsTruncated>false</IsTruncated><Contents><Key>a</Key><Size>1</Size>"
+        "<LastModified>1970-01-02T00:00:05.000Z</LastModified></Contents>"
+        "<CommonPrefixes><Prefix>b/</Prefix></CommonPrefixes>",
+        "");
+    ASSERT_TRUE(page.ok());
+    ASSERT_EQ(page->objects.size(), 1U);
+    EXPECT_EQ(page->objects.at("a").modified_sec, 86'405);
+}
 
 TEST(S3Xml, DecodesCharacterReferences) {
     EXPECT_EQ(xml_text("<K>o&#39;b&#x22;&#233;&#x20AC;&#x1F600;&amp;#39;</K>", "K"),
@@ -31,7 +69,8 @@ TEST(S3Xml, ListingOmitsArchivedObjectsUnlessTheyAreRestored) {
             entry("e", "GLACIER", "<RestoreExpiryDate>2030-01-01T00:00:00Z</RestoreExpiryDate>"),
         "");
     ASSERT_TRUE(page.ok());
-    EXPECT_EQ(page->sizes, (std::map<std::string, std::uint64_t>{{"a", 1}, {"b", 1}, {"e", 1}}));
+    EXPECT_EQ(listed_sizes(*page),
+              (std::map<std::string, std::uint64_t>{{"a", 1}, {"b", 1}, {"e", 1}}));
     EXPECT_EQ(page->archived, 2U);
 }
 

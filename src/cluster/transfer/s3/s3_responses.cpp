@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/backups/store/s3_responses.hpp"
+#include "cluster/transfer/s3/s3_responses.hpp"
 
 #include <algorithm>
 #include <array>
@@ -7,6 +7,8 @@
 #include <optional>
 
 #include <fmt/core.h>
+
+#include <qdrantd/model/filter/datetime.hpp>
 
 namespace qdrantd::cluster {
 
@@ -125,7 +127,9 @@ Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix) 
         if (is_archived(*entry)) {
             ++list.archived;
         } else {
-            list.sizes.emplace(std::move(name), bytes);
+            const auto micros =
+                model::parse_datetime(find_element(*entry, "LastModified").value_or(""));
+            list.objects.emplace(std::move(name), S3Object{bytes, micros.value_or(0) / 1'000'000});
         }
     }
     return list;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/backups/store/s3_address.hpp"
+#include "cluster/transfer/s3/s3_address.hpp"
 
 #include <fmt/core.h>
 
-#include "cluster/backups/store/s3_responses.hpp"
+#include "cluster/transfer/s3/s3_responses.hpp"
 
 namespace qdrantd::cluster {
 

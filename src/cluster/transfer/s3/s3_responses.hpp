@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Parses the XML listings and errors of S3-compatible object stores, and percent-encodes names.
-// Thread safety: pure functions.
+// Parses the XML listings and errors of S3-compatible object stores.
 // Errors: kFormat for a malformed listing. A malformed error document yields empty fields.
 #pragma once
 
@@ -10,16 +9,16 @@
 #include <string>
 #include <string_view>
 
-#include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/transfer/object_store.hpp>
 
 namespace qdrantd::cluster {
 
 struct S3ListPage {
-    std::map<std::string, std::uint64_t> sizes;  // by key; without archived objects
-    std::uint64_t archived = 0;  // objects that cannot be read until they are restored
-    std::string next;            // the continuation token; empty on the last page
+    std::map<std::string, S3Object> objects;  // by key; without archived objects
+    std::uint64_t archived = 0;               // objects that cannot be read until they are restored
+    std::string next;                         // the continuation token; empty on the last page
 };
-/// A key outside `prefix` is an error, because skipping it could hide stored backups.
+/// A key outside `prefix` is an error, because skipping it could hide stored data.
 Result<S3ListPage> parse_s3_list(std::string_view xml, std::string_view prefix);
 
 struct S3Error {
@@ -32,8 +31,5 @@ std::string s3_failure_text(long status, const S3Error& error);
 
 /// The decoded text of the first element with this name and no attributes.
 std::optional<std::string> xml_text(std::string_view xml, std::string_view name);
-
-/// Encodes everything except letters, digits and `-._~`. With `path`, `/` is also preserved.
-std::string percent_encoded(std::string_view text, bool path);
 
 }  // namespace qdrantd::cluster

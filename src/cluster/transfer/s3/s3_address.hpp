@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Derives the URLs of an S3 bucket from its settings. Thread safety: pure functions.
+// Derives the URLs of an S3 bucket from its settings.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include <qdrantd/cluster/backups/s3_target.hpp>
+#include <qdrantd/cluster/transfer/s3_target.hpp>
 
 namespace qdrantd::cluster {
 

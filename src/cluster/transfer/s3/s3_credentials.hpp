@@ -15,7 +15,7 @@
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/cluster/backups/s3_target.hpp>
+#include <qdrantd/cluster/transfer/s3_target.hpp>
 
 namespace qdrantd::cluster {
 

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stores backups in a directory that all peers share. A value is written to a temporary file and
-// then renamed.
+// An object store in a directory that several peers may share. A value is written to a temporary
+// file and then renamed.
 #include <filesystem>
 #include <system_error>
 
 #include <fmt/core.h>
 
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/storage/file.hpp>
-
-#include "cluster/backups/repository/open_file.hpp"
-#include "cluster/backups/store/backup_store.hpp"
+#include <qdrantd/cluster/transfer/object_store.hpp>
+#include <qdrantd/storage/open_file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -20,12 +18,12 @@ namespace {
 constexpr std::string_view kUnfinished = ".unfinished-";
 
 Status write_new(const std::string& path, std::string_view bytes) {
-    QD_ASSIGN(const auto file, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
+    QD_ASSIGN(const auto file, storage::OpenFile::create(path));
     QD_TRY(file.write(bytes, 0));
     return file.sync();
 }
 
-class DirectoryStore final : public BackupStore {
+class DirectoryStore final : public ObjectStore {
   public:
     explicit DirectoryStore(std::string directory) : directory_(std::move(directory)) {}
 
@@ -80,16 +78,10 @@ class DirectoryStore final : public BackupStore {
 
 }  // namespace
 
-std::unique_ptr<BackupStore> make_directory_store(std::string directory) {
+std::unique_ptr<ObjectStore> make_directory_store(std::string directory) {
     while (directory.size() > 1 && directory.back() == '/')
         directory.pop_back();
     return std::make_unique<DirectoryStore>(std::move(directory));
-}
-
-std::unique_ptr<BackupStore> open_store(const BackupOptions& options,
-                                        std::function<Status()> check_cancelled) {
-    if (options.s3) return make_s3_store(*options.s3, std::move(check_cancelled));
-    return make_directory_store(options.directory);
 }
 
 }  // namespace qdrantd::cluster

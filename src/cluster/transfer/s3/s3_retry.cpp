@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/backups/store/s3_retry.hpp"
+#include "cluster/transfer/s3/s3_retry.hpp"
 
 #include <algorithm>
 #include <array>
