@@ -4,13 +4,13 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <future>
 #include <mutex>
 #include <set>
 #include <thread>
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
@@ -24,8 +24,8 @@ constexpr GlobalShardId kSourceShard{3, 99, ShardId(2)};
 /// Passes calls directly to the source, and can lose those that read parts.
 class LoopbackCalls final : public PeerCalls {
   public:
-    explicit LoopbackCalls(FileTransferSource& source) : source_(source) {}
-    void call(PeerId /*to*/, CallKind kind, std::string body, Deadline /*deadline*/,
+    explicit LoopbackCalls(FileTransferSource& source) { source.register_handlers(table_); }
+    void call(PeerId /*to*/, CallKind kind, std::string body, Deadline deadline,
               Reply<std::string> reply) override {
         const auto number = ++calls_;
         if (loses && kind == CallKind::kFileTransferRead && loses(body)) {
@@ -33,7 +33,7 @@ class LoopbackCalls final : public PeerCalls {
             return;
         }
         if (on_call) on_call(number);
-        source_.handle(reader, kind, std::move(body), std::move(reply));
+        table_.handle(reader, kind, std::move(body), deadline, std::move(reply));
     }
     void send_message(PeerId, std::string) override {}
     [[nodiscard]] bool connection_refused(PeerId) const override { return false; }
@@ -43,7 +43,7 @@ class LoopbackCalls final : public PeerCalls {
     std::function<void(std::uint64_t)> on_call;
 
   private:
-    FileTransferSource& source_;
+    CallTable table_;
     std::atomic<std::uint64_t> calls_{0};
 };
 
@@ -79,7 +79,7 @@ class FileTransferTest : public ::testing::Test {
                 // Hard-linked files may keep growing.
                 QD_TRY(storage::write_file_durably(path, contents_[i] + "more"));
             }
-            return TransferredSnapshot{mark_, list_};
+            return TransferredSnapshot{position_, list_};
         };
         options.release = [this](const GlobalShardId&, PeerId) { ++released_; };
         return options;
@@ -96,7 +96,7 @@ class FileTransferTest : public ::testing::Test {
     const std::string target_ = root_ + "/target";
     ManualClock clock_;
     shard::SnapshotFileList list_;
-    const replication::SnapshotPosition mark_{
+    const replication::SnapshotPosition position_{
         Epoch(4), {Epoch(4), OpSeq(5)}, {{Epoch(1), OpSeq(1)}, {Epoch(4), OpSeq(3)}}};
     std::atomic<int> released_{0};
     std::vector<std::string> contents_;
@@ -123,9 +123,9 @@ TEST_F(FileTransferTest, DownloadsEveryFileAndCleansUp) {
     const auto state = fetch_snapshot(calls, PeerId(1), kSourceShard, target_, fetch);
     ASSERT_TRUE(state.ok()) << describe(state.error());
     EXPECT_EQ(state->list, list_);
-    EXPECT_EQ(state->mark.primary_term, mark_.primary_term);
-    EXPECT_EQ(state->mark.at, mark_.at);
-    EXPECT_EQ(state->mark.history, mark_.history);
+    EXPECT_EQ(state->position.primary_term, position_.primary_term);
+    EXPECT_EQ(state->position.at, position_.at);
+    EXPECT_EQ(state->position.history, position_.history);
     expect_downloaded(target_);
     EXPECT_EQ(progress.all.load(), list_.bytes());
     EXPECT_EQ(progress.done.load(), list_.bytes());
@@ -157,7 +157,7 @@ TEST_F(FileTransferTest, NewSessionReplacesPreviousOneOfSameReader) {
     FileTransferSource source(options());
     LoopbackCalls calls(source);
     FetchOptions fetch;
-    fetch.parallel = 1;
+    fetch.chunking.concurrency = 1;
     calls.on_call = [&](std::uint64_t number) {
         if (number == 3) {
             EXPECT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_ + "2", {}).ok());
@@ -179,7 +179,8 @@ TEST_F(FileTransferTest, RetriesLostParts) {
         const std::lock_guard lock(mutex);
         return lost.insert(body).second;
     };
-    ASSERT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {.part_bytes = 5000}).ok());
+    ASSERT_TRUE(
+        fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {.chunking = {5000, 4}}).ok());
     expect_downloaded(target_);
     EXPECT_GE(lost.size(), 300'000U / 5000);
 }
@@ -216,7 +217,8 @@ TEST_F(FileTransferTest, BoundsAndExpiresSessions) {
         clock_.advance(std::chrono::hours(1));
         source.sweep();
     };
-    const auto list = fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {.parallel = 1});
+    const auto list =
+        fetch_snapshot(calls, PeerId(1), kSourceShard, target_, {.chunking = {5000, 1}});
     ASSERT_FALSE(list.ok());
     EXPECT_EQ(list.error().code, ErrorCode::kNotFound);
     EXPECT_TRUE(second.load());
@@ -224,32 +226,42 @@ TEST_F(FileTransferTest, BoundsAndExpiresSessions) {
     EXPECT_EQ(released_.load(), 1);
 }
 
+Result<std::string> call_source(PeerCalls& calls, CallKind kind, const std::string& body) {
+    return sync_wait<std::string>([&](Reply<std::string> reply) {
+        calls.call(PeerId(1), kind, body, Deadline::never(), std::move(reply));
+    });
+}
+
 TEST_F(FileTransferTest, RejectsMalformedCalls) {
     FileTransferSource source(options());
-    for (const auto kind : {CallKind::kFileTransferOpen, CallKind::kFileTransferRead,
-                            CallKind::kFileTransferClose, CallKind::kQuery}) {
-        for (const std::string body : {"", "\x01", "\x02xxxxxxxxxxxxxxxxxxxxxxxxxxxx"}) {
-            std::promise<ErrorCode> code_promise;
-            source.handle(kReader, kind, body, [&](const Result<std::string>& response) {
-                code_promise.set_value(response.ok() ? ErrorCode::kInternal
-                                                     : response.error().code);
-            });
-            EXPECT_EQ(code_promise.get_future().get(), ErrorCode::kFormat);
-        }
+    LoopbackCalls calls(source);
+    for (const auto kind :
+         {CallKind::kFileTransferOpen, CallKind::kFileTransferRead, CallKind::kFileTransferClose}) {
+        for (const std::string body : {"", "\x01", "\x02xxxxxxxxxxxxxxxxxxxxxxxxxxxx"})
+            EXPECT_EQ(call_source(calls, kind, body).error().code, ErrorCode::kFormat);
     }
 }
 
-TEST_F(FileTransferTest, ReaderRespectsRateLimit) {
+TEST_F(FileTransferTest, KeepsTheReleasedWireFormat) {
+    const auto u32 = [](char low) { return low + std::string(3, '\0'); };
+    const auto u64 = [](char low) { return low + std::string(7, '\0'); };
     FileTransferSource source(options());
     LoopbackCalls calls(source);
-    const auto begin = SystemClock::instance().now();
-    FetchOptions fetch;
-    fetch.part_bytes = 10'000;
-    fetch.bytes_per_sec = 3'000'000;
-    ASSERT_TRUE(fetch_snapshot(calls, PeerId(1), kSourceShard, target_, fetch).ok());
-    // The last part is requested once the rate has allowed all earlier ones.
-    EXPECT_GE(SystemClock::instance().now() - begin, std::chrono::milliseconds(90));
-    expect_downloaded(target_);
+    const auto opened =
+        call_source(calls, CallKind::kFileTransferOpen, "\x01" + u64(3) + u64(99) + u32(2));
+    ASSERT_TRUE(opened.ok()) << describe(opened.error());
+    EXPECT_EQ(opened->substr(8), u64(4) + u64(4) + u64(5) + "\x02" + u64(1) + u64(1) + u64(4) +
+                                     u64(3) + list_.encode());
+    const auto session = "\x01" + opened->substr(0, 8);
+    EXPECT_EQ(
+        call_source(calls, CallKind::kFileTransferRead, session + u32(2) + u64(7) + u32(9)).value(),
+        contents_[2].substr(7, 9));
+    EXPECT_EQ(call_source(calls, CallKind::kFileTransferRead, session + u32(3) + u64(0) + u32(9))
+                  .error()
+                  .code,
+              ErrorCode::kFormat);
+    EXPECT_EQ(call_source(calls, CallKind::kFileTransferClose, session + "\x01").value(), "");
+    EXPECT_EQ(source.stage_of(kSourceShard, kReader).value().kind, TransferStage::Kind::kSent);
 }
 
 }  // namespace

@@ -3,22 +3,30 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
-
-#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
-#include <qdrantd/base/random.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::uint8_t kResyncWireVersion = 1;
+struct ResyncCall {
+    GlobalShardId shard;
+    replication::Incarnation incarnation;
+
+    friend void serialize(WireCodec& codec, ResyncCall& call) {
+        codec.constant(kFileTransferVersion);
+        codec.u64(call.shard.uid, call.shard.incarnation);
+        codec.u32(call.shard.shard);
+        codec.u64(call.incarnation);
+        codec.require_end();
+    }
+};
+constexpr PeerMethod<ResyncCall, NoFields> kResyncMethod{CallKind::kRequestResync};
+
 constexpr Duration kResyncCallTimeout = std::chrono::seconds(5);
 constexpr Duration kResyncMetadataWait = std::chrono::milliseconds(300);
-constexpr Duration kSessionSweepInterval = std::chrono::seconds(10);
 constexpr std::size_t kQueuedResyncsMax = 1024;
 constexpr Duration kResyncBackoffMin = std::chrono::seconds(1);
 constexpr Duration kResyncBackoffMax = std::chrono::minutes(2);
@@ -26,7 +34,7 @@ constexpr Duration kResyncFailureTtl = std::chrono::minutes(10);
 
 TimePoint resync_now() { return SystemClock::instance().now(); }
 
-/// The transfer is retried when the primary asks again.
+/// The transfer is retried when the primary repeats its request.
 Error retry_later_error(std::string reason) { return {ErrorCode::kUnavailable, std::move(reason)}; }
 
 }  // namespace
@@ -39,18 +47,15 @@ ResyncManager::ResyncManager(Dependencies dependencies)
                [this](const GlobalShardId& shard, PeerId reader, const std::string& directory) {
                    return create_snapshot(shard, reader, directory);
                },
-           .is_wanted = [this](const GlobalShardId& shard,
+           .is_needed = [this](const GlobalShardId& shard,
                                PeerId reader) { return needs_resync(shard, reader); },
            .release = [this](const GlobalShardId& shard, PeerId reader) { release(shard, reader); },
            .bytes_per_sec = deps_.bytes_per_sec}),
-      pool_({.name = "copies",
-             .threads = deps_.concurrency_max,
-             .queue_capacity = kQueuedResyncsMax,
-             .nice = 10}) {
-    const auto removed = storage::remove_tree(deps_.directory);
-    if (!removed.ok())
-        log_warn("cluster", "transfer_temp_not_removed", "error={:?}", describe(removed.error()));
-    schedule();
+      downloads_({.name = "resync",
+                  .concurrency = deps_.concurrency_max,
+                  .queue_capacity = kQueuedResyncsMax,
+                  .priority = TaskPriority::kLow}) {
+    remove_transfer_directory(deps_.directory);
 }
 
 bool ResyncManager::needs_resync(const GlobalShardId& shard, PeerId reader) const {
@@ -61,40 +66,22 @@ bool ResyncManager::needs_resync(const GlobalShardId& shard, PeerId reader) cons
 
 void ResyncManager::stop() {
     if (stopping_.exchange(true)) return;
-    {
-        const std::lock_guard lock(mutex_);
-        Timer::instance().cancel(timer_);
-    }
-    stopped_.notify_all();
-    pool_.stop();
+    downloads_.stop();
     source_.stop();
 }
 
-void ResyncManager::schedule() {
-    const std::lock_guard lock(mutex_);
-    if (stopping_) return;
-    timer_ = Timer::instance().after(kSessionSweepInterval, [this] {
-        source_.sweep_later();
-        schedule();
-    });
-}
-
 void ResyncManager::register_handlers(CallTable& table) {
-    table.serve(CallKind::kRequestResync,
-                [this](PeerId from, const std::string& body, Deadline, Reply<std::string> reply) {
-                    auto started = begin(from, body);
-                    if (started.ok()) return reply(std::string());
-                    if (started.error().code != ErrorCode::kCancelled)
-                        return reply(std::move(started).error());
-                    begin_async(from, body, std::move(reply));
-                });
-    for (const auto kind :
-         {CallKind::kFileTransferOpen, CallKind::kFileTransferRead, CallKind::kFileTransferClose}) {
-        table.serve(
-            kind, [this, kind](PeerId from, std::string body, Deadline, Reply<std::string> reply) {
-                source_.handle(from, kind, std::move(body), std::move(reply));
+    source_.register_handlers(table);
+    kResyncMethod.serve(
+        table, [this](PeerId from, ResyncCall call, const Deadline&, Reply<NoFields> reply) {
+            auto started = fetch(call.shard, call.incarnation, from);
+            if (started.ok()) return reply(NoFields{});
+            if (started.error().code != ErrorCode::kCancelled)
+                return reply(std::move(started).error());
+            reply_from(downloads_, std::move(reply), [this, call, from] {
+                return fetch_once_metadata_arrives({call.shard, call.incarnation, from});
             });
-    }
+        });
 }
 
 std::shared_ptr<collection::ShardReplica> ResyncManager::local_replica(
@@ -107,21 +94,14 @@ void ResyncManager::request_resync(const GlobalShardId& shard,
                                    const replication::ResyncRequest& request) {
     log_info("cluster", "snapshot_transfer_needed", "uid={} shard={} peer={} rebuild={}", shard.uid,
              shard.shard.value, request.peer.value, request.rebuild);
-    std::string body;
-    ByteWriter writer(body);
-    writer.u8(kResyncWireVersion);
-    writer.u64(shard.uid);
-    writer.u64(shard.incarnation);
-    writer.u32(shard.shard.value);
-    writer.u64(request.incarnation.value);
-    deps_.calls->call(request.peer, CallKind::kRequestResync, std::move(body),
-                      Deadline::after(kResyncCallTimeout),
-                      [shard, peer = request.peer](const Result<std::string>& started) {
-                          if (!started.ok())
-                              log_info("cluster", "snapshot_transfer_not_started",
-                                       "uid={} shard={} peer={} error={:?}", shard.uid,
-                                       shard.shard.value, peer.value, describe(started.error()));
-                      });
+    kResyncMethod.call(*deps_.calls, request.peer, {shard, request.incarnation},
+                       Deadline::after(kResyncCallTimeout),
+                       [shard, peer = request.peer](const Result<NoFields>& started) {
+                           if (started.ok()) return;
+                           log_info("cluster", "snapshot_transfer_not_started",
+                                    "uid={} shard={} peer={} error={:?}", shard.uid,
+                                    shard.shard.value, peer.value, describe(started.error()));
+                       });
 }
 
 /// The pinned position describes the files only if the primary term has not changed, because then
@@ -132,22 +112,21 @@ Result<TransferredSnapshot> ResyncManager::create_snapshot(const GlobalShardId& 
     const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     const auto replica = collection ? collection->replica(shard.shard) : nullptr;
     if (!replica) return Error{ErrorCode::kNotFound, "the shard is not on this peer"};
-    auto pinned =
-        sync_wait<replication::SnapshotPosition>([&](Reply<replication::SnapshotPosition> reply) {
-            replica->pin(reader, std::move(reply));
-        });
-    if (!pinned.ok()) return std::move(pinned).error();
+    const auto pin = [&](Reply<replication::SnapshotPosition> reply) {
+        replica->pin(reader, std::move(reply));
+    };
     TransferredSnapshot state;
-    state.mark = *std::move(pinned);
+    QD_ASSIGN(state.position, sync_wait<replication::SnapshotPosition>(pin));
     const auto check_cancelled = [&]() -> Status {
         if (!stopping_ && needs_resync(shard, reader)) return {};
         return Error{ErrorCode::kCancelled, "the snapshot transfer is no longer needed"};
     };
-    auto list = state.mark.at.epoch == state.mark.primary_term
-                    ? collection->snapshot(shard.shard, directory, check_cancelled)
-                    : retry_later_error(
-                          "the primary has only just taken over and cannot provide a snapshot yet");
-    if (list.ok() && list->epoch != state.mark.primary_term) {
+    auto list =
+        state.position.at.epoch == state.position.primary_term
+            ? collection->snapshot(shard.shard, directory, check_cancelled)
+            : retry_later_error(
+                  "the primary was promoted only a moment ago and cannot provide a snapshot yet");
+    if (list.ok() && list->epoch != state.position.primary_term) {
         ignore_result(storage::remove_tree(directory),
                       "the directory is emptied at the next start");
         list = retry_later_error("the primary changed while the snapshot was taken");
@@ -157,9 +136,9 @@ Result<TransferredSnapshot> ResyncManager::create_snapshot(const GlobalShardId& 
         return std::move(list).error();
     }
     state.list = *std::move(list);
-    state.mark.at.seq = state.list.applied;
+    state.position.at.seq = state.list.applied;
     log_info("cluster", "snapshot_transfer_prepared", "uid={} shard={} for={} at={} bytes={}",
-             shard.uid, shard.shard.value, reader.value, state.mark.at.seq.value,
+             shard.uid, shard.shard.value, reader.value, state.position.at.seq.value,
              state.list.bytes());
     return state;
 }
@@ -168,38 +147,13 @@ void ResyncManager::release(const GlobalShardId& shard, PeerId reader) {
     if (const auto replica = local_replica(shard)) replica->unpin(reader);
 }
 
-Status ResyncManager::begin(PeerId from, std::string_view body) {
-    ByteReader reader(body);
-    const bool known_version = reader.u8() == kResyncWireVersion;
-    ResyncTask task;
-    task.shard.uid = reader.u64();
-    task.shard.incarnation = reader.u64();
-    task.shard.shard = ShardId(reader.u32());
-    task.incarnation = replication::Incarnation(reader.u64());
-    if (!known_version || !reader.ok() || !reader.at_end())
-        return Error{ErrorCode::kFormat, "malformed resync request from another peer"};
-    return fetch(task.shard, task.incarnation, from);
-}
-
 /// The metadata entry that starts the catch-up may arrive a moment after the call.
-void ResyncManager::begin_async(PeerId from, std::string body, Reply<std::string> reply) {
-    const auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
-    const auto posted = pool_.post([this, from, body = std::move(body), shared_reply] {
-        const auto give_up_at = resync_now() + kResyncMetadataWait;
-        auto started = begin(from, body);
-        while (!started.ok() && started.error().code == ErrorCode::kCancelled &&
-               resync_now() < give_up_at) {
-            std::unique_lock lock(mutex_);
-            if (stopped_.wait_for(lock, kResyncMetadataWait / 20,
-                                  [this] { return stopping_.load(); }))
-                break;
-            lock.unlock();
-            started = begin(from, body);
-        }
-        (*shared_reply)(started.ok() ? Result<std::string>(std::string())
-                                     : std::move(started).error());
-    });
-    if (!posted.ok()) (*shared_reply)(posted.error());
+Result<NoFields> ResyncManager::fetch_once_metadata_arrives(const ResyncTask& task) {
+    const auto deadline = Deadline::after(kResyncMetadataWait);
+    while (!check_still_needed(task).ok() && !stopping_ && !deadline.passed())
+        QD_TRY(pause_for(kResyncMetadataWait / 20, {}));
+    QD_TRY(fetch(task.shard, task.incarnation, task.from));
+    return NoFields{};
 }
 
 Status ResyncManager::fetch(const GlobalShardId& shard, replication::Incarnation incarnation,
@@ -215,7 +169,7 @@ Status ResyncManager::fetch(const GlobalShardId& shard, replication::Incarnation
         if (!incoming_.try_emplace(task.shard, IncomingResync{resync_now(), progress}).second)
             return {};
     }
-    auto posted = pool_.post([this, task, progress] { run(task, *progress); });
+    auto posted = downloads_.post([this, task, progress] { run(task, *progress); });
     if (!posted.ok()) {
         const std::lock_guard lock(mutex_);
         incoming_.erase(task.shard);
@@ -227,9 +181,9 @@ Status ResyncManager::check_still_needed(const ResyncTask& task) const {
     if (stopping_) return Error{ErrorCode::kCancelled, "the server is stopping"};
     const auto set = deps_.set_of(task.shard);
     const auto* replica = set ? set->find(deps_.self) : nullptr;
-    const bool is_wanted = replica != nullptr && replica->is_catching_up() &&
+    const bool is_needed = replica != nullptr && replica->is_catching_up() &&
                            replica->incarnation == task.incarnation && set->primary == task.from;
-    if (is_wanted) return {};
+    if (is_needed) return {};
     return Error{ErrorCode::kCancelled, "the replica does not need a resync from that peer now"};
 }
 
@@ -239,12 +193,9 @@ void ResyncManager::run(const ResyncTask& task, TransferProgress& progress) {
     auto status = fetch_and_install(task, progress);
     // The source is at its transfer limit, so retry after the delay that it names.
     while (!status.ok() && status.error().retry_after_sec && check_still_needed(task).ok()) {
-        {
-            std::unique_lock lock(mutex_);
-            stopped_.wait_for(lock, std::chrono::seconds(*status.error().retry_after_sec),
-                              [this] { return stopping_.load(); });
-        }
-        status = fetch_and_install(task, progress);
+        status = pause_for(std::chrono::seconds(*status.error().retry_after_sec),
+                           [&] { return check_still_needed(task); });
+        if (status.ok()) status = fetch_and_install(task, progress);
     }
     const auto ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(resync_now() - started_at).count();
@@ -290,17 +241,15 @@ Status ResyncManager::fetch_and_install(const ResyncTask& task, TransferProgress
     const auto& shard = task.shard;
     const auto collection = deps_.registry->find(shard.uid, shard.incarnation);
     if (!collection) return Error{ErrorCode::kCancelled, "the collection no longer exists"};
-    const auto parent = deps_.directory + "/to";
-    QD_TRY(storage::create_directories_durably(parent));
-    const auto directory = fmt::format("{}/{:016x}", parent, Random::entropy());
     // Afterwards the directory holds the replaced files, or a snapshot that was not installed.
-    const TempPathGuard leftover(directory);
+    QD_ASSIGN(const auto staged, TempPath::in(deps_.directory + "/to"));
+    const auto& directory = staged.path();
     FetchOptions options;
     options.progress = &progress;
     options.check_cancelled = [&] { return check_still_needed(task); };
     QD_ASSIGN(const auto state, fetch_snapshot(*deps_.calls, task.from, shard, directory, options));
     QD_TRY(check_still_needed(task));
-    return collection->install(shard.shard, directory, state.mark, options.check_cancelled);
+    return collection->install(shard.shard, directory, state.position, options.check_cancelled);
 }
 
 std::optional<TransferStage> ResyncManager::incoming_stage(const GlobalShardId& shard) const {

@@ -103,6 +103,7 @@ TEST_F(ResyncManagerTest, SendsRequestToPeerOfReplica) {
     ASSERT_EQ(calls_.recorded().size(), 1U);
     EXPECT_EQ(calls_.recorded().front().to, kResyncTarget);
     EXPECT_EQ(calls_.recorded().front().kind, CallKind::kRequestResync);
+    EXPECT_EQ(body, std::string("\1\3\0\0\0\0\0\0\0c\0\0\0\0\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0", 29));
     EXPECT_TRUE(call_handler(kResyncSource, CallKind::kRequestResync, body).ok());
     EXPECT_EQ(call_handler(kResyncSource, CallKind::kRequestResync, body.substr(1)).error().code,
               ErrorCode::kFormat);

@@ -3,7 +3,7 @@
 // serves parts of its files until the session is closed or expires; fetch_snapshot() downloads such
 // a snapshot into a local directory. The source retains its log for the reader until the reader has
 // installed the files and follows the log.
-// How to use: route the kFileTransfer* calls to handle(). The receiver calls fetch_snapshot() on a
+// How to use: call register_handlers() on the source. The receiver calls fetch_snapshot() on a
 // thread that may block, and then verifies the directory with shard::prepare_snapshot().
 // Thread safety: all methods; stop() once.
 // Ownership: the source owns its directories. The directory of fetch_snapshot() belongs to the
@@ -14,28 +14,25 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 
-#include <qdrantd/base/clock.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/cluster/calls/peer_calls.hpp>
+#include <qdrantd/base/concurrency/periodic_task.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_wire.hpp>
-#include <qdrantd/cluster/replicas/resync/byte_rate_limiter.hpp>
+#include <qdrantd/cluster/transfer/byte_rate_limiter.hpp>
+#include <qdrantd/cluster/transfer/peer_files.hpp>
 #include <qdrantd/replication/replica.hpp>
-#include <qdrantd/shard/snapshot.hpp>
 
 namespace qdrantd::cluster {
 
 /// A snapshot of a shard: its log position and its files.
 struct TransferredSnapshot {
-    replication::SnapshotPosition mark;
+    replication::SnapshotPosition position;
     shard::SnapshotFileList list;
 };
 
@@ -48,6 +45,10 @@ struct TransferStage {
     std::uint64_t all = 0;
 };
 
+struct OpenTransferRequest;
+struct OpenTransferResponse;
+struct CloseTransferRequest;
+
 class FileTransferSource {
   public:
     struct Options {
@@ -59,28 +60,25 @@ class FileTransferSource {
                                                   const std::string& directory)>
             snapshot;
         /// Whether `reader` still needs the snapshot; called by sweep(). If null, it always does.
-        std::function<bool(const GlobalShardId&, PeerId reader)> is_wanted;
+        std::function<bool(const GlobalShardId&, PeerId reader)> is_needed;
         /// Releases the log that was retained for `reader`.
         std::function<void(const GlobalShardId&, PeerId reader)> release;
         std::size_t sessions_max = 4;
         std::size_t part_bytes_max = std::size_t{1} << 20;
         std::uint64_t bytes_per_sec = 0;  // over all sessions; 0 means unlimited
         Duration idle_max = std::chrono::seconds(120);
-        /// How long the log is retained for a reader that has all files and is still wanted.
+        /// How long the log is retained for a reader that has all files and still needs it.
         /// Verifying and installing them takes time in proportion to the size of the shard.
         Duration installing_max = std::chrono::hours(12);
         const Clock* clock = &SystemClock::instance();
     };
     explicit FileTransferSource(Options options);
-    ~FileTransferSource();
+    ~FileTransferSource() { stop(); }
 
-    /// Handles kFileTransferOpen, kFileTransferRead and kFileTransferClose on the source's own
-    /// pool.
-    void handle(PeerId from, CallKind kind, std::string body, Reply<std::string> reply);
-    /// Ends the sessions that have been idle for too long or are no longer wanted. Every call from
-    /// a peer also runs it.
+    void register_handlers(CallTable& table);
+    /// Ends the sessions that have been idle for too long or are no longer needed. It runs
+    /// periodically, and before every call from a peer.
     void sweep();
-    void sweep_later();
     [[nodiscard]] std::size_t open_sessions() const;
     /// The progress of the latest unfinished transfer of the shard to `reader`.
     [[nodiscard]] std::optional<TransferStage> stage_of(const GlobalShardId& shard,
@@ -91,32 +89,29 @@ class FileTransferSource {
     struct Session {
         GlobalShardId shard;
         PeerId reader;
-        std::string directory;
-        std::optional<TransferredSnapshot> state;  // nullopt while the snapshot is taken
-        TimePoint since{};                         // the start of the current stage
+        shard::SnapshotFileList list;
+        TransferStage stage;  // after kSent, the files are deleted and the log is retained
         TimePoint used{};
-        std::uint64_t read = 0;  // bytes
-        bool sent = false;       // its files are deleted; the log is retained
     };
     using Sessions = std::map<std::uint64_t, Session>;  // at most one per shard and reader
 
-    Result<std::string> dispatch(PeerId from, CallKind kind, std::string_view body);
-    Result<std::string> open(PeerId from, std::string_view body);
-    Result<std::string> read(PeerId from, std::string_view body);
-    Result<std::string> close(PeerId from, std::string_view body);
-    /// Blocks until the rate allows that many bytes, or the source stops.
-    Status wait_for_rate(std::uint64_t bytes);
+    Result<std::uint64_t> add_session(const GlobalShardId& shard, PeerId reader);
+    Result<OpenTransferResponse> open(PeerId from, const OpenTransferRequest& request);
+    Result<FileChunkResponse> read(PeerId from, const FileChunkRequest& request);
+    Result<NoFields> close(PeerId from, const CloseTransferRequest& request);
+    // These two require the mutex.
+    [[nodiscard]] Sessions::const_iterator find(const GlobalShardId& shard, PeerId reader) const;
     [[nodiscard]] std::size_t count_open() const;
-    void end(const Session& session);
-    void drop(const std::string& directory) const;
+    [[nodiscard]] std::string directory_of(std::uint64_t session) const;
+    void end(std::uint64_t id, const Session& session);
 
     const Options options_;
     ByteRateLimiter rate_;
-    mutable std::mutex mutex_;  // guards the next three
-    std::condition_variable stopped_;
-    bool stopping_ = false;
+    std::atomic<bool> stopping_ = false;
+    mutable std::mutex mutex_;
     Sessions sessions_;
-    ThreadPool pool_;
+    TaskQueue calls_;
+    PeriodicTask sweeper_;
 };
 
 struct TransferProgress {
@@ -125,24 +120,18 @@ struct TransferProgress {
 };
 
 struct FetchOptions {
-    std::size_t part_bytes = std::size_t{512} * 1024;
-    std::size_t parallel = 4;         // parts in flight
-    std::uint64_t bytes_per_sec = 0;  // 0 means unlimited
-    std::size_t tries = 5;            // per part
-    /// Generous, because the source takes the snapshot and reads all of it before it responds.
-    Duration open_timeout = std::chrono::hours(12);
-    Duration part_timeout = std::chrono::seconds(15);
+    Chunking chunking{std::uint64_t{512} * 1024, 4};
     TransferProgress* progress = nullptr;
-    std::function<Status()> check_cancelled;  // called several times a second
-    /// This much must stay free on the disk, plus a sixteenth of the snapshot's size.
-    std::uint64_t spare_bytes = 16UL << 20;
+    CancellationCheck check_cancelled = {};  // called several times a second, on several threads
 };
 
-/// Downloads a snapshot into the new `directory`. Fails with kInsufficientStorage, before anything
-/// is written, if the disk lacks the space.
+/// Downloads a snapshot into the new `directory`, as stage_snapshot() describes.
 Result<TransferredSnapshot> fetch_snapshot(PeerCalls& calls, PeerId from,
                                            const GlobalShardId& address,
                                            const std::string& directory,
                                            const FetchOptions& options);
+
+/// Removes a directory of snapshot transfers, and only logs a failure.
+void remove_transfer_directory(const std::string& directory);
 
 }  // namespace qdrantd::cluster

@@ -6,13 +6,12 @@
 // the shards are still running.
 // Thread safety: all methods; stop() once.
 // Ownership: borrows the Dependencies; owns its directory.
-// Errors: a failed transfer is logged, leaves no files, and starts over when the primary asks
-// again.
+// Errors: a failed transfer is logged, leaves no files, and starts over when the primary
+// repeats its request.
 // Limits: the concurrent incoming and outgoing transfers and the bytes in flight are bounded.
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,9 +19,6 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
-#include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/replicas/resync/file_transfer.hpp>
 #include <qdrantd/replication/ready.hpp>
@@ -90,26 +86,22 @@ class ResyncManager {
     void release(const GlobalShardId& shard, PeerId reader);
     [[nodiscard]] std::shared_ptr<collection::ShardReplica> local_replica(
         const GlobalShardId& shard) const;
-    Status begin(PeerId from, std::string_view body);
-    void begin_async(PeerId from, std::string body, Reply<std::string> reply);
+    Result<NoFields> fetch_once_metadata_arrives(const ResyncTask& task);
     void run(const ResyncTask& task, TransferProgress& progress);
     Status fetch_and_install(const ResyncTask& task, TransferProgress& progress);
     /// Whether the replica on `reader` is waiting for a resync from this peer.
     [[nodiscard]] bool needs_resync(const GlobalShardId& shard, PeerId reader) const;
     /// Fails once the local replica no longer needs a resync from the task's peer.
     [[nodiscard]] Status check_still_needed(const ResyncTask& task) const;
-    void schedule();
 
     const Dependencies deps_;
     std::atomic<bool> stopping_ = false;
-    std::condition_variable stopped_;
-    mutable std::mutex mutex_;  // guards the next four
+    mutable std::mutex mutex_;  // guards the next three
     std::map<GlobalShardId, IncomingResync> incoming_;
     std::map<GlobalShardId, FailedResync> failed_;  // not retried for a while
     std::map<std::uint64_t, std::uint64_t> failures_;
-    Timer::Ticket timer_{};
     FileTransferSource source_;
-    ThreadPool pool_;
+    TaskQueue downloads_;
 };
 
 }  // namespace qdrantd::cluster
