@@ -53,8 +53,25 @@ storage:
   payload:
     memory: null
   snapshots_config:
-    # Only local is supported. To store data in S3, use `backups`.
+    # local: in snapshots_path; s3: in the bucket of s3_config (docs/operations/s3.md), with snapshots_path as the key prefix.
     snapshots_storage: local
+    s3_config:
+      bucket: null
+      # null: the AWS_* environment variables supply these. Without them, the region is us-east-1 and the endpoint is Amazon's.
+      region: null
+      endpoint_url: null
+      access_key: null
+      secret_key: null
+      session_token: null
+      # The other keys have the same meaning as below backups.s3.
+      addressing_style: path
+      retry_timeout_sec: 120
+      credentials_file: null
+      profile: default
+      web_identity:
+        token_file: null
+        role_arn: null
+        sts_endpoint: null
   # No effect: a primary sends each operation to all replicas at once.
   update_concurrency: null
   # Length of each shard's update queue; null: 200. Up to 1,000 more updates wait until their deadlines, and the rest get 503.

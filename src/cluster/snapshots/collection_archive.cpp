@@ -25,7 +25,7 @@ constexpr const char* kKeysFile = "shard_key_mapping.json";
 constexpr const char* kShardsFile = "shards.json";
 /// Header files are read into memory in full.
 constexpr std::uintmax_t kHeaderFileBytesMax = 64U << 20;
-/// Leaves room for later shard keys, whose shard ids continue after the highest one.
+/// Leaves ids for later shard keys, whose shard ids continue after the highest one.
 constexpr std::uint32_t kShardIdMax = 1U << 30;
 /// The most shards that a collection can be created with.
 constexpr std::uint32_t kShardsMax = 1024;
@@ -149,6 +149,31 @@ std::set<ShardId> ArchiveHeader::all_shards() const {
     return ids;
 }
 
+std::set<ShardId> UnpackedArchive::shard_ids() const {
+    std::set<ShardId> ids;
+    for (const auto& [id, directory] : shards)
+        ids.insert(id);
+    return ids;
+}
+
+std::set<ShardId> UnpackedArchive::absent_shards() const {
+    auto absent = head.all_shards();
+    std::erase_if(absent, [this](ShardId id) { return shards.contains(id); });
+    return absent;
+}
+
+ArchiveHeader archive_header_of(const meta::CollectionRecord& record) {
+    ArchiveHeader head{record.config, record.schema, record.keys()};
+    bool is_consecutive = true;
+    for (const auto& placement : record.shards) {
+        if (placement.key) continue;
+        is_consecutive = is_consecutive && placement.shard.value == head.numbers.size();
+        head.numbers.push_back(placement.shard);
+    }
+    if (is_consecutive) head.numbers.clear();
+    return head;
+}
+
 std::string encode_archive_header(const ArchiveHeader& head) {
     const auto parsed = [](const std::string& text) { return nlohmann::json::parse(text); };
     auto numbers = nlohmann::json::array();
@@ -193,17 +218,6 @@ Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& 
     return archive.add_bytes(kSchemaFile, encode_schema(head.schema));
 }
 
-Status add_shard(storage::ArchiveWriter& archive, const std::string& prefix,
-                 const std::string& directory, const shard::SnapshotFileList& list,
-                 const SnapshotManifest* have) {
-    QD_TRY(archive.add_bytes(prefix + std::string(shard::kSnapshotListFile), list.encode()));
-    for (const auto& file : list.files) {
-        if (have == nullptr || have->lacks(file))
-            QD_TRY(archive.add_file(prefix + file.name, directory + "/" + file.name, file.bytes));
-    }
-    return {};
-}
-
 Result<UnpackedArchive> read_unpacked_archive(const std::string& directory,
                                               std::optional<ShardId> shard) {
     const auto in = [&](const char* name) { return directory + "/" + name; };
@@ -225,20 +239,20 @@ Result<UnpackedArchive> read_unpacked_archive(const std::string& directory,
     QD_ASSIGN(const auto keys, read_header_file(in(kKeysFile), kKeysFile));
     QD_ASSIGN(unpacked.head.keys, decode_keys(keys));
     QD_ASSIGN(const auto listed, read_header_file(in(kShardsFile), kShardsFile));
-    QD_ASSIGN(const auto wanted, decode_shards(listed));
+    QD_ASSIGN(const auto expected, decode_shards(listed));
     if (listed.find(R"("all")") != std::string::npos) {
         QD_ASSIGN(const auto all, decode_shards(listed, "all"));
         unpacked.head.numbers.assign(all.begin(), all.end());
     }
-    if (shard && wanted != std::set<ShardId>{*shard}) {
+    if (shard && expected != std::set<ShardId>{*shard}) {
         std::string names;
-        for (const auto id : wanted)
+        for (const auto id : expected)
             names += fmt::format("{}{}", names.empty() ? "" : ", ", id.value);
         return Error{
             ErrorCode::kBadRequest,
             fmt::format("the archive is of shard {}, not of shard {}", names, shard->value)};
     }
-    for (const auto id : wanted) {
+    for (const auto id : expected) {
         if (unpacked.head.config.params.custom_sharding != unpacked.head.keys.contains(id))
             return invalid_archive(fmt::format(
                 "the shard key of shard {} does not match the sharding method", id.value));
@@ -258,11 +272,11 @@ Result<UnpackedArchive> read_unpacked_archive(const std::string& directory,
     }
     if (error)
         return Error{ErrorCode::kIo, fmt::format("cannot read {}: {}", directory, error.message())};
-    for (const auto id : wanted) {
+    for (const auto id : expected) {
         if (!unpacked.shards.contains(id))
             return invalid_archive(fmt::format("it ends before shard {}", id.value));
     }
-    if (unpacked.shards.size() != wanted.size())
+    if (unpacked.shards.size() != expected.size())
         return invalid_archive("it holds more shards than it lists");
     return unpacked;
 }
@@ -276,7 +290,7 @@ std::string encode_storage_contents(const StorageSnapshotContents& contents) {
 Result<StorageSnapshotContents> decode_storage_contents(const std::string& json) {
     const auto parsed = parse_stored(json);
     StorageSnapshotContents contents;
-    const auto take = [&](const char* key, std::map<std::string, std::string>& into) {
+    const auto read_map = [&](const char* key, std::map<std::string, std::string>& into) {
         const auto found = parsed.find(key);
         if (found == parsed.end() || !found->is_object()) return false;
         for (const auto& [name, value] : found->items()) {
@@ -285,8 +299,8 @@ Result<StorageSnapshotContents> decode_storage_contents(const std::string& json)
         }
         return true;
     };
-    if (!parsed.is_object() || !take("collections_mapping", contents.collections) ||
-        !take("collections_aliases", contents.aliases)) {
+    if (!parsed.is_object() || !read_map("collections_mapping", contents.collections) ||
+        !read_map("collections_aliases", contents.aliases)) {
         return invalid_archive("its config.json is malformed");
     }
     return contents;

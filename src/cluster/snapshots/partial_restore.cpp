@@ -7,8 +7,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include <qdrantd/base/concurrency/sync_wait.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/cluster/snapshots/metadata_steps.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 
 namespace qdrantd::cluster {
@@ -52,20 +51,14 @@ std::set<ShardId> unrestored_shards(const meta::State& state,
     return missing;
 }
 
-Status set_cluster_key(consensus::MetaLog& log, const meta::SetClusterKey& change) {
-    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
-        log.propose(change, Deadline::after(kMetadataChangeTimeout), std::move(reply));
-    }));
-    return {};
-}
-
 Status store_unrestored(consensus::MetaLog& log, PeerId self,
                         const meta::CollectionRecord& collection, const std::set<ShardId>& shards) {
     auto list = nlohmann::json::array();
     for (const auto shard : shards)
         list.push_back(shard.value);
-    return set_cluster_key(
-        log, {unrestored_prefix(collection) + std::to_string(self.value), list.dump()});
+    const auto key = unrestored_prefix(collection) + std::to_string(self.value);
+    QD_TRY(propose_and_wait(log, meta::SetClusterKey{key, list.dump()}));
+    return {};
 }
 
 Status remove_finished_records(consensus::MetaLog& log) {
@@ -79,7 +72,7 @@ Status remove_finished_records(consensus::MetaLog& log) {
     }
     for (const auto& key : keys) {
         if (!unfinished.contains(key.substr(0, key.rfind('/') + 1)))
-            QD_TRY(set_cluster_key(log, {key, std::nullopt}));
+            QD_TRY(propose_and_wait(log, meta::SetClusterKey{key, std::nullopt}));
     }
     return {};
 }

@@ -1,158 +1,171 @@
 // SPDX-License-Identifier: Apache-2.0
-// The part of LocalSnapshots that restores snapshots at startup, before the server accepts
-// requests.
+#include "cluster/snapshots/startup_restore.hpp"
+
 #include <set>
 
+#include <fmt/core.h>
+
 #include <qdrantd/base/concurrency/sync_wait.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/cluster/snapshots/local_snapshots.hpp>
+#include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/snapshots/metadata_steps.hpp>
+#include <qdrantd/storage/file.hpp>
+
+#include "cluster/snapshots/snapshot_recovery.hpp"
+#include "cluster/snapshots/snapshot_store.hpp"
 
 namespace qdrantd::cluster {
 
-// Nothing is removed until all replacements have been unpacked and verified.
+namespace {
 
-Status LocalSnapshots::restore_at_startup(const StartupSnapshots& snapshots) {
-    // A peer that has just joined does not know the existing collections yet.
-    QD_TRY(sync_wait<std::uint64_t>(
-        [&](Reply<std::uint64_t> reply) {
-            deps_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
-        },
-        [this] { return check_cancelled(); }));
-    if (!snapshots.storage.empty()) return restore_storage(snapshots.storage, snapshots.force);
-    std::vector<PendingRestore> restores;
-    std::set<std::string> names;
-    for (const auto& restore : snapshots.collections) {
-        if (!storage::file_exists(restore.path)) {
-            return Error{ErrorCode::kBadInput,
-                         fmt::format("Snapshot file \"{}\" does not exist", restore.path)};
+class StartupRestore {
+  public:
+    StartupRestore(const SnapshotJob& job, bool force)
+        : job_(job), log_(*job.deps.log), force_(force) {}
+
+    Status restore_collections(const std::vector<StartupSnapshots::CollectionSnapshot>& snapshots) {
+        std::set<std::string> names;
+        for (const auto& snapshot : snapshots) {
+            if (!storage::file_exists(snapshot.path)) {
+                return Error{ErrorCode::kBadInput,
+                             fmt::format("Snapshot file \"{}\" does not exist", snapshot.path)};
+            }
+            QD_TRY(check_name(snapshot.collection, !names.insert(snapshot.collection).second));
         }
-        const bool duplicate = !names.insert(restore.collection).second;
-        QD_TRY(check_name(restore.collection, duplicate, snapshots.force));
+        for (const auto& snapshot : snapshots)
+            QD_TRY(stage(snapshot.path, snapshot.collection));
+        return install_staged();
     }
-    names.clear();
-    for (const auto& restore : snapshots.collections) {
-        const bool duplicate = !names.insert(restore.collection).second;
-        QD_ASSIGN(auto ready, prepare_restore(restore.path, restore.collection, duplicate));
-        restores.push_back(std::move(ready));
-    }
-    for (const auto& restore : restores)
-        QD_TRY(restore_one(restore, snapshots.force));
-    return {};
-}
 
-Status LocalSnapshots::check_name(const std::string& collection, bool duplicate, bool force) const {
-    const auto now = deps_.log->published();
-    const auto alias = now->state.aliases().find(collection);
-    if (alias != now->state.aliases().end()) {
-        return Error{ErrorCode::kBadInput,
-                     fmt::format("{} is an alias of collection {}; a snapshot is restored under "
-                                 "the name of a collection",
-                                 collection, alias->second)};
-    }
-    if (force || (!duplicate && !now->state.collection(collection))) return {};
-    return Error{ErrorCode::kAlreadyExists,
-                 fmt::format("Collection {} already exists. Use --force-snapshot to overwrite it.",
-                             collection)};
-}
-
-Result<LocalSnapshots::PendingRestore> LocalSnapshots::prepare_restore(
-    const std::string& path, const std::string& collection, bool duplicate) {
-    log_info("cluster", "snapshot_restoring", "path={:?} collection={:?}", path, collection);
-    PendingRestore ready;
-    ready.collection = collection;
-    QD_ASSIGN(ready.unpacked, unpack(path, {}));
-    const auto& archive = ready.unpacked.archive;
-    std::set<ShardId> held;
-    for (const auto& [id, directory] : archive.shards) {
-        QD_TRY(verify(directory));
-        held.insert(id);
-    }
-    const bool replaces = duplicate || deps_.log->published()->state.collection(collection);
-    if (replaces && held != archive.head.all_shards()) {
-        return Error{ErrorCode::kBadInput,
-                     fmt::format("Snapshot {} holds {} of {} shards and cannot replace collection "
-                                 "{}",
-                                 path, held.size(), archive.head.all_shards().size(), collection)};
-    }
-    if (replaces) QD_TRY(check_no_remote_replicas(collection));
-    return ready;
-}
-
-/// The old collection is removed first, which could not be undone if other peers rejected a later
-/// step.
-Status LocalSnapshots::check_no_remote_replicas(const std::string& collection) const {
-    if (deps_.log->published()->state.peers().size() <= 1) return {};
-    return Error{ErrorCode::kUnsupported,
-                 fmt::format("replacing collection {} at startup in a cluster of several peers",
-                             collection)};
-}
-
-/// Checks the name again, because another peer may have created such a collection meanwhile.
-Status LocalSnapshots::restore_one(const PendingRestore& restore, bool force) {
-    QD_TRY(check_name(restore.collection, false, force));
-    if (deps_.log->published()->state.collection(restore.collection)) {
-        QD_TRY(check_no_remote_replicas(restore.collection));
-        QD_TRY(remove_collection(restore.collection));
-    }
-    return recover_unpacked({restore.collection, {}}, restore.unpacked,
-                            SnapshotPriority::kSnapshot);
-}
-
-/// Checks that the names in a full snapshot conflict neither with each other nor with existing
-/// ones.
-Status LocalSnapshots::check_contents(const StorageSnapshotContents& contents, bool force) const {
-    const auto before = deps_.log->published();
-    for (const auto& [alias, target] : contents.aliases) {
-        if (before->state.aliases().contains(alias) && !force) {
-            return Error{
-                ErrorCode::kAlreadyExists,
-                fmt::format("Alias {} already exists. Use --force-snapshot to overwrite it.",
-                            alias)};
+    Status restore_storage(const std::string& path) {
+        QD_ASSIGN(const auto directory, TempPath::in(job_.workspace.shards_temp()));
+        QD_TRY(storage::extract_archive(path, directory.path(), {}, job_.check_cancelled));
+        QD_ASSIGN(const auto config, storage::read_file(directory.path() + "/config.json"));
+        QD_ASSIGN(const auto contents, decode_storage_contents(config));
+        QD_TRY(check_contents(contents));
+        for (const auto& [name, file] : contents.collections)
+            QD_TRY(stage(fmt::format("{}/{}", directory.path(), file), name));
+        QD_TRY(install_staged());
+        std::vector<AliasAction> actions;
+        for (const auto& [alias, target] : contents.aliases) {
+            if (log_.published()->state.aliases().contains(alias))
+                actions.emplace_back(DeleteAlias{alias});
+            actions.emplace_back(CreateAlias{target, alias});
         }
-        if (before->state.collection(alias) || contents.collections.contains(alias)) {
+        return actions.empty() ? Status()
+                               : apply_alias_actions(*job_.deps.collections, std::move(actions));
+    }
+
+  private:
+    /// `duplicate` means that an earlier snapshot is to be restored under the same name.
+    Status check_name(const std::string& collection, bool duplicate) const {
+        const auto now = log_.published();
+        const auto alias = now->state.aliases().find(collection);
+        if (alias != now->state.aliases().end()) {
             return Error{
                 ErrorCode::kBadInput,
-                fmt::format("alias {} of the full snapshot is the name of a collection", alias)};
+                fmt::format("{} is an alias of collection {}; a snapshot is restored under "
+                            "the name of a collection",
+                            collection, alias->second)};
         }
-        if (!contents.collections.contains(target) && !before->state.collection(target)) {
-            return Error{ErrorCode::kBadInput,
-                         fmt::format("the full snapshot has no collection {}", target)};
-        }
+        if (force_ || (!duplicate && !now->state.collection(collection))) return {};
+        return Error{
+            ErrorCode::kAlreadyExists,
+            fmt::format("Collection {} already exists. Use --force-snapshot to overwrite it.",
+                        collection)};
     }
-    for (const auto& [name, file] : contents.collections) {
-        if (!is_file_name(file))
-            return Error{ErrorCode::kBadInput, "the full snapshot names a file outside of it"};
-        QD_TRY(check_name(name, false, force));
-    }
-    return {};
-}
 
-Status LocalSnapshots::restore_storage(const std::string& path, bool force) {
-    QD_ASSIGN(const auto directory, new_temp_path(storage_temp_dir()));
-    const TempPathGuard unpacked(directory);
-    QD_TRY(storage::extract_archive(path, directory, {}, [this] { return check_cancelled(); }));
-    QD_ASSIGN(const auto config, storage::read_file(directory + "/config.json"));
-    QD_ASSIGN(const auto contents, decode_storage_contents(config));
-    QD_TRY(check_contents(contents, force));
-    std::vector<PendingRestore> restores;
-    for (const auto& [name, file] : contents.collections) {
-        QD_ASSIGN(auto ready, prepare_restore(fmt::format("{}/{}", directory, file), name, false));
-        restores.push_back(std::move(ready));
+    /// Checks that the names in a full snapshot conflict neither with each other nor with existing
+    /// ones.
+    Status check_contents(const StorageSnapshotContents& contents) const {
+        const auto before = log_.published();
+        for (const auto& [alias, target] : contents.aliases) {
+            if (before->state.aliases().contains(alias) && !force_) {
+                return Error{
+                    ErrorCode::kAlreadyExists,
+                    fmt::format("Alias {} already exists. Use --force-snapshot to overwrite it.",
+                                alias)};
+            }
+            if (before->state.collection(alias) || contents.collections.contains(alias)) {
+                return Error{
+                    ErrorCode::kBadInput,
+                    fmt::format("alias {} of the full snapshot is the name of a collection",
+                                alias)};
+            }
+            if (!contents.collections.contains(target) && !before->state.collection(target)) {
+                return Error{ErrorCode::kBadInput,
+                             fmt::format("the full snapshot has no collection {}", target)};
+            }
+        }
+        for (const auto& [name, file] : contents.collections) {
+            if (!is_file_name(file))
+                return Error{ErrorCode::kBadInput, "the full snapshot names a file outside of it"};
+            QD_TRY(check_name(name, false));
+        }
+        return {};
     }
-    for (const auto& restore : restores)
-        QD_TRY(restore_one(restore, force));
-    std::vector<AliasAction> actions;
-    for (const auto& [alias, target] : contents.aliases) {
-        if (deps_.log->published()->state.aliases().contains(alias))
-            actions.emplace_back(DeleteAlias{alias});
-        actions.emplace_back(CreateAlias{target, alias});
+
+    /// The old collection is removed first, which could not be undone if other peers rejected a
+    /// later step.
+    Status check_single_peer(const std::string& collection) const {
+        if (log_.published()->state.peers().size() <= 1) return {};
+        return Error{ErrorCode::kUnsupported,
+                     fmt::format("replacing collection {} at startup in a cluster of several peers",
+                                 collection)};
     }
-    if (actions.empty()) return {};
-    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
-        deps_.collections->update_aliases(
-            std::move(actions), Deadline::after(kMetadataChangeTimeout), std::move(reply));
-    }));
-    return {};
+
+    Status stage(const std::string& path, const std::string& collection) {
+        log_info("cluster", "snapshot_restoring", "path={:?} collection={:?}", path, collection);
+        QD_ASSIGN(auto staged, SnapshotRecovery(job_).unpack(path, {}));
+        QD_TRY(job_.verify(staged.archive));
+        const auto held = staged.archive.shard_ids();
+        const auto all = staged.archive.head.all_shards();
+        const bool replaces =
+            !staged_names_.insert(collection).second || job_.record_of(collection).ok();
+        if (replaces && held != all) {
+            return Error{
+                ErrorCode::kBadInput,
+                fmt::format("Snapshot {} holds {} of {} shards and cannot replace collection {}",
+                            path, held.size(), all.size(), collection)};
+        }
+        if (replaces) QD_TRY(check_single_peer(collection));
+        staged_.emplace_back(collection, std::move(staged));
+        return {};
+    }
+
+    Status install_staged() {
+        for (const auto& [name, staged] : staged_) {
+            // Another peer may have created such a collection meanwhile.
+            QD_TRY(check_name(name, false));
+            if (job_.record_of(name).ok()) QD_TRY(remove_collection(name));
+            QD_TRY(SnapshotRecovery(job_).recover({name, {}}, staged.archive,
+                                                  SnapshotPriority::kSnapshot));
+        }
+        return {};
+    }
+
+    Result<bool> remove_collection(const std::string& name) {
+        QD_TRY(check_single_peer(name));
+        return sync_wait<bool>([&](Reply<bool> reply) {
+            job_.deps.collections->remove(name, Deadline::after(kMetadataChangeTimeout),
+                                          std::move(reply));
+        });
+    }
+
+    const SnapshotJob& job_;
+    const consensus::MetaLog& log_;
+    const bool force_;
+    std::vector<std::pair<std::string, StagedArchive>> staged_;
+    std::set<std::string> staged_names_;
+};
+
+}  // namespace
+
+Status restore_startup_snapshots(const SnapshotJob& job, const StartupSnapshots& snapshots) {
+    // A peer that has just joined does not know the existing collections yet.
+    QD_TRY(wait_for_current_metadata(*job.deps.log, kMetadataChangeTimeout, job.check_cancelled));
+    StartupRestore restore(job, snapshots.force);
+    return snapshots.storage.empty() ? restore.restore_collections(snapshots.collections)
+                                     : restore.restore_storage(snapshots.storage);
 }
 
 }  // namespace qdrantd::cluster

@@ -6,13 +6,20 @@
 #include <optional>
 #include <string>
 
-#include <qdrantd/cluster/backups/s3_target.hpp>
+#include <qdrantd/cluster/transfer/s3_target.hpp>
 
 #include "server/config/settings_reader.hpp"
 
 namespace qdrantd {
 
-/// Reads the keys below `section`. Returns nothing if no bucket is set. `trust` is left empty.
-std::optional<cluster::S3Target> read_s3_target(SettingsReader& in, const std::string& section);
+// Both leave `trust` empty.
+
+/// Reads `backups.s3`. Returns nothing if no bucket is set.
+std::optional<cluster::S3Target> read_backup_bucket(SettingsReader& in);
+/// Reads `storage.snapshots_config`. Returns nothing for local storage. As in Qdrant, the keys
+/// begin with `snapshots_path`, and unset values come from the `AWS_*` variables.
+std::optional<cluster::S3Target> read_snapshot_bucket(SettingsReader& in,
+                                                      const std::string& snapshots_path,
+                                                      const Environment& environment);
 
 }  // namespace qdrantd

@@ -141,21 +141,9 @@ void read_collection_defaults(SettingsReader& in, StorageSettings& out) {
     if (!limits.ok()) in.add_error(kStrictMode, limits.error().message);
 }
 
-/// Rejects S3 snapshot storage, because silently keeping snapshots on local disk would be unsafe.
-void read_snapshots_storage(SettingsReader& in) {
-    constexpr std::string_view kKey = "storage.snapshots_config.snapshots_storage";
-    std::string storage = "local";
-    in.read(kKey, storage);
-    if (storage == "local") return;
-    in.add_error(kKey,
-                 "only `local` is supported (see storage.snapshots_path); use backups.s3 to store "
-                 "backups in a bucket");
-}
-
 void read_storage(SettingsReader& in, StorageSettings& out) {
     in.read("storage.storage_path", out.storage_path);
     in.read("storage.snapshots_path", out.snapshots_path);
-    read_snapshots_storage(in);
     in.read("storage.temp_path", out.temp_path);
     if (out.storage_path.empty()) in.add_error("storage.storage_path", "must not be empty");
     if (out.snapshots_path.empty()) in.add_error("storage.snapshots_path", "must not be empty");
@@ -341,7 +329,7 @@ void read_inference(SettingsReader& in, InferenceSettings& out) {
 
 void read_backups(SettingsReader& in, BackupSettings& out) {
     in.read("backups.folder", out.directory);
-    out.s3 = read_s3_target(in, "backups.s3");
+    out.s3 = read_backup_bucket(in);
     in.read("backups.keep", out.keep);
     in.read("backups.verify", out.verify);
     std::optional<std::string> schedule;
@@ -396,10 +384,12 @@ void check_peer_authentication(SettingsReader& in, const Settings& settings) {
     }
 }
 
-Settings read_all(SettingsReader& in) {
+Settings read_all(SettingsReader& in, const Environment& environment) {
     Settings settings;
     read_logger(in, settings.logger);
     read_storage(in, settings.storage);
+    settings.storage.snapshots_s3 =
+        read_snapshot_bucket(in, settings.storage.snapshots_path, environment);
     read_service(in, settings.service);
     read_cluster(in, settings.cluster);
     read_tls(in, settings);
@@ -504,7 +494,7 @@ Result<LoadedSettings> load_settings(const CommandLine& command_line,
 
     SettingsReader reader(layers.tree());
     LoadedSettings loaded;
-    loaded.settings = read_all(reader);
+    loaded.settings = read_all(reader, environment);
     apply_flags(command_line, loaded.settings, reader);
 
     auto errors = std::move(layers.errors());
@@ -535,7 +525,7 @@ Result<LoadedSettings> load_settings(const CommandLine& command_line,
 std::vector<std::string> known_setting_keys() {
     const ConfigTree empty;
     SettingsReader reader(empty);
-    static_cast<void>(read_all(reader));
+    static_cast<void>(read_all(reader, {}));
     return reader.known();
 }
 

@@ -117,6 +117,7 @@ struct CollectionSettings {
 struct StorageSettings {
     std::string storage_path = "./storage";
     std::string snapshots_path = "./snapshots";
+    std::optional<cluster::S3Target> snapshots_s3;  // set for `snapshots_storage: s3`
     std::optional<std::string> temp_path;
     bool on_disk_payload = true;
     std::optional<model::Memory> payload_memory;  // overrides `on_disk_payload`

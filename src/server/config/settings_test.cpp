@@ -249,9 +249,6 @@ TEST_F(SettingsTest, ExplainsWhyAQdrantSettingIsIgnored) {
     EXPECT_TRUE(mentions(result->notes, "storage.performance.io_uring has no effect: "));
     EXPECT_FALSE(mentions(result->notes, "force_half_precision"));
     EXPECT_FALSE(mentions(result->notes, "mmap_advice"));
-    EXPECT_NE(load_error({{"QDRANT__STORAGE__SNAPSHOTS_CONFIG__SNAPSHOTS_STORAGE", "s3"}})
-                  .find("use backups.s3"),
-              std::string::npos);
 }
 
 TEST_F(SettingsTest, LimitsReachTheNode) {
@@ -449,6 +446,41 @@ TEST_F(SettingsTest, BackupsHaveOneTarget) {
         {{"QDRANT__BACKUPS__S3__BUCKET", "b"}, {"QDRANT__BACKUPS__S3__SECRET_KEY", "hush"}});
     EXPECT_NE(without_key.find("backups.s3.access_key"), std::string::npos);
     EXPECT_EQ(without_key.find("hush"), std::string::npos);
+}
+
+TEST_F(SettingsTest, SnapshotsInS3FallBackToAwsVariables) {
+    write("config/config.yaml",
+          "storage: {snapshots_config: {snapshots_storage: s3, s3_config: {bucket: b, "
+          "endpoint_url: ''}}}");
+    EXPECT_NE(load_error().find("s3_config.access_key"), std::string::npos);
+    Environment variables{{"AWS_ACCESS_KEY_ID", "a"},
+                          {"AWS_SECRET_ACCESS_KEY", "s"},
+                          {"AWS_SESSION_TOKEN", "t"},
+                          {"AWS_DEFAULT_REGION", "r"},
+                          {"AWS_ENDPOINT_URL", "http://store.test"}};
+    auto target = to_node_options(loaded(variables), 2).snapshots.s3;
+    ASSERT_TRUE(target);
+    EXPECT_EQ(target->credentials, (cluster::S3Credentials{"a", "s", "t"}));
+    EXPECT_EQ(target->region, "r");
+    EXPECT_EQ(target->endpoint, "http://store.test");
+    EXPECT_EQ(target->prefix, "./snapshots");
+
+    variables.emplace_back("QDRANT__STORAGE__SNAPSHOTS_CONFIG__S3_CONFIG__ACCESS_KEY", "own");
+    variables.emplace_back("QDRANT__STORAGE__SNAPSHOTS_CONFIG__S3_CONFIG__SECRET_KEY", "secret");
+    EXPECT_EQ(loaded(variables).storage.snapshots_s3.value().credentials,
+              (cluster::S3Credentials{"own", "secret", ""}));
+    variables.emplace_back("QDRANT__STORAGE__SNAPSHOTS_PATH", "../snapshots");
+    EXPECT_NE(load_error(variables).find("storage.snapshots_path"), std::string::npos);
+}
+
+TEST_F(SettingsTest, TheSnapshotBucketIsCheckedOnlyIfItIsUsed) {
+    write("config/config.yaml",
+          "storage: {snapshots_config: {s3_config: {bucket: '', endpoint_url: nowhere}}}");
+    EXPECT_FALSE(loaded().storage.snapshots_s3);
+    const auto errors =
+        load_error({{"QDRANT__STORAGE__SNAPSHOTS_CONFIG__SNAPSHOTS_STORAGE", "s3"}});
+    EXPECT_NE(errors.find("s3_config.bucket"), std::string::npos);
+    EXPECT_NE(errors.find("s3_config.endpoint_url"), std::string::npos);
 }
 
 TEST_F(SettingsTest, S3HasExactlyOneSourceOfCredentials) {

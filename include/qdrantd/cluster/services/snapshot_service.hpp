@@ -36,13 +36,15 @@ struct SnapshotDescription {
 
 /// A snapshot file that is ready to be read.
 struct StoredSnapshot {
-    std::string path;
+    std::string path;  // empty if `read` is set
     std::string name;
     std::uint64_t size = 0;
     std::int64_t modified_sec = 0;  // since the Unix epoch
-    std::string tag;                // changes whenever the file does
+    std::string tag = {};           // changes whenever the file does
     /// Removes the file when the last reference is released. If null, the file is permanent.
-    std::shared_ptr<const void> temp_file_guard;
+    std::shared_ptr<const void> temp_file_guard = nullptr;
+    /// For a snapshot in a bucket: fills `part` from `offset`. It blocks, and is not thread-safe.
+    std::function<Status(std::uint64_t offset, std::string& part)> read = nullptr;
 };
 
 enum class SnapshotPriority : std::uint8_t { kNoSync, kSnapshot, kReplica };

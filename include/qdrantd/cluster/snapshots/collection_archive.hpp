@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The contents of the archive of a collection snapshot or shard snapshot
 // (docs/formats/snapshot.md).
-// Thread safety: free functions.
 // Errors: kBadInput for an archive that qdrantd did not write; kIo.
 #pragma once
 
@@ -10,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include <qdrantd/cluster/snapshots/snapshot_manifest.hpp>
+#include <qdrantd/meta/state.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
 #include <qdrantd/shard/snapshot.hpp>
@@ -29,22 +28,23 @@ struct ArchiveHeader {
     [[nodiscard]] std::set<ShardId> all_shards() const;
 };
 
+ArchiveHeader archive_header_of(const meta::CollectionRecord& record);
 /// Encodes the header as one JSON object.
 std::string encode_archive_header(const ArchiveHeader& head);
 Result<ArchiveHeader> decode_archive_header(const std::string& json);
 
-/// `shards` lists what add_shard() will add, so that a truncated archive can be detected.
+/// `shards` lists the shards that will follow, so that a truncated archive can be detected.
 Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& head,
                           const std::set<ShardId>& shards);
-/// `prefix` is empty or ends with a slash. Files that `have` lists are omitted; it may be null.
-Status add_shard(storage::ArchiveWriter& archive, const std::string& prefix,
-                 const std::string& directory, const shard::SnapshotFileList& list,
-                 const SnapshotManifest* have = nullptr);
 
 /// An unpacked archive of a collection or of a shard.
 struct UnpackedArchive {
     ArchiveHeader head;
     std::map<ShardId, std::string> shards;  // the directory of each shard
+
+    [[nodiscard]] std::set<ShardId> shard_ids() const;
+    /// The shards of the collection that the archive lacks.
+    [[nodiscard]] std::set<ShardId> absent_shards() const;
 };
 
 /// If `shard` is set, the archive must hold exactly that shard, or the call fails with kBadRequest.

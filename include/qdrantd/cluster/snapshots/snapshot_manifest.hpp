@@ -2,7 +2,6 @@
 // The manifest of a replica, which lets another server send only the missing files. It identifies
 // the snapshot files by content and includes a digest of the points.
 // How to use: encode() gives the JSON of the public API; lacks() selects the files to send.
-// Thread safety: value type.
 // Errors: kFormat for malformed input. Unrecognized entries only cause more files to be sent.
 #pragma once
 

@@ -6,16 +6,19 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/cluster/transfer/s3_target.hpp>
 
 namespace qdrantd::cluster {
 
 struct SnapshotOptions {
     std::string path;       // created on demand; defaults to `snapshots` in the storage directory
     std::string temp_path;  // for downloads and uploads; defaults to a directory below `path`
+    std::optional<S3Target> s3;  // if set, snapshots are stored there instead of in `path`
     bool url_recovery = true;
     /// Creation or recovery is aborted after this time.
     Duration time_max = std::chrono::hours(12);

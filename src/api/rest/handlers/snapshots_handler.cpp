@@ -186,7 +186,7 @@ Response file_response(const cluster::StoredSnapshot& file, const Conditions& co
     }
     response.content_type = "application/octet-stream";
     response.file =
-        FileBody{file.path, byte_range->offset, byte_range->bytes, file.temp_file_guard};
+        FileBody{file.path, byte_range->offset, byte_range->bytes, file.temp_file_guard, file.read};
     return response;
 }
 

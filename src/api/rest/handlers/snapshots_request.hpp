@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Helpers that the snapshot handlers share: they decode paths and upload parameters, and build the
 // responses that are not JSON.
-// Thread safety: all functions are stateless.
 // Errors: Qdrant's texts.
 #pragma once
 
