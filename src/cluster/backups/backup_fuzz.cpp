@@ -5,18 +5,17 @@
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/jobs/job_record.hpp"
 #include "cluster/backups/repository/manifest.hpp"
-#include "cluster/backups/store/s3_responses.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(backup_fuzz) {
-    if (const auto request = decode_backup_request(input); request.ok()) {
-        const auto round_trip = decode_backup_request(encode(*request));
+    if (const auto request = from_wire<BackupRequest>(input); request.ok()) {
+        const auto round_trip = from_wire<BackupRequest>(to_wire(*request));
         QD_HOLDS(round_trip.ok() && *round_trip == *request);
     }
-    if (const auto response = decode_backup_response(input); response.ok()) {
-        const auto round_trip = decode_backup_response(encode(*response));
+    if (const auto response = from_wire<BackupResponse>(input); response.ok()) {
+        const auto round_trip = from_wire<BackupResponse>(to_wire(*response));
         QD_HOLDS(round_trip.ok() && *round_trip == *response);
     }
     if (const auto manifest = decode_manifest(input); manifest.ok()) {
@@ -29,11 +28,6 @@ QD_FUZZ_TARGET(backup_fuzz) {
     if (const auto job = decode_job(input)) QD_HOLDS(decode_job(encode(*job)).has_value());
     if (const auto restore = decode_restore_record(input))
         QD_HOLDS(decode_restore_record(encode(*restore)) == restore);
-    if (const auto list = parse_s3_list(input, "backups/"); list.ok()) {
-        for (const auto& [key, bytes] : list->sizes)
-            QD_HOLDS(key.starts_with("backups/"));
-    }
-    QD_HOLDS(parse_s3_error(input).message.size() <= 300);
     if (const auto schedule = parse_schedule(input); schedule.ok())
         QD_HOLDS(next_backup_time(*schedule, 1'700'000'000) > 1'700'000'000);
 }

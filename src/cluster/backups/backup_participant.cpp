@@ -2,16 +2,14 @@
 #include "cluster/backups/backup_participant.hpp"
 
 #include <algorithm>
-#include <thread>
 
 #include <fmt/core.h>
 
 #include <qdrantd/base/concurrency/sync_wait.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
 #include <qdrantd/shard/snapshot_check.hpp>
+#include <qdrantd/storage/file.hpp>
 
 #include "cluster/backups/repository/manifest.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
@@ -23,7 +21,6 @@ namespace {
 /// The coordinator polls several times a second.
 constexpr Duration kSessionIdleTimeout = std::chrono::minutes(2);
 constexpr Duration kPrepareTimeMax = std::chrono::minutes(15);
-constexpr Duration kSessionCheckInterval = std::chrono::seconds(20);
 /// Disk space that is left free for live traffic.
 constexpr std::uint64_t kFreeBytesMin = 128UL << 20;
 constexpr Duration kShardOpenTimeout = std::chrono::seconds(60);
@@ -33,20 +30,20 @@ TimePoint monotonic_now() { return SystemClock::instance().now(); }
 
 }  // namespace
 
-BackupParticipant::BackupParticipant(Dependencies dependencies)
-    : deps_(std::move(dependencies)),
-      calls_({.name = "backup-call", .threads = 3, .queue_capacity = 100}),
-      link_pool_(
-          {.name = "backup-link", .threads = LinkedReplicas::kThreads, .queue_capacity = 100}),
-      transfer_pool_({.name = "backup-move", .threads = 4, .queue_capacity = 100, .nice = 10}),
-      work_({.name = "backup", .threads = 1, .queue_capacity = 10, .nice = 10}) {}
+void BackupParticipant::Session::keep_alive_from(TimePoint moment) {
+    const std::lock_guard lock(mutex);
+    last_request_at = moment;
+}
+
+bool BackupParticipant::Session::is_idle() {
+    const std::lock_guard lock(mutex);
+    return monotonic_now() - last_request_at > kSessionIdleTimeout;
+}
 
 void BackupParticipant::stop() {
     begin_shutdown();
     calls_.stop();
     work_.stop();
-    link_pool_.stop();
-    transfer_pool_.stop();
     std::map<std::uint64_t, SessionPtr> left;
     {
         const std::lock_guard lock(mutex_);
@@ -58,71 +55,42 @@ void BackupParticipant::stop() {
     }
 }
 
-void BackupParticipant::handle(std::string body, Reply<std::string> reply) {
-    auto shared_reply = std::make_shared<Reply<std::string>>(std::move(reply));
-    const auto posted = calls_.post([this, body = std::move(body), shared_reply] {
-        const auto request = decode_backup_request(body);
-        (*shared_reply)(request.ok() ? dispatch(*request) : Result<std::string>(request.error()));
-    });
-    if (!posted.ok()) (*shared_reply)(posted.error());
+Status BackupParticipant::check_running() const {
+    if (!stopping_.load()) return {};
+    return Error{ErrorCode::kUnavailable, "the server is stopping"};
+}
+
+void BackupParticipant::handle(BackupRequest request, Reply<BackupResponse> reply) {
+    reply_from(calls_, std::move(reply),
+               [this, request = std::move(request)] { return dispatch(request); });
 }
 
 BackupParticipant::SessionPtr BackupParticipant::session(std::uint64_t run, bool create) {
-    SessionPtr entry;
-    bool created = false;
-    {
-        const std::lock_guard lock(mutex_);
-        const auto at = sessions_.find(run);
-        if (at != sessions_.end()) entry = at->second;
-        if (!entry && create && !stopping_.load()) {
-            entry = std::make_shared<Session>();
-            entry->directory = fmt::format("{}/backup-{:016x}", deps_.directory, Random::entropy());
-            const auto not_stopping = [this]() -> Status {
-                if (!stopping_.load()) return {};
-                return Error{ErrorCode::kUnavailable, "the server is stopping"};
-            };
-            entry->replicas = std::make_unique<LinkedReplicas>(
-                LinkedReplicas::Dependencies{deps_.self, deps_.registry, deps_.log, &link_pool_,
-                                             not_stopping},
-                entry->directory);
-            sessions_.emplace(run, entry);
-            created = true;
-        }
+    const std::lock_guard lock(mutex_);
+    if (!sessions_.contains(run)) {
+        if (!create || stopping_.load()) return nullptr;
+        const auto created = std::make_shared<Session>();
+        created->directory = fmt::format("{}/backup-{:016x}", deps_.directory, Random::entropy());
+        created->replicas = std::make_unique<LinkedReplicas>(
+            LinkedReplicas::Dependencies{deps_.self, deps_.registry, deps_.log,
+                                         [this] { return check_running(); }},
+            created->directory);
+        sessions_.emplace(run, created);
     }
-    if (!entry) return entry;
-    {
-        const std::lock_guard lock(entry->mutex);
-        entry->last_request_at = monotonic_now();
-    }
-    if (created) schedule_session_expiry(run);
+    const auto& entry = sessions_.at(run);
+    entry->keep_alive_from(monotonic_now());
     return entry;
 }
 
-/// Expires the session once its coordinator has stopped polling.
-void BackupParticipant::schedule_session_expiry(std::uint64_t run) {
-    Timer::instance().after(kSessionCheckInterval, [weak = weak_from_this(), run] {
-        const auto self = weak.lock();
-        if (!self || self->stopping_.load()) return;
-        ignore_result(self->calls_.post([participant = self.get(), run] {
-            SessionPtr session;
-            {
-                const std::lock_guard lock(participant->mutex_);
-                const auto at = participant->sessions_.find(run);
-                if (at == participant->sessions_.end()) return;
-                session = at->second;
-            }
-            std::unique_lock lock(session->mutex);
-            const bool expired = monotonic_now() - session->last_request_at > kSessionIdleTimeout;
-            lock.unlock();
-            if (expired) {
-                log_warn("cluster", "backup_session_expired", "run={:016x}", run);
-                participant->forget(run);
-            } else {
-                participant->schedule_session_expiry(run);
-            }
-        }),
-                      "the server is stopping");
-    });
+void BackupParticipant::expire_idle_sessions() {
+    std::unique_lock lock(mutex_);
+    const auto sessions = sessions_;
+    lock.unlock();
+    for (const auto& [run, entry] : sessions) {
+        if (!entry->is_idle()) continue;
+        log_warn("cluster", "backup_session_expired", "run={:016x}", run);
+        forget(run);
+    }
 }
 
 void BackupParticipant::forget(std::uint64_t run) {
@@ -147,27 +115,26 @@ void BackupParticipant::forget(std::uint64_t run) {
 }
 
 Status BackupParticipant::check_cancelled(Session& session) const {
-    if (stopping_.load()) return Error{ErrorCode::kUnavailable, "the server is stopping"};
+    QD_TRY(check_running());
     // The hard links pin the disk space of files that the shards have since replaced.
     if (storage::free_bytes(deps_.directory) < kFreeBytesMin) {
         return Error{ErrorCode::kInsufficientStorage,
                      fmt::format("less than {} bytes are free on the disk of {}", kFreeBytesMin,
                                  deps_.directory)};
     }
-    const std::lock_guard lock(session.mutex);
-    if (monotonic_now() - session.last_request_at <= kSessionIdleTimeout) return {};
+    if (!session.is_idle()) return {};
     return Error{ErrorCode::kCancelled, "the coordinator of this backup stopped responding"};
 }
 
-Result<std::string> BackupParticipant::dispatch(const BackupRequest& request) {
+Result<BackupResponse> BackupParticipant::dispatch(const BackupRequest& request) {
     BackupResponse response;
     if (request.step == BackupStep::kIsCoordinator) {
         response.affirmative = deps_.is_coordinator(request.run);
-        return encode(response);
+        return response;
     }
     if (request.step == BackupStep::kEnd) {
         forget(request.run);
-        return encode(response);
+        return response;
     }
     if (request.step == BackupStep::kPrepare) QD_TRY(check_same_target(request.run));
     const bool begins =
@@ -197,8 +164,10 @@ Result<std::string> BackupParticipant::dispatch(const BackupRequest& request) {
                          [this, session, run = request.run] { return store(run, *session); }));
             break;
         case BackupStep::kRestore:
-            QD_TRY(begin(session, [this, session, shards = request.restored] {
-                return restore(*session, shards);
+            QD_TRY(begin(session, [this, session, shards = request.restored]() -> Status {
+                for (const auto& shard : shards)
+                    QD_TRY(restore(*session, shard));
+                return {};
             }));
             break;
         case BackupStep::kProgress: {
@@ -214,7 +183,7 @@ Result<std::string> BackupParticipant::dispatch(const BackupRequest& request) {
         default:
             break;
     }
-    return encode(response);
+    return response;
 }
 
 // --- the cut ---
@@ -234,14 +203,10 @@ Status BackupParticipant::check_same_target(std::uint64_t run) const {
 /// Does as much work as possible before writes are paused. Returns the unusable replicas.
 Result<std::vector<BackedUpShard>> BackupParticipant::prepare(const BackupRequest& request,
                                                               Session& session) {
-    const auto keep_session_from = [&session](TimePoint moment) {
-        const std::lock_guard lock(session.mutex);
-        session.last_request_at = moment;
-    };
     // Preparing may take longer than an idle session is kept.
-    keep_session_from(monotonic_now() + kPrepareTimeMax);
+    session.keep_alive_from(monotonic_now() + kPrepareTimeMax);
     auto prepared = session.replicas->prepare(request.shards);
-    keep_session_from(monotonic_now());
+    session.keep_alive_from(monotonic_now());
     QD_ASSIGN(auto unusable, std::move(prepared));
     {
         const std::lock_guard lock(mutex_);
@@ -298,8 +263,7 @@ Status BackupParticipant::begin(const SessionPtr& session, std::function<Status(
 Status BackupParticipant::store(std::uint64_t run, Session& session) {
     ContentStore objects(*deps_.target);
     QD_TRY(objects.load_index());
-    const TransferContext transfer{&transfer_pool_, [&] { return check_cancelled(session); },
-                                   &session.done};
+    const TransferContext transfer{[&] { return check_cancelled(session); }, &session.done};
     const auto replicas = session.replicas->cut_replicas();
     std::vector<Result<shard::SnapshotFileList>> lists;
     for (const auto& linked : replicas) {
@@ -356,42 +320,31 @@ Error BackupParticipant::reject_corrupt(std::uint64_t run, const ShardAddress& s
     return {ErrorCode::kPreconditionFailed, message};
 }
 
-Status BackupParticipant::restore(Session& session, const std::vector<ShardToRestore>& shards) {
-    for (std::size_t i = 0; i < shards.size(); ++i)
-        QD_TRY(restore_one(session, shards[i], fmt::format("{}/{}", session.directory, i)));
-    return {};
-}
-
-Status BackupParticipant::restore_one(Session& session, const ShardToRestore& shard,
-                                      const std::string& directory) {
+Status BackupParticipant::restore(Session& session, const ShardToRestore& shard) {
     ContentStore objects(*deps_.target);
-    QD_ASSIGN(const auto bytes, objects.get(shard.digest));
-    QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
-    const auto needed_bytes = stored.list().bytes();
-    const auto available_bytes = storage::free_bytes(deps_.directory);
-    if (available_bytes < needed_bytes + needed_bytes / 16) {
-        return Error{
-            ErrorCode::kInsufficientStorage,
-            fmt::format("shard {} of {} needs {} bytes on peer {}, which has {}", shard.shard.value,
-                        shard.collection, needed_bytes, deps_.self.value, available_bytes)};
+    QD_ASSIGN(const auto stored, objects.get_shard(shard.digest));
+    QD_ASSIGN(const auto staged, TempPath::in(session.directory));
+    const TransferContext transfer{[&] { return check_cancelled(session); }, &session.done};
+    if (auto fetched = fetch_shard(stored, staged.path(), objects, transfer); !fetched.ok()) {
+        return with_context(
+            fmt::format("shard {} of collection `{}`", shard.shard.value, shard.collection),
+            std::move(fetched).error());
     }
-    const TransferContext transfer{&transfer_pool_, [&] { return check_cancelled(session); },
-                                   &session.done};
-    const TempPathGuard fetched(directory);
-    QD_TRY(fetch_shard(stored, directory, objects, transfer));
     // The collection is new, and may not be open here yet.
-    for (const auto deadline = Deadline::after(kShardOpenTimeout);;
-         std::this_thread::sleep_for(kShardOpenPollInterval)) {
+    for (const auto deadline = Deadline::after(kShardOpenTimeout);;) {
         QD_TRY(check_cancelled(session));
         const auto collection = deps_.registry->find(shard.collection);
         if (collection.ok() && (*collection)->local_shards().contains(shard.shard)) break;
-        if (!deadline.passed()) continue;
-        return Error{ErrorCode::kTimeout,
-                     fmt::format("shard {} of {} did not open on peer {}", shard.shard.value,
-                                 shard.collection, deps_.self.value)};
+        if (deadline.passed()) {
+            return Error{ErrorCode::kTimeout,
+                         fmt::format("shard {} of {} did not open on peer {}", shard.shard.value,
+                                     shard.collection, deps_.self.value)};
+        }
+        QD_TRY(pause_for(kShardOpenPollInterval, {}));
     }
     QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
-        deps_.snapshots->recover_shard(shard.collection, shard.shard, directory, std::move(reply));
+        deps_.snapshots->recover_shard(shard.collection, shard.shard, staged.path(),
+                                       std::move(reply));
     }));
     return {};
 }

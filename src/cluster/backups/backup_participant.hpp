@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // One peer's share of a backup or restore that any peer coordinates. It pauses writes, hard-links
 // the files of its assigned replicas, uploads them, and restores shards.
-// How to use: route calls of kind kBackup to handle(). The coordinator calls its own participant
-// the same way.
+// How to use: route kBackupMethod to handle(); the coordinator calls its own participant the same
+// way. Call expire_idle_sessions() periodically.
 // Thread safety: all methods. Call begin_shutdown() before stop().
 // Ownership: borrows its Dependencies until stop() has returned; owns the directories of links.
 // Errors: those of the shards and of the target.
@@ -14,13 +14,13 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 
 #include <qdrantd/base/clock.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/snapshots/local_snapshots.hpp>
+#include <qdrantd/cluster/transfer/object_store.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 #include <qdrantd/shard/write_pause.hpp>
 #include <qdrantd/storage/rocksdb_store.hpp>
@@ -28,16 +28,15 @@
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/linked_replicas.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
-#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
-class BackupParticipant : public std::enable_shared_from_this<BackupParticipant> {
+class BackupParticipant {
   public:
     struct Dependencies {
         PeerId self;
         std::string directory;  // for temporary files; on the same file system as the shards
-        BackupStore* target = nullptr;
+        ObjectStore* target = nullptr;
         const CollectionRegistry* registry = nullptr;
         consensus::MetaLog* log = nullptr;
         LocalSnapshots* snapshots = nullptr;
@@ -46,18 +45,17 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
         /// Whether this process coordinates the run.
         std::function<bool(std::uint64_t run)> is_coordinator;
     };
-    explicit BackupParticipant(Dependencies dependencies);
+    explicit BackupParticipant(Dependencies dependencies) : deps_(std::move(dependencies)) {}
     ~BackupParticipant() { stop(); }
     BackupParticipant(const BackupParticipant&) = delete;
     BackupParticipant& operator=(const BackupParticipant&) = delete;
 
-    void handle(std::string body, Reply<std::string> reply);
+    void handle(BackupRequest request, Reply<BackupResponse> reply);
+    /// Ends the sessions whose coordinators have stopped polling.
+    void expire_idle_sessions();
     /// Cancels running work without waiting for it.
     void begin_shutdown() { stopping_.store(true); }
     void stop();
-
-    /// Other bulk transfers share this pool.
-    [[nodiscard]] ThreadPool& transfer_pool() { return transfer_pool_; }
 
   private:
     /// This peer's state for one run.
@@ -72,13 +70,16 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
         bool working = false;
         Status status;
         std::vector<BackedUpShard> stored;
+
+        void keep_alive_from(TimePoint moment);
+        [[nodiscard]] bool is_idle();
     };
     using SessionPtr = std::shared_ptr<Session>;
 
-    Result<std::string> dispatch(const BackupRequest& request);
+    Result<BackupResponse> dispatch(const BackupRequest& request);
     [[nodiscard]] SessionPtr session(std::uint64_t run, bool create);
     void forget(std::uint64_t run);
-    void schedule_session_expiry(std::uint64_t run);
+    [[nodiscard]] Status check_running() const;
     Status check_same_target(std::uint64_t run) const;
     Result<std::vector<BackedUpShard>> prepare(const BackupRequest& request, Session& session);
     Result<std::uint64_t> pause(const BackupRequest& request, Session& session);
@@ -86,8 +87,7 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
     Status begin(const SessionPtr& session, std::function<Status()> work);
     Status store(std::uint64_t run, Session& session);
     Error reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason);
-    Status restore(Session& session, const std::vector<ShardToRestore>& shards);
-    Status restore_one(Session& session, const ShardToRestore& shard, const std::string& directory);
+    Status restore(Session& session, const ShardToRestore& shard);
     [[nodiscard]] Status check_cancelled(Session& session) const;
 
     const Dependencies deps_;
@@ -97,11 +97,10 @@ class BackupParticipant : public std::enable_shared_from_this<BackupParticipant>
     /// The replicas that the newest run found corrupt. Its next attempt reads others.
     std::uint64_t corrupt_run_ = 0;
     std::vector<ShardAddress> corrupt_;
-    TableDigestCache tables_;   // used only on `work_`
-    ThreadPool calls_;          // handles requests
-    ThreadPool link_pool_;      // short tasks on many shards
-    ThreadPool transfer_pool_;  // transfers parts of files
-    ThreadPool work_;           // long-running uploads and restores
+    TableDigestCache tables_;  // used only on `work_`
+    TaskQueue calls_{{.name = "backup-call", .concurrency = 3, .queue_capacity = 100}};
+    TaskQueue work_{
+        {.name = "backup-transfer", .queue_capacity = 10, .priority = TaskPriority::kLow}};
 };
 
 }  // namespace qdrantd::cluster

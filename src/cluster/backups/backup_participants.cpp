@@ -2,12 +2,11 @@
 #include "cluster/backups/backup_participants.hpp"
 
 #include <algorithm>
-#include <condition_variable>
-#include <memory>
-#include <mutex>
 #include <thread>
 
 #include <fmt/core.h>
+
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 
 namespace qdrantd::cluster {
 
@@ -19,12 +18,6 @@ constexpr Duration kEndTimeout = std::chrono::seconds(5);
 constexpr Duration kProgressTimeout = std::chrono::seconds(10);
 /// How long to keep polling a peer that does not respond, although it does not refuse connections.
 constexpr Duration kUnresponsiveTimeout = std::chrono::seconds(30);
-
-struct ResponseInbox {
-    std::mutex mutex;
-    std::condition_variable arrived;
-    BackupParticipants::Responses responses;
-};
 
 Error with_peer_context(PeerId peer, Error error) {
     if (error.code == ErrorCode::kUnsupported)
@@ -47,25 +40,27 @@ std::vector<PeerId> BackupParticipants::members() const {
 
 BackupParticipants::Responses BackupParticipants::call_each(
     const std::map<PeerId, BackupRequest>& calls, Duration timeout) const {
-    const auto inbox = std::make_shared<ResponseInbox>();
-    for (const auto& [peer, request] : calls) {
-        Reply<std::string> reply = [inbox, peer = peer](const Result<std::string>& bytes) {
-            const std::lock_guard lock(inbox->mutex);
-            inbox->responses.emplace(
-                peer, bytes.ok() ? decode_backup_response(*bytes)
-                                 : Result<BackupResponse>(with_peer_context(peer, bytes.error())));
-            inbox->arrived.notify_one();
-        };
-        if (peer == self_) {
-            local_.handle(encode(request), std::move(reply));
-        } else {
-            calls_->call(peer, CallKind::kBackup, encode(request), Deadline::after(timeout),
-                         std::move(reply));
+    using Response = PeerResponse<BackupResponse>;
+    auto all = sync_wait<std::vector<Response>>([&](Reply<std::vector<Response>> done) {
+        const auto gather = Gather<Response>::make(calls.size(), std::move(done));
+        for (std::size_t i = 0; const auto& [peer, request] : calls) {
+            Reply<BackupResponse> reply =
+                [to = peer, part = gather->part(i++)](Result<BackupResponse> result) mutable {
+                    part(Response{to, std::move(result)});
+                };
+            if (peer == self_) {
+                local_.handle(request, std::move(reply));
+            } else {
+                kBackupMethod.call(*calls_, peer, request, Deadline::after(timeout),
+                                   std::move(reply));
+            }
         }
-    }
-    std::unique_lock lock(inbox->mutex);
-    inbox->arrived.wait(lock, [&] { return inbox->responses.size() == calls.size(); });
-    return std::move(inbox->responses);
+    });
+    Responses responses;
+    for (auto& [peer, result] : *all)
+        responses.emplace(
+            peer, result.ok() ? std::move(result) : with_peer_context(peer, result.error()));
+    return responses;
 }
 
 BackupParticipants::Responses BackupParticipants::broadcast(const std::vector<PeerId>& peers,
@@ -78,10 +73,7 @@ BackupParticipants::Responses BackupParticipants::broadcast(const std::vector<Pe
 }
 
 void BackupParticipants::end(const std::vector<PeerId>& peers, std::uint64_t run) const {
-    BackupRequest request;
-    request.step = BackupStep::kEnd;
-    request.run = run;
-    static_cast<void>(broadcast(peers, request, kEndTimeout));
+    static_cast<void>(broadcast(peers, {BackupStep::kEnd, run}, kEndTimeout));
 }
 
 Result<std::map<PeerId, BackupResponse>> BackupParticipants::wait_for_work(
@@ -89,9 +81,7 @@ Result<std::map<PeerId, BackupResponse>> BackupParticipants::wait_for_work(
     const std::function<Status(const BackupResponse& sums)>& on_progress) const {
     std::map<PeerId, BackupResponse> last;
     std::map<PeerId, Deadline> give_up_at;
-    BackupRequest request;
-    request.step = BackupStep::kProgress;
-    request.run = run;
+    const BackupRequest request{BackupStep::kProgress, run};
     for (auto pause = kProgressPollMin;; pause = std::min(2 * pause, kProgressPollMax)) {
         std::vector<PeerId> unfinished;
         for (const auto peer : peers) {

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The coordinator's requests and the participants' responses, encoded as the bodies of kBackup
 // calls (docs/formats/backup.md).
-// Thread safety: value types and pure functions.
-// Errors: kFormat.
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include <qdrantd/cluster/calls/peer_method.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
 
 namespace qdrantd::cluster {
@@ -24,7 +22,7 @@ enum class BackupStep : std::uint8_t {
     kRestore = 6,             // start restoring these shards
     kProgress = 7,            // report the progress of the upload or restore
     kEnd = 8,                 // end the session and remove its files
-    kIsCoordinator = 9,       // ask whether this process coordinates the run
+    kIsCoordinator = 9,       // whether this process coordinates the run
     kLinkWithoutQuorum = 10,  // replaces kLink if no read barrier is possible
 };
 
@@ -39,8 +37,8 @@ struct BackupRequest {
     BackupStep step = BackupStep::kPrepare;
     std::uint64_t run = 0;
     std::uint32_t pause_ms = 0;  // the maximum duration of the pause
-    std::vector<ShardAddress> shards;
-    std::vector<ShardToRestore> restored;
+    std::vector<ShardAddress> shards = {};
+    std::vector<ShardToRestore> restored = {};
     bool operator==(const BackupRequest&) const = default;
 };
 
@@ -63,9 +61,9 @@ struct BackupResponse {
     bool operator==(const BackupResponse&) const = default;
 };
 
-std::string encode(const BackupRequest& request);
-Result<BackupRequest> decode_backup_request(std::string_view bytes);
-std::string encode(const BackupResponse& response);
-Result<BackupResponse> decode_backup_response(std::string_view bytes);
+void serialize(WireCodec& codec, BackupRequest& request);
+void serialize(WireCodec& codec, BackupResponse& response);
+
+inline constexpr PeerMethod<BackupRequest, BackupResponse> kBackupMethod{CallKind::kBackup};
 
 }  // namespace qdrantd::cluster

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include <qdrantd/base/checksum.hpp>
+#include <qdrantd/storage/archive.hpp>
 #include <qdrantd/storage/file.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
@@ -16,7 +17,6 @@
 #include "cluster/backups/repository/run_claim.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
 #include "cluster/backups/repository/verification.hpp"
-#include "cluster/backups/store/s3_responses.hpp"
 
 namespace qdrantd::cluster {
 namespace {
@@ -43,44 +43,27 @@ TEST(BackupScheduleTest, IntervalsAndTimesOfDay) {
 TEST(BackupWireTest, RoundTripsRequestsAndResponses) {
     BackupRequest request{
         BackupStep::kRestore, 7, 250, {{1, 2, ShardId(3)}}, {{"a", ShardId(0), "sum"}}};
-    EXPECT_EQ(decode_backup_request(encode(request)).value(), request);
+    EXPECT_EQ(from_wire<BackupRequest>(to_wire(request)).value(), request);
     BackupResponse response;
     response.affirmative = true;
     response.index = 9;
     response.shards.push_back({{1, 2, ShardId(3)}, Epoch(4), 5, "sum"});
-    EXPECT_EQ(decode_backup_response(encode(response)).value(), response);
-    const auto bytes = encode(request);
+    EXPECT_EQ(from_wire<BackupResponse>(to_wire(response)).value(), response);
+    const auto u32 = [](char low) { return low + std::string(3, '\0'); };
+    const auto u64 = [](char low) { return low + std::string(7, '\0'); };
+    const auto address = u64(1) + u64(2) + u32(3);
+    const auto bytes = to_wire(request);
+    EXPECT_EQ(bytes, "\1\6" + u64(7) + u32('\xFA') + "\1" + address + "\1\1a" + u32(0) + "\3sum");
+    EXPECT_EQ(to_wire(response), "\1\1" + u64(9) + u64(0) + u64(0) + u64(0) + "\1" + address +
+                                     u64(4) + u64(5) + "\3sum");
     for (std::size_t cut = 0; cut < bytes.size(); ++cut)
-        EXPECT_FALSE(decode_backup_request(std::string_view(bytes).substr(0, cut)).ok()) << cut;
-}
-
-TEST(S3ResponsesTest, ParsesListsAndErrors) {
-    const std::string xml =
-        "<?xml "
-        "version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a&amp;b/c"
-        "</Key><Size>12</Size></Contents><Contents><Key>d</Key><Size>0</Size></Contents>"
-        "<NextContinuationToken>x+/=</NextContinuationToken></ListBucketResult>";
-    const auto page = parse_s3_list(xml, "");
-    ASSERT_TRUE(page.ok());
-    EXPECT_EQ(page->sizes, (std::map<std::string, std::uint64_t>{{"a&b/c", 12}, {"d", 0}}));
-    EXPECT_EQ(page->next, "x+/=");
-    EXPECT_FALSE(parse_s3_list(xml, "a&b/").ok()) << "a key lies outside the prefix";
-    EXPECT_FALSE(parse_s3_list("<html>", "").ok());
-    const auto error = parse_s3_error(
-        "<Error><Code>Denied</Code><Message>no</Message><AWSAccessKeyId>K"
-        "</AWSAccessKeyId></Error>");
-    EXPECT_EQ(error.code + error.message, "Deniedno");
-    EXPECT_EQ(percent_encoded("a b/c+~", true), "a%20b/c%2B~");
-    EXPECT_EQ(percent_encoded("a/b", false), "a%2Fb");
+        EXPECT_FALSE(from_wire<BackupRequest>(std::string_view(bytes).substr(0, cut)).ok()) << cut;
 }
 
 class BackupTargetTest : public ::testing::Test {
   protected:
     BackupTargetTest() { fs::remove_all(root_); }
-    ~BackupTargetTest() override {
-        pool_.stop();
-        fs::remove_all(root_);
-    }
+    ~BackupTargetTest() override { fs::remove_all(root_); }
 
     /// Writes the files and returns their list, as list_snapshot() would.
     shard::SnapshotFileList files(const std::string& directory,
@@ -121,11 +104,10 @@ class BackupTargetTest : public ::testing::Test {
     std::size_t parts() { return target_->list(kObjectPrefix).value().size(); }
 
     const std::string root_ = ::testing::TempDir() + "/backups_test." + std::to_string(::getpid());
-    const std::unique_ptr<BackupStore> target_ = make_directory_store(root_ + "/target");
-    ThreadPool pool_{{.name = "move", .threads = 2}};
+    const std::unique_ptr<ObjectStore> target_ = make_directory_store(root_ + "/target");
     std::atomic<std::uint64_t> done_{0};
     TableDigestCache tables_;
-    const TransferContext transfer_{&pool_, kNeverCancelled, &done_};
+    const TransferContext transfer_{kNeverCancelled, &done_};
 };
 
 TEST_F(BackupTargetTest, RoundTripsShardsAndDeduplicatesParts) {
@@ -253,9 +235,9 @@ TEST_F(BackupTargetTest, AnOlderManifestBelongsToTheClusterThatStillHasItsCollec
 }
 
 /// A target with the faults of a full bucket and of lifecycle rules.
-class FaultyStore final : public BackupStore {
+class FaultyStore final : public ObjectStore {
   public:
-    explicit FaultyStore(BackupStore& below) : below_(below) {}
+    explicit FaultyStore(ObjectStore& below) : below_(below) {}
     Status put(const std::string& key, std::string_view bytes) override {
         if (full) return Error{ErrorCode::kInsufficientStorage, "full"};
         if (key == archived) archived.clear();
@@ -277,7 +259,7 @@ class FaultyStore final : public BackupStore {
     std::string archived;
 
   private:
-    BackupStore& below_;
+    ObjectStore& below_;
 };
 
 TEST_F(BackupTargetTest, AnArchivedPartCountsAsAbsent) {
@@ -301,13 +283,14 @@ TEST_F(BackupTargetTest, AFullTargetAllowsDeletingButStillExcludesOtherWriters) 
     BackupRun making;
     making.number = 1;
     making.name = kMonday;
-    EXPECT_EQ(RunClaim::take(faulty, making, alive).error().code, ErrorCode::kInsufficientStorage);
+    EXPECT_EQ(RunClaim::acquire(faulty, making, alive).error().code,
+              ErrorCode::kInsufficientStorage);
     BackupRun deleting;
     deleting.number = 2;
-    const auto claim = RunClaim::take(faulty, deleting, alive);
+    const auto claim = RunClaim::acquire(faulty, deleting, alive);
     ASSERT_TRUE(claim.ok());
     EXPECT_TRUE((*claim)->renew(0, 0).ok());
-    const auto other = RunClaim::take(*target_, making, alive);
+    const auto other = RunClaim::acquire(*target_, making, alive);
     ASSERT_TRUE(other.ok());
     EXPECT_EQ((*claim)->renew(0, 0).error().code, ErrorCode::kAlreadyExists);
 }
@@ -318,10 +301,10 @@ TEST_F(BackupTargetTest, AWriterNoticesThatItsClaimWasTakenOver) {
     run.cluster = 7;
     run.name = kMonday;
     const auto gone = [](const BackupRun&) { return true; };
-    const auto slow = RunClaim::take(*target_, run, gone);
+    const auto slow = RunClaim::acquire(*target_, run, gone);
     EXPECT_TRUE((*slow)->confirm().ok());
     run.number = 2;
-    ASSERT_TRUE(RunClaim::take(*target_, run, gone).ok());
+    ASSERT_TRUE(RunClaim::acquire(*target_, run, gone).ok());
     EXPECT_EQ((*slow)->confirm().error().code, ErrorCode::kCancelled);
     run.renewed_sec = 1000;
     EXPECT_FALSE(is_stale(run, 1030));
@@ -337,7 +320,7 @@ TEST_F(BackupTargetTest, ARestorePinsItsBackupWithoutExcludingWriters) {
     run.name = kMonday;
     auto pin = std::make_unique<BackupPin>(options, run);
     run.number = 2;
-    const auto claim = RunClaim::take(*target_, run, [](const BackupRun&) { return false; });
+    const auto claim = RunClaim::acquire(*target_, run, [](const BackupRun&) { return false; });
     ASSERT_TRUE(claim.ok());
     EXPECT_EQ((*claim)->pinned_backups().value(), std::set{kMonday});
     pin.reset();
@@ -376,14 +359,14 @@ TEST_F(BackupTargetTest, AllowsOneWriterAtATime) {
     BackupRun run;
     run.number = 1;
     run.name = "first";
-    auto first = RunClaim::take(*target_, run, alive);
+    auto first = RunClaim::acquire(*target_, run, alive);
     ASSERT_TRUE(first.ok()) << describe(first.error());
     run.number = 2;
-    const auto rejected = RunClaim::take(*target_, run, alive);
+    const auto rejected = RunClaim::acquire(*target_, run, alive);
     ASSERT_FALSE(rejected.ok());
     EXPECT_EQ(rejected.error().code, ErrorCode::kAlreadyExists);
     EXPECT_EQ(list_runs(*target_).value().size(), 1U);
-    EXPECT_TRUE(RunClaim::take(*target_, run, gone).ok()) << "its owner is gone";
+    EXPECT_TRUE(RunClaim::acquire(*target_, run, gone).ok()) << "its owner is gone";
     first->reset();
     EXPECT_TRUE(list_runs(*target_).value().empty());
 }

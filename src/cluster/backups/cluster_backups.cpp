@@ -8,15 +8,15 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/concurrency/sync_wait.hpp>
+#include <qdrantd/base/concurrency/periodic_task.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/metrics.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/cluster/snapshots/metadata_steps.hpp>
 
 #include "cluster/backups/jobs/backup_job.hpp"
 #include "cluster/backups/jobs/job_supervisor.hpp"
 #include "cluster/backups/jobs/listing.hpp"
-#include "cluster/backups/jobs/periodic_task.hpp"
 #include "cluster/backups/jobs/restore_job.hpp"
 #include "cluster/backups/jobs/schedule_timer.hpp"
 #include "cluster/backups/repository/retention.hpp"
@@ -77,8 +77,8 @@ class NoBackups final : public ClusterBackups {
 
   private:
     JobSupervisor supervisor_;
-    PeriodicTask maintenance_{"backup-upkeep", kMaintenanceInterval,
-                              [this] { supervisor_.tick(); }};
+    TaskQueue queue_{{.name = "backup-maintenance"}};
+    PeriodicTask maintenance_{queue_, kMaintenanceInterval, [this] { supervisor_.tick(); }};
 };
 
 class BackupCoordinator final : public ClusterBackups {
@@ -88,22 +88,22 @@ class BackupCoordinator final : public ClusterBackups {
   public:
     explicit BackupCoordinator(Dependencies dependencies)
         : deps_(std::move(dependencies)),
-          target_(open_store(deps_.options, [this] { return check_cancelled(); })),
+          target_(open_backup_target(deps_.options, [this] { return check_cancelled(); })),
           supervisor_(supervisor_dependencies(
               deps_,
               [this](const std::string& name) { return read_manifest(*target_, name).ok(); })),
-          local_(std::make_shared<BackupParticipant>(participant_dependencies(deps_))),
-          peers_(deps_.self, deps_.calls, *local_, *deps_.log),
-          work_({.name = "backup-lead", .threads = 1, .queue_capacity = 4, .nice = 10}),
-          request_pool_({.name = "backup-list", .threads = 2, .queue_capacity = 100}) {
+          local_({deps_.self, deps_.storage_path + "/tmp", target_.get(), deps_.registry, deps_.log,
+                  deps_.snapshots, deps_.shared, deps_.pause,
+                  [this](std::uint64_t run) { return supervisor_.is_responsible_for(run); }}),
+          peers_(deps_.self, deps_.calls, local_, *deps_.log) {
         if (deps_.options.schedule) schedule_.emplace(*deps_.options.schedule, wall_clock_sec());
     }
     ~BackupCoordinator() override { stop(); }
 
     void register_handlers(CallTable& table) override {
-        table.serve(CallKind::kBackup, [participant = local_](PeerId, std::string body, Deadline,
-                                                              Reply<std::string> reply) {
-            participant->handle(std::move(body), std::move(reply));
+        kBackupMethod.serve(table, [this](PeerId, BackupRequest request, const Deadline&,
+                                          Reply<BackupResponse> reply) {
+            local_.handle(std::move(request), std::move(reply));
         });
     }
 
@@ -118,15 +118,15 @@ class BackupCoordinator final : public ClusterBackups {
     }
     void begin_shutdown() override {
         stopping_.store(true);
-        local_->begin_shutdown();
+        local_.begin_shutdown();
     }
     void stop() override {
         begin_shutdown();
         scheduling_.stop();
         maintenance_.stop();
-        request_pool_.stop();
+        requests_.stop();
         work_.stop();
-        local_->stop();
+        local_.stop();
     }
 
     void make(std::set<std::string> collections, bool wait,
@@ -165,15 +165,14 @@ class BackupCoordinator final : public ClusterBackups {
             [this, options](Job& job) { return run_restore(job, options); });
     }
     void list(Reply<std::vector<BackupDescription>> reply) override {
-        run_request<std::vector<BackupDescription>>(std::move(reply),
-                                                    [this] { return list_descriptions(); });
+        reply_from(requests_, std::move(reply), [this] { return list_descriptions(); });
     }
     void find(std::string name, Reply<BackupDescription> reply) override {
-        run_request<BackupDescription>(
-            std::move(reply), [this, name = std::move(name)] { return find_description(name); });
+        reply_from(requests_, std::move(reply),
+                   [this, name = std::move(name)] { return find_description(name); });
     }
     void remove(std::string name, Reply<bool> reply) override {
-        run_request<bool>(std::move(reply), [this, name = std::move(name)]() -> Result<bool> {
+        reply_from(requests_, std::move(reply), [this, name = std::move(name)]() -> Result<bool> {
             QD_TRY(remove_backup(name));
             return true;
         });
@@ -217,33 +216,9 @@ class BackupCoordinator final : public ClusterBackups {
     using JobPtr = std::shared_ptr<Job>;
     using JobWork = std::function<Result<BackupDescription>(Job&)>;
 
-    BackupParticipant::Dependencies participant_dependencies(const Dependencies& dependencies) {
-        BackupParticipant::Dependencies participant;
-        participant.self = dependencies.self;
-        participant.directory = dependencies.storage_path + "/tmp";
-        participant.target = target_.get();
-        participant.registry = dependencies.registry;
-        participant.log = dependencies.log;
-        participant.snapshots = dependencies.snapshots;
-        participant.shared = dependencies.shared;
-        participant.pause = dependencies.pause;
-        participant.is_coordinator = [this](std::uint64_t run) {
-            return supervisor_.is_responsible_for(run);
-        };
-        return participant;
-    }
-
     [[nodiscard]] Status check_cancelled() const {
         if (!stopping_.load()) return {};
         return Error{ErrorCode::kUnavailable, "the server is stopping"};
-    }
-
-    template <typename T, typename Work>
-    void run_request(Reply<T> reply, Work work) {
-        auto shared_reply = std::make_shared<Reply<T>>(std::move(reply));
-        const auto posted = request_pool_.post(
-            [shared_reply, work = std::move(work)]() mutable { (*shared_reply)(work()); });
-        if (!posted.ok()) (*shared_reply)(posted.error());
     }
 
     // --- jobs ---
@@ -290,17 +265,16 @@ class BackupCoordinator final : public ClusterBackups {
                                  Reply<BackupDescription> reply,
                                  std::function<Status(const BackupManifest&)> check, JobWork work) {
         auto shared_reply = std::make_shared<Reply<BackupDescription>>(std::move(reply));
-        const auto posted =
-            request_pool_.post([this, kind, name = std::move(name), wait, shared_reply,
-                                check = std::move(check), work = std::move(work)] {
-                const auto manifest = read_manifest(*target_, name);
-                const auto checked = manifest.ok() ? check(*manifest) : Status(manifest.error());
-                if (!checked.ok()) return (*shared_reply)(checked.error());
-                JobRecord record;
-                record.name = name;
-                record.work.kind = kind;
-                begin(std::move(record), wait, std::move(*shared_reply), work);
-            });
+        const auto posted = requests_.post([this, kind, name = std::move(name), wait, shared_reply,
+                                            check = std::move(check), work = std::move(work)] {
+            const auto manifest = read_manifest(*target_, name);
+            const auto checked = manifest.ok() ? check(*manifest) : Status(manifest.error());
+            if (!checked.ok()) return (*shared_reply)(checked.error());
+            JobRecord record;
+            record.name = name;
+            record.work.kind = kind;
+            begin(std::move(record), wait, std::move(*shared_reply), work);
+        });
         if (!posted.ok()) (*shared_reply)(posted.error());
     }
 
@@ -361,22 +335,20 @@ class BackupCoordinator final : public ClusterBackups {
         return claim.cluster == 0 || claim.cluster == deps_.cluster_id();
     }
 
-    Result<std::unique_ptr<RunClaim>> take_claim(std::uint64_t run, const std::string& name) {
-        return RunClaim::take(*target_, claim_for(run, name), [this](const BackupRun& other) {
+    Result<std::unique_ptr<RunClaim>> acquire_claim(std::uint64_t run, const std::string& name) {
+        return RunClaim::acquire(*target_, claim_for(run, name), [this](const BackupRun& other) {
             using Liveness = JobSupervisor::Liveness;
             const auto liveness = may_be_ours(other) ? supervisor_.probe(other.peer, other.number)
                                                      : Liveness::kUnknown;
             return liveness == Liveness::kUnknown ? is_stale(other, wall_clock_sec())
-                                                  : liveness == Liveness::kGone;
+                                                  : liveness == Liveness::kStopped;
         });
     }
 
     /// A read barrier, so that a request is not rejected because of stale metadata.
     void catch_up() const {
         if (deps_.leader() == PeerId()) return;
-        ignore_result(sync_wait<std::uint64_t>([this](Reply<std::uint64_t> reply) {
-                          deps_.log->barrier(Deadline::after(kCatchUpTime), std::move(reply));
-                      }),
+        ignore_result(wait_for_current_metadata(*deps_.log, kCatchUpTime),
                       "without a quorum the job fails at its first change");
     }
 
@@ -393,10 +365,10 @@ class BackupCoordinator final : public ClusterBackups {
     // --- job bodies ---
 
     Result<BackupDescription> run_backup(Job& job, const std::set<std::string>& collections) {
-        QD_ASSIGN(const auto claim, take_claim(job.record.run, job.record.name));
+        QD_ASSIGN(const auto claim, acquire_claim(job.record.run, job.record.name));
         admit(job);
-        return make_backup({target_.get(), &deps_.options, &peers_, deps_.log,
-                            &local_->transfer_pool(), claim.get(), job.record, collections,
+        return make_backup({target_.get(), &deps_.options, &peers_, deps_.log, claim.get(),
+                            job.record, collections,
                             [&](std::uint64_t done, std::uint64_t total) -> Status {
                                 QD_TRY(report_progress(job, done, total));
                                 return claim->renew(done, total);
@@ -407,8 +379,7 @@ class BackupCoordinator final : public ClusterBackups {
         admit(job);
         QD_ASSIGN(const auto manifest, read_manifest(*target_, job.record.name));
         job.total.store(manifest.bytes());
-        const TransferContext reading{&local_->transfer_pool(),
-                                      [this] { return check_cancelled(); }, &job.done};
+        const TransferContext reading{[this] { return check_cancelled(); }, &job.done};
         QD_ASSIGN(const auto corrupt, count_corrupt_parts(*target_, manifest, reading));
         auto backup = describe_manifest(manifest);
         backup.verified = {wall_clock_sec(), corrupt};
@@ -435,7 +406,7 @@ class BackupCoordinator final : public ClusterBackups {
         if (std::find(names.begin(), names.end(), name) == names.end())
             return dismiss_failure(name);
         const JobSupervisor::Active active(supervisor_);
-        QD_ASSIGN(const auto claim, take_claim(active.run(), {}));
+        QD_ASSIGN(const auto claim, acquire_claim(active.run(), {}));
         QD_ASSIGN(const auto pinned, claim->pinned_backups());
         if (pinned.contains(name)) {
             return Error{ErrorCode::kAlreadyExists,
@@ -616,7 +587,7 @@ class BackupCoordinator final : public ClusterBackups {
 
     const Dependencies deps_;
     std::atomic<bool> stopping_{false};
-    const std::unique_ptr<BackupStore> target_;
+    const std::unique_ptr<ObjectStore> target_;
     JobSupervisor supervisor_;
     Guarded<JobPtr> job_;
     std::mutex gauges_mutex_;
@@ -624,16 +595,18 @@ class BackupCoordinator final : public ClusterBackups {
     // Only scheduling_ uses these two.
     std::optional<ScheduleTimer> schedule_;
     Deadline catalog_due_ = Deadline::after({});
-    const std::shared_ptr<BackupParticipant> local_;
+    BackupParticipant local_;
     const BackupParticipants peers_;
-    ThreadPool work_;
-    ThreadPool request_pool_;
-    PeriodicTask maintenance_{"backup-upkeep", kMaintenanceInterval, [this] {
+    TaskQueue work_{{.name = "backup-job", .queue_capacity = 4, .priority = TaskPriority::kLow}};
+    TaskQueue requests_{{.name = "backup-request", .concurrency = 2, .queue_capacity = 100}};
+    TaskQueue periodic_{{.name = "backup-maintenance", .concurrency = 2}};
+    PeriodicTask maintenance_{periodic_, kMaintenanceInterval, [this] {
+                                  local_.expire_idle_sessions();
                                   update_gauges();
                                   supervisor_.tick();
                               }};
     /// Separate from maintenance_, because it blocks on the target.
-    PeriodicTask scheduling_{"backup-schedule", kMaintenanceInterval, [this] {
+    PeriodicTask scheduling_{periodic_, kMaintenanceInterval, [this] {
                                  read_last_backup();
                                  if (schedule_) follow_schedule();
                              }};

@@ -41,10 +41,7 @@ class ClusterWritePause {
 
     /// Returns the highest metadata index among the peers.
     Result<std::uint64_t> begin(std::uint32_t pause_ms_max) {
-        BackupRequest request;
-        request.step = BackupStep::kPause;
-        request.run = run_;
-        request.pause_ms = pause_ms_max;
+        const BackupRequest request{BackupStep::kPause, run_, pause_ms_max};
         const auto responses = peers_.broadcast(paused_, request, kShortCallTimeout);
         QD_TRY(first_peer_error(responses));
         std::uint64_t index = 0;
@@ -55,10 +52,8 @@ class ClusterWritePause {
     /// Fails if the pause has already expired on some peer.
     Status end() {
         if (std::exchange(ended_, true)) return {};
-        BackupRequest request;
-        request.step = BackupStep::kResume;
-        request.run = run_;
-        const auto responses = peers_.broadcast(paused_, request, kShortCallTimeout);
+        const auto responses =
+            peers_.broadcast(paused_, {BackupStep::kResume, run_}, kShortCallTimeout);
         QD_TRY(first_peer_error(responses));
         const bool still_paused =
             std::all_of(responses.begin(), responses.end(),
@@ -154,17 +149,6 @@ Result<ConsistentCut> try_cut(const BackupParticipants& peers, const consensus::
     return cut;
 }
 
-/// Returns the shard ids of a collection without shard keys, or none if they are consecutive from
-/// 0.
-std::vector<ShardId> numbers_with_gaps(const meta::CollectionRecord& record) {
-    std::vector<ShardId> numbers;
-    for (const auto& placement : record.shards) {
-        if (!placement.key) numbers.push_back(placement.shard);
-    }
-    const bool consecutive = numbers.empty() || numbers.back().value + 1 == numbers.size();
-    return consecutive ? std::vector<ShardId>() : numbers;
-}
-
 }  // namespace
 
 Result<ShardsByPeer> choose_shards(const meta::State& state, const CutScope& scope) {
@@ -224,9 +208,7 @@ Result<std::vector<BackupManifest::Collection>> check_shards(
     std::vector<BackupManifest::Collection> collections;
     for (const auto& [name, record] : cut.metadata->state.collections()) {
         if (!cut.scope.covers(name)) continue;
-        BackupManifest::Collection collection{name, {record->config, record->schema, {}}, {}};
-        collection.head.keys = record->keys();
-        collection.head.numbers = numbers_with_gaps(*record);
+        BackupManifest::Collection collection{name, archive_header_of(*record), {}};
         for (const auto& placement : record->shards) {
             const ShardAddress address{record->uid, record->incarnation, placement.shard};
             const auto found = std::find_if(stored.begin(), stored.end(), [&](const auto& entry) {

@@ -3,12 +3,11 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/concurrency/bounded_tasks.hpp>
 #include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
-
-#include "cluster/backups/repository/task_window.hpp"
+#include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -51,9 +50,9 @@ Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<Shar
     const std::lock_guard lock(mutex_);
     QD_TRY(storage::create_directories_durably(directory_));
     Guarded<std::vector<ShardAddress>> unusable;
-    TaskWindow window(*deps_.pool, kThreads);
+    BoundedTasks tasks(queue_, kConcurrency);
     for (const auto& shard : shards) {
-        QD_TRY(window.run([this, shard, &links = links_of(shard), &unusable]() -> Status {
+        tasks.start([this, shard, &links = links_of(shard), &unusable]() -> Status {
             QD_TRY(deps_.check_cancelled());
             const auto prepared = prepare_one(shard, links);
             if (prepared.ok()) return {};
@@ -61,9 +60,10 @@ Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<Shar
                      shard.shard.value, describe(prepared.error()));
             unusable.lock()->push_back(shard);
             return {};
-        }));
+        });
+        QD_TRY(tasks.error());
     }
-    QD_TRY(window.finish());
+    QD_TRY(tasks.wait());
     return std::vector<ShardAddress>(*unusable.lock());
 }
 
@@ -92,15 +92,16 @@ Status LinkedReplicas::cut(const std::vector<ShardAddress>& shards, Deadline dea
     cut_.clear();
     QD_TRY(storage::create_directories_durably(directory_));
     std::vector<LinkedReplica> linked;
-    TaskWindow window(*deps_.pool, kThreads);
+    BoundedTasks tasks(queue_, kConcurrency);
     for (const auto& shard : shards) {
         auto& links = links_of(shard);
         linked.push_back({shard, links.directory});
-        QD_TRY(window.run([this, shard, &links, deadline, has_quorum] {
+        tasks.start([this, shard, &links, deadline, has_quorum] {
             return cut_one(shard, links, deadline, has_quorum);
-        }));
+        });
+        QD_TRY(tasks.error());
     }
-    QD_TRY(window.finish());
+    QD_TRY(tasks.wait());
     cut_ = std::move(linked);
     return {};
 }

@@ -15,7 +15,7 @@
 #include <tuple>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
@@ -37,12 +37,10 @@ std::optional<ShardMetadata> shard_metadata_of(const meta::State& state, const S
 
 class LinkedReplicas {
   public:
-    static constexpr std::size_t kThreads = 8;
     struct Dependencies {
         PeerId self;
         const CollectionRegistry* registry = nullptr;
         const consensus::MetaLog* log = nullptr;
-        Executor* pool = nullptr;  // with kThreads threads
         std::function<Status()> check_cancelled;
     };
     LinkedReplicas(Dependencies dependencies, std::string directory)
@@ -57,6 +55,7 @@ class LinkedReplicas {
     [[nodiscard]] std::vector<LinkedReplica> cut_replicas();
 
   private:
+    static constexpr std::size_t kConcurrency = 8;
     /// The last applied operation, the epoch and the version of the configuration.
     using Version = std::tuple<OpSeq, Epoch, std::uint64_t>;
     struct Links {
@@ -75,6 +74,7 @@ class LinkedReplicas {
     std::mutex mutex_;  // a call of a failed attempt may still run when the next one arrives
     std::map<std::pair<std::uint64_t, ShardId>, Links> links_;  // by uid and shard
     std::vector<LinkedReplica> cut_;
+    TaskQueue queue_{{.name = "backup-link", .concurrency = kConcurrency}};
 };
 
 }  // namespace qdrantd::cluster

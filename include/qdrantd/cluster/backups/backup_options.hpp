@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The configured target and schedule of backups.
-// Thread safety: value types and pure functions.
 // Errors: kBadInput for a malformed schedule.
 #pragma once
 
@@ -11,7 +10,7 @@
 #include <string_view>
 
 #include <qdrantd/base/result.hpp>
-#include <qdrantd/cluster/backups/s3_target.hpp>
+#include <qdrantd/cluster/transfer/s3_target.hpp>
 
 namespace qdrantd::cluster {
 

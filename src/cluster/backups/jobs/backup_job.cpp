@@ -75,9 +75,7 @@ class BackupMaker {
         candidate.expired = expired_backups(entries, context_.options->keep);
         if (!context_.options->verify && candidate.expired.empty())
             candidate.depth = VerifyDepth::kListing;
-        std::atomic<std::uint64_t> read{0};
-        const TransferContext reading{context_.readers, [this] { return check_cancelled(); },
-                                      &read};
+        const TransferContext reading{[this] { return check_cancelled(); }};
         QD_ASSIGN(const auto corrupt,
                   count_corrupt_parts(target_, candidate.manifest, reading, candidate.depth));
         if (corrupt == 0) return candidate;
@@ -99,7 +97,7 @@ class BackupMaker {
         for (const auto& [peer, shards] : cut.shards)
             storing.push_back(peer);
         QD_TRY(first_peer_error(
-            peers.broadcast(storing, {BackupStep::kStore, run, 0, {}, {}}, kStartUploadTime)));
+            peers.broadcast(storing, {BackupStep::kStore, run}, kStartUploadTime)));
         const auto note_progress = [this](const BackupResponse& sums) {
             done_ = sums.done;
             total_ = sums.total;
@@ -145,7 +143,7 @@ class BackupMaker {
     }
 
     const BackupJobContext& context_;
-    BackupStore& target_;
+    ObjectStore& target_;
     Catalog catalog_;
     std::uint64_t done_ = 0, total_ = 0, new_bytes_ = 0;
 };
@@ -156,7 +154,7 @@ Result<BackupDescription> make_backup(const BackupJobContext& context) {
     return BackupMaker(context).run();
 }
 
-void store_verification(BackupStore& target, const std::string& name,
+void store_verification(ObjectStore& target, const std::string& name,
                         const BackupDescription::Verified& verification) {
     const auto stored = target.put(kVerificationPrefix + name, encode(verification));
     if (!stored.ok()) {

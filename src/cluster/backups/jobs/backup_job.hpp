@@ -8,21 +8,20 @@
 #include <set>
 #include <string>
 
+#include <qdrantd/cluster/transfer/object_store.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/backups/backup_participants.hpp"
 #include "cluster/backups/jobs/job_record.hpp"
 #include "cluster/backups/repository/run_claim.hpp"
-#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
 struct BackupJobContext {
-    BackupStore* target = nullptr;
+    ObjectStore* target = nullptr;
     const BackupOptions* options = nullptr;
     const BackupParticipants* peers = nullptr;
     const consensus::MetaLog* log = nullptr;
-    ThreadPool* readers = nullptr;
     RunClaim* claim = nullptr;
     JobRecord job;
     std::set<std::string> collections;  // empty: all
@@ -32,7 +31,7 @@ struct BackupJobContext {
 Result<BackupDescription> make_backup(const BackupJobContext& context);
 
 /// Stores the result of a verification beside the backup, if the target accepts it.
-void store_verification(BackupStore& target, const std::string& name,
+void store_verification(ObjectStore& target, const std::string& name,
                         const BackupDescription::Verified& verification);
 
 }  // namespace qdrantd::cluster

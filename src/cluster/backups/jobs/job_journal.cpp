@@ -4,8 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include <qdrantd/base/concurrency/sync_wait.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/cluster/snapshots/metadata_steps.hpp>
 
 namespace qdrantd::cluster {
 
@@ -24,12 +23,6 @@ bool is_done_in(const std::map<std::uint64_t, JobRecord>& records, std::uint64_t
 }
 
 }  // namespace
-
-Result<bool> propose_and_wait(consensus::MetaLog& log, meta::Change change, Duration time) {
-    return sync_wait<bool>([&](Reply<bool> reply) {
-        log.propose(std::move(change), Deadline::after(time), std::move(reply));
-    });
-}
 
 std::shared_ptr<const JobJournal::Records> JobJournal::committed() const {
     const auto now = log_.published();

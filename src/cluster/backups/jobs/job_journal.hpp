@@ -18,9 +18,6 @@
 
 namespace qdrantd::cluster {
 
-/// Proposes a change and waits for its outcome.
-Result<bool> propose_and_wait(consensus::MetaLog& log, meta::Change change, Duration time);
-
 class JobJournal {
   public:
     static constexpr std::size_t kRecordsMax = 100;

@@ -6,7 +6,6 @@
 #include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
 
 #include "cluster/backups/backup_wire.hpp"
 #include "cluster/backups/jobs/restore_job.hpp"
@@ -17,7 +16,7 @@ namespace {
 
 constexpr Duration kProbeTime = std::chrono::seconds(3);
 /// The last record of a job that has just ended may not be applied here yet.
-constexpr Duration kGoneGrace = std::chrono::seconds(2);
+constexpr Duration kStoppedGrace = std::chrono::seconds(2);
 constexpr Duration kUnresponsiveGrace = std::chrono::seconds(30);
 
 void mark_interrupted(JobRecord& job) {
@@ -47,20 +46,15 @@ bool JobSupervisor::is_responsible_for(std::uint64_t run) const {
 
 JobSupervisor::Liveness JobSupervisor::probe(PeerId coordinator, std::uint64_t run) const {
     if (coordinator == deps_.self)
-        return has_stopped(coordinator, run) ? Liveness::kGone : Liveness::kAlive;
+        return has_stopped(coordinator, run) ? Liveness::kStopped : Liveness::kAlive;
     if (deps_.calls == nullptr || !deps_.log->published()->state.peers().contains(coordinator))
         return Liveness::kUnknown;
-    BackupRequest call;
-    call.step = BackupStep::kIsCoordinator;
-    call.run = run;
-    const auto bytes = sync_wait<std::string>([&](Reply<std::string> reply) {
-        deps_.calls->call(coordinator, CallKind::kBackup, encode(call), Deadline::after(kProbeTime),
-                          std::move(reply));
+    const auto response = sync_wait<BackupResponse>([&](Reply<BackupResponse> reply) {
+        kBackupMethod.call(*deps_.calls, coordinator, {BackupStep::kIsCoordinator, run},
+                           Deadline::after(kProbeTime), std::move(reply));
     });
-    const auto response =
-        bytes.ok() ? decode_backup_response(*bytes) : Result<BackupResponse>(bytes.error());
-    if (response.ok()) return response->affirmative ? Liveness::kAlive : Liveness::kGone;
-    return has_stopped(coordinator, run) ? Liveness::kGone : Liveness::kUnknown;
+    if (response.ok()) return response->affirmative ? Liveness::kAlive : Liveness::kStopped;
+    return has_stopped(coordinator, run) ? Liveness::kStopped : Liveness::kUnknown;
 }
 
 bool JobSupervisor::can_propose() const { return deps_.leader() != PeerId(); }
@@ -93,7 +87,7 @@ bool JobSupervisor::is_abandoned(PeerId coordinator, std::uint64_t run,
     const auto known = suspected_since_.find(run);
     const auto since = known == suspected_since_.end() ? now : known->second;
     suspects.emplace(run, since);
-    return now - since >= (liveness == Liveness::kGone ? kGoneGrace : kUnresponsiveGrace);
+    return now - since >= (liveness == Liveness::kStopped ? kStoppedGrace : kUnresponsiveGrace);
 }
 
 void JobSupervisor::fail_abandoned_job(std::uint64_t run) {

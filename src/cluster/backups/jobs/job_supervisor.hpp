@@ -47,10 +47,10 @@ class JobSupervisor {
         const std::uint64_t run_;
     };
 
-    enum class Liveness : std::uint8_t { kAlive, kGone, kUnknown };
-    /// Asks the coordinator; blocks.
+    enum class Liveness : std::uint8_t { kAlive, kStopped, kUnknown };
+    /// Calls the coordinator; blocks.
     [[nodiscard]] Liveness probe(PeerId coordinator, std::uint64_t run) const;
-    /// Whether it is known without asking that the coordinator has stopped working on the run.
+    /// Whether it is known without a call that the coordinator has stopped working on the run.
     [[nodiscard]] bool has_stopped(PeerId coordinator, std::uint64_t run) const;
     /// The response to other peers' probes: the run is active, or its outcome is still unrecorded.
     [[nodiscard]] bool is_responsible_for(std::uint64_t run) const;

@@ -6,13 +6,11 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
+#include <qdrantd/cluster/snapshots/metadata_steps.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/validate.hpp>
 
-#include "cluster/backups/jobs/job_journal.hpp"
 #include "cluster/backups/jobs/restore_plan.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
 
@@ -67,13 +65,9 @@ class RestoreRun {
             if (!is_committed()) return status;
         }
         // A change of aliases returns once the other peers have applied it, and with it the commit.
-        const auto applied = sync_wait<bool>([&](Reply<bool> reply) {
-            context_.collections->update_aliases(
-                record_.staged ? std::vector<AliasAction>() : aliases(),
-                Deadline::after(kMetadataChangeTimeout), std::move(reply));
-        });
-        if (!record_.staged) QD_TRY(applied);
-        return {};
+        auto applied = apply_alias_actions(*context_.collections,
+                                           record_.staged ? std::vector<AliasAction>() : aliases());
+        return record_.staged ? Status() : applied;
     }
 
   private:
@@ -96,15 +90,12 @@ class RestoreRun {
         for (const auto& item : chosen_) {
             for (const auto& shard : item.stored->shards) {
                 QD_TRY(context_.on_progress(0, bytes_));
-                QD_ASSIGN(const auto list, objects.get(shard.digest));
-                QD_ASSIGN(const auto stored, decode_stored_shard(list));
-                for (const auto& [file, parts] : stored.files) {
-                    for (std::size_t i = 0; i < parts.size(); ++i) {
-                        if (objects.listed_size(parts[i]) == part_bytes(file.bytes, i)) continue;
-                        return Error{ErrorCode::kChecksum,
-                                     fmt::format("part {} of shard {} of {} is missing or corrupt",
-                                                 parts[i], shard.id.value, item.stored->name)};
-                    }
+                QD_ASSIGN(const auto stored, objects.get_shard(shard.digest));
+                for (const auto& part : stored.all_parts()) {
+                    if (objects.listed_size(part.name) == part.bytes) continue;
+                    return Error{ErrorCode::kChecksum,
+                                 fmt::format("part {} of shard {} of {} is missing or corrupt",
+                                             part.name, shard.id.value, item.stored->name)};
                 }
             }
         }
@@ -115,17 +106,15 @@ class RestoreRun {
         QD_TRY(save_record());
         for (const auto& item : chosen_)
             QD_TRY(create(item));
-        QD_TRY(fill());
+        QD_TRY(download_shards());
         QD_TRY(wait_for_replicas());
-        QD_ASSIGN(const bool committed,
-                  propose_and_wait(*context_.log, commit(), kMetadataChangeTimeout));
+        QD_ASSIGN(const bool committed, propose_and_wait(*context_.log, commit()));
         return committed ? Status() : Status(rolled_back());
     }
 
     [[nodiscard]] Status save_record() const {
         QD_TRY(propose_and_wait(
-            *context_.log, meta::SetClusterKey{meta::restore_key(record_.run), encode(record_)},
-            kMetadataChangeTimeout));
+            *context_.log, meta::SetClusterKey{meta::restore_key(record_.run), encode(record_)}));
         return {};
     }
 
@@ -133,24 +122,14 @@ class RestoreRun {
         QD_TRY(context_.on_progress(0, bytes_));
         const auto name = working_name(item);
         const auto& head = item.stored->head;
-        QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
-            context_.collections->create(name, create_request_of(head),
-                                         Deadline::after(kMetadataChangeTimeout), std::move(reply));
-        }));
+        QD_TRY(create_collection_from(*context_.collections, name, head));
         if (!record_.staged) {
             const auto created = context_.log->published()->state.collection(name);
             if (!created) return collection_not_found(name);
             record_.created.emplace(name, created->incarnation);
             QD_TRY(save_record());
         }
-        for (const auto& index : head.schema) {
-            QD_TRY(sync_wait<model::UpdateResult>([&](Reply<model::UpdateResult> reply) {
-                context_.collections->create_field_index(name, index.first, index.second, false,
-                                                         Deadline::after(kMetadataChangeTimeout),
-                                                         std::move(reply));
-            }));
-        }
-        return {};
+        return create_payload_indexes_from(*context_.collections, name, head);
     }
 
     /// Assigns each shard to the peer of its primary.
@@ -183,21 +162,21 @@ class RestoreRun {
     }
 
     /// Each peer downloads its shards, verifies every checksum and opens them.
-    [[nodiscard]] Status fill() const {
+    [[nodiscard]] Status download_shards() const {
         QD_ASSIGN(const auto calls, assign_shards());
         std::vector<PeerId> peers;
         for (const auto& [peer, request] : calls)
             peers.push_back(peer);
-        auto filled = first_peer_error(context_.peers->call_each(calls, kBeginTime));
-        if (filled.ok()) {
+        auto status = first_peer_error(context_.peers->call_each(calls, kBeginTime));
+        if (status.ok()) {
             const auto done = context_.peers->wait_for_work(
                 peers, record_.run, [this](const BackupResponse& sums) {
                     return context_.on_progress(sums.done, bytes_);
                 });
-            if (!done.ok()) filled = done.error();
+            if (!done.ok()) status = done.error();
         }
         context_.peers->end(peers, record_.run);
-        return filled;
+        return status;
     }
 
     /// Whether every collection that replaces a live one is in sync on all reachable peers that
@@ -234,9 +213,7 @@ class RestoreRun {
     /// Replicated live data should not be exchanged for data that exists on one peer only.
     [[nodiscard]] Status wait_for_replicas() const {
         if (context_.peers->is_standalone()) return {};
-        QD_TRY(sync_wait<std::uint64_t>([&](Reply<std::uint64_t> reply) {
-            context_.log->barrier(Deadline::after(kMetadataChangeTimeout), std::move(reply));
-        }));
+        QD_TRY(wait_for_current_metadata(*context_.log, kMetadataChangeTimeout));
         const auto deadline = Deadline::after(
             kReplicationTime +
             std::chrono::seconds(static_cast<std::int64_t>(bytes_ / kSlowTransferBytesPerSec)));

@@ -10,12 +10,12 @@
 #include <functional>
 
 #include <qdrantd/cluster/services/collection_service.hpp>
+#include <qdrantd/cluster/transfer/object_store.hpp>
 #include <qdrantd/consensus/meta_log.hpp>
 
 #include "cluster/backups/backup_participants.hpp"
 #include "cluster/backups/jobs/job_record.hpp"
 #include "cluster/backups/repository/manifest.hpp"
-#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -24,7 +24,7 @@ Status check_restore(const BackupManifest& manifest, const BackupRestoreOptions&
                      const meta::State& state, bool standalone);
 
 struct RestoreJobContext {
-    BackupStore* target = nullptr;
+    ObjectStore* target = nullptr;
     const BackupParticipants* peers = nullptr;
     consensus::MetaLog* log = nullptr;
     CollectionService* collections = nullptr;

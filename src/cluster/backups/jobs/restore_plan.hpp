@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides which collections of a backup are restored, and under which names.
-// Thread safety: pure functions.
 // Errors: kNotFound for a collection that the backup lacks; kBadInput for conflicting names;
 // kAlreadyExists for an existing collection that may not be replaced.
 #pragma once

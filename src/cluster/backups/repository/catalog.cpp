@@ -10,7 +10,7 @@
 
 namespace qdrantd::cluster {
 
-Result<std::vector<std::string>> list_backups(BackupStore& target) {
+Result<std::vector<std::string>> list_backups(ObjectStore& target) {
     QD_ASSIGN(const auto keys, target.list(kManifestPrefix));
     std::vector<std::string> names;
     for (const auto& [key, bytes] : keys) {
@@ -20,7 +20,7 @@ Result<std::vector<std::string>> list_backups(BackupStore& target) {
     return names;
 }
 
-Result<BackupManifest> read_manifest(BackupStore& target, const std::string& name) {
+Result<BackupManifest> read_manifest(ObjectStore& target, const std::string& name) {
     const Error missing{ErrorCode::kNotFound, fmt::format("there is no backup {}", name)};
     if (!is_backup_name(name)) return missing;
     const auto bytes = target.get(kManifestPrefix + name);
@@ -68,7 +68,7 @@ std::int64_t Catalog::last_full_sec(std::int64_t now_sec, bool needs_quorum) con
     return found == entries.rend() ? 0 : found->backup.time_sec;
 }
 
-Result<Catalog> read_catalog(BackupStore& target, std::uint64_t cluster, const meta::State& state) {
+Result<Catalog> read_catalog(ObjectStore& target, std::uint64_t cluster, const meta::State& state) {
     Catalog catalog;
     QD_ASSIGN(const auto names, list_backups(target));
     for (const auto& name : names) {

@@ -9,17 +9,17 @@
 #include <string>
 #include <vector>
 
+#include <qdrantd/cluster/transfer/object_store.hpp>
 #include <qdrantd/meta/state.hpp>
 
 #include "cluster/backups/repository/manifest.hpp"
-#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
 /// The names of all manifests, sorted.
-Result<std::vector<std::string>> list_backups(BackupStore& target);
+Result<std::vector<std::string>> list_backups(ObjectStore& target);
 /// Fails with kNotFound if there is no such backup.
-Result<BackupManifest> read_manifest(BackupStore& target, const std::string& name);
+Result<BackupManifest> read_manifest(ObjectStore& target, const std::string& name);
 
 /// A manifest that names no cluster belongs to this one if it holds a collection that still exists
 /// here with the same creation time.
@@ -47,6 +47,6 @@ struct Catalog {
     /// come from a wrong clock and are ignored.
     [[nodiscard]] std::int64_t last_full_sec(std::int64_t now_sec, bool needs_quorum) const;
 };
-Result<Catalog> read_catalog(BackupStore& target, std::uint64_t cluster, const meta::State& state);
+Result<Catalog> read_catalog(ObjectStore& target, std::uint64_t cluster, const meta::State& state);
 
 }  // namespace qdrantd::cluster

@@ -193,8 +193,8 @@ std::string backup_name_at(std::int64_t milliseconds) {
 bool is_backup_name(std::string_view name) {
     constexpr std::string_view kPattern = "0000-00-00-00-00-00-000";
     return std::equal(name.begin(), name.end(), kPattern.begin(), kPattern.end(),
-                      [](char given, char wanted) {
-                          return wanted == '-' ? given == '-' : given >= '0' && given <= '9';
+                      [](char given, char expected) {
+                          return expected == '-' ? given == '-' : given >= '0' && given <= '9';
                       });
 }
 

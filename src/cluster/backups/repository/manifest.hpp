@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The manifest of a backup, and the other records and keys in the target (docs/formats/backup.md).
 // A backup exists once its manifest does.
-// Thread safety: value types and pure functions.
 // Errors: kChecksum for corrupt bytes; kFormat for an unsupported version.
 #pragma once
 

@@ -27,13 +27,13 @@ bool supersedes(const CatalogEntry& newer, const CatalogEntry& older) {
 }
 
 /// Earlier versions wrote no marker, so their backups stand for it.
-Result<bool> has_any_backup(BackupStore& target) {
+Result<bool> has_any_backup(ObjectStore& target) {
     QD_ASSIGN(const auto names, list_backups(target));
     return std::any_of(names.begin(), names.end(),
                        [&target](const auto& name) { return read_manifest(target, name).ok(); });
 }
 
-Status check_no_foreign_parts(BackupStore& target) {
+Status check_no_foreign_parts(ObjectStore& target) {
     QD_ASSIGN(const auto keys, target.list(kObjectPrefix));
     for (const auto& [key, bytes] : keys) {
         if (!ContentStore::digest_of_key(key)) continue;
@@ -48,7 +48,7 @@ Status check_no_foreign_parts(BackupStore& target) {
 
 }  // namespace
 
-Status adopt_target(BackupStore& target) {
+Status adopt_target(ObjectStore& target) {
     if (target.get(kTargetMarker).ok()) return {};
     QD_ASSIGN(const bool used, has_any_backup(target));
     if (!used) QD_TRY(check_no_foreign_parts(target));
@@ -70,12 +70,12 @@ std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entrie
     return expired;
 }
 
-Status remove_manifest(BackupStore& target, const std::string& name) {
+Status remove_manifest(ObjectStore& target, const std::string& name) {
     QD_TRY(target.remove(kManifestPrefix + name));
     return target.remove(kVerificationPrefix + name);
 }
 
-Result<std::size_t> remove_unreferenced_parts(BackupStore& target,
+Result<std::size_t> remove_unreferenced_parts(ObjectStore& target,
                                               const std::function<Status()>& check_cancelled) {
     std::unordered_set<std::string> referenced;
     ContentStore objects(target);
@@ -86,8 +86,7 @@ Result<std::size_t> remove_unreferenced_parts(BackupStore& target,
             for (const auto& shard : collection.shards) {
                 QD_TRY(check_cancelled());
                 if (!referenced.insert(shard.digest).second) continue;  // as in an earlier backup
-                QD_ASSIGN(const auto bytes, objects.get(shard.digest));
-                QD_ASSIGN(const auto stored, decode_stored_shard(bytes));
+                QD_ASSIGN(const auto stored, objects.get_shard(shard.digest));
                 for (const auto& file : stored.files)
                     referenced.insert(file.parts.begin(), file.parts.end());
             }

@@ -11,8 +11,9 @@
 #include <string>
 #include <vector>
 
+#include <qdrantd/cluster/transfer/object_store.hpp>
+
 #include "cluster/backups/repository/catalog.hpp"
-#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -22,7 +23,7 @@ inline const std::string kTargetMarker = "qdrantd-backups";
 /// Marks the target at its first use. Other content-addressed stores name their objects as we name
 /// parts, so a target that has such keys but neither the marker nor a backup is rejected with
 /// kBadRequest.
-Status adopt_target(BackupStore& target);
+Status adopt_target(ObjectStore& target);
 
 /// This cluster's backups that at least `keep` newer ones supersede; none if `keep` is 0. A backup
 /// supersedes another of the same scope, unless it is empty or lacks a quorum and the other does
@@ -30,9 +31,9 @@ Status adopt_target(BackupStore& target);
 std::vector<std::string> expired_backups(const std::vector<CatalogEntry>& entries,
                                          std::size_t keep);
 /// Deletes the backup. Its parts remain until remove_unreferenced_parts().
-Status remove_manifest(BackupStore& target, const std::string& name);
+Status remove_manifest(ObjectStore& target, const std::string& name);
 /// Removes the parts that no backup references, and returns their number.
-Result<std::size_t> remove_unreferenced_parts(BackupStore& target,
+Result<std::size_t> remove_unreferenced_parts(ObjectStore& target,
                                               const std::function<Status()>& check_cancelled);
 
 }  // namespace qdrantd::cluster

@@ -16,7 +16,7 @@ constexpr std::int64_t kStaleAfterSec = 60;
 /// Older versions do not notice it.
 constexpr std::int64_t kOlderVersionStaleAfterSec = 15L * 60;
 
-void release_claim(BackupStore& target, const BackupRun& run) {
+void release_claim(ObjectStore& target, const BackupRun& run) {
     const auto removed = target.remove(key_of_run(run.number));
     if (!removed.ok())
         log_warn("cluster", "backup_lock_not_released", "error={:?}", describe(removed.error()));
@@ -24,12 +24,18 @@ void release_claim(BackupStore& target, const BackupRun& run) {
 
 }  // namespace
 
+std::unique_ptr<ObjectStore> open_backup_target(const BackupOptions& options,
+                                                CancellationCheck check_cancelled) {
+    if (options.s3) return make_s3_store(*options.s3, std::move(check_cancelled));
+    return make_directory_store(options.directory);
+}
+
 bool is_stale(const BackupRun& run, std::int64_t now_sec) {
     const auto limit = run.cluster == 0 ? kOlderVersionStaleAfterSec : kStaleAfterSec;
     return run.renewed_sec < now_sec - limit || run.renewed_sec > now_sec + limit;
 }
 
-Result<std::vector<BackupRun>> list_runs(BackupStore& target) {
+Result<std::vector<BackupRun>> list_runs(ObjectStore& target) {
     QD_ASSIGN(const auto keys, target.list(kRunPrefix));
     std::vector<BackupRun> runs;
     for (const auto& [key, bytes] : keys) {
@@ -42,12 +48,12 @@ Result<std::vector<BackupRun>> list_runs(BackupStore& target) {
     return runs;
 }
 
-Result<std::unique_ptr<RunClaim>> RunClaim::take(BackupStore& target, BackupRun run,
-                                                 IsGone is_gone) {
+Result<std::unique_ptr<RunClaim>> RunClaim::acquire(ObjectStore& target, BackupRun run,
+                                                    IsAbandoned is_abandoned) {
     run.started_sec = wall_clock_sec();
     const bool deletes = run.name.empty();
     auto claim =
-        std::unique_ptr<RunClaim>(new RunClaim(target, std::move(run), std::move(is_gone)));
+        std::unique_ptr<RunClaim>(new RunClaim(target, std::move(run), std::move(is_abandoned)));
     auto written = claim->write();
     if (!deletes) QD_TRY(written);
     QD_TRY(claim->check_no_other_writer());
@@ -70,7 +76,7 @@ Status RunClaim::check_no_other_writer() {
     QD_ASSIGN(const auto runs, list_runs(target_));
     for (const auto& other : runs) {
         if (other.number == run_.number) continue;
-        if (is_gone_(other)) {
+        if (is_abandoned_(other)) {
             QD_TRY(target_.remove(key_of_run(other.number)));
         } else if (!other.read_only) {
             return Error{
@@ -112,13 +118,13 @@ Result<std::set<std::string>> RunClaim::pinned_backups() {
     QD_ASSIGN(const auto runs, list_runs(target_));
     std::set<std::string> names;
     for (const auto& other : runs) {
-        if (other.read_only && !is_gone_(other)) names.insert(other.name);
+        if (other.read_only && !is_abandoned_(other)) names.insert(other.name);
     }
     return names;
 }
 
 BackupPin::BackupPin(const BackupOptions& options, BackupRun run)
-    : run_(std::move(run)), target_(open_store(options, [this]() -> Status {
+    : run_(std::move(run)), target_(open_backup_target(options, [this]() -> Status {
           if (!call_deadline_.passed()) return {};
           return Error{ErrorCode::kCancelled, "the target did not accept the claim in time"};
       })) {

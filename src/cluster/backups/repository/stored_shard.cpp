@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/backups/repository/stored_shard.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
-#include <filesystem>
-#include <set>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/checksum.hpp>
-#include <qdrantd/storage/archive.hpp>
-#include <qdrantd/storage/file.hpp>
-
-#include "cluster/backups/repository/open_file.hpp"
-#include "cluster/backups/repository/task_window.hpp"
+#include <qdrantd/cluster/transfer/local_files.hpp>
+#include <qdrantd/storage/open_file.hpp>
 
 namespace qdrantd::cluster {
 
@@ -33,6 +26,10 @@ std::uint64_t extend_checksum(std::string_view bytes, std::uint64_t checksum) {
     return checksum;
 }
 
+std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index) {
+    return std::min(kPartBytes, file_bytes - index * kPartBytes);
+}
+
 std::size_t parts_of(std::uint64_t file_bytes) {
     return static_cast<std::size_t>((file_bytes + kPartBytes - 1) / kPartBytes);
 }
@@ -44,15 +41,20 @@ bool is_sha256_hex(std::string_view text) {
            text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index) {
-    return std::min(kPartBytes, file_bytes - index * kPartBytes);
-}
-
 shard::SnapshotFileList StoredShard::list() const {
     shard::SnapshotFileList list{epoch, applied, {}};
     for (const auto& entry : files)
         list.files.push_back(entry.file);
     return list;
+}
+
+FileSet StoredShard::all_parts() const {
+    FileSet all;
+    for (const auto& [file, parts] : files) {
+        for (std::size_t i = 0; i < parts.size(); ++i)
+            all.push_back({parts[i], part_bytes(file.bytes, i)});
+    }
+    return all;
 }
 
 std::string encode(const StoredShard& shard) {
@@ -154,6 +156,11 @@ Result<std::string> ContentStore::get(const std::string& digest) {
     return bytes;
 }
 
+Result<StoredShard> ContentStore::get_shard(const std::string& digest) {
+    QD_ASSIGN(const auto bytes, get(digest));
+    return decode_stored_shard(bytes);
+}
+
 // --- whole shards ---
 
 const StoredShard::File* TableDigestCache::find(const Id& id) const {
@@ -180,6 +187,58 @@ bool reuse_cached_parts(StoredShard::File& file, const StoredShard::File* cached
     return true;
 }
 
+/// Fills in the checksums of files while they are read, and the digests while they are stored.
+class PartUpload final : public FileSource, public FileSink {
+  public:
+    PartUpload(const std::string& directory, const FileSet& files,
+               std::vector<StoredShard::File*> entries, ContentStore& objects)
+        : disk_(directory, files), entries_(std::move(entries)), objects_(objects) {}
+
+    [[nodiscard]] bool is_local() const override { return true; }
+    Result<std::string> read(const FileChunk& chunk) override {
+        QD_ASSIGN(auto bytes, disk_.read(chunk));
+        auto& checksum = entries_[chunk.file]->file.checksum;
+        checksum = extend_checksum(bytes, chunk.offset == 0 ? 0 : checksum);
+        return bytes;
+    }
+    Status write(const FileChunk& chunk, std::string_view bytes) override {
+        if (bytes.empty()) return {};
+        QD_ASSIGN(entries_[chunk.file]->parts[chunk.offset / kPartBytes], objects_.put(bytes));
+        return {};
+    }
+
+  private:
+    LocalFileSource disk_;
+    const std::vector<StoredShard::File*> entries_;
+    ContentStore& objects_;
+};
+
+class PartDownload final : public FileSource {
+  public:
+    PartDownload(const StoredShard& shard, ContentStore& objects)
+        : shard_(shard), objects_(objects) {}
+
+    Result<std::string> read(const FileChunk& chunk) override {
+        if (chunk.bytes == 0) return std::string();
+        const auto& digest = shard_.files[chunk.file].parts[chunk.offset / kPartBytes];
+        auto bytes = objects_.get(digest);
+        if (!bytes.ok() || bytes->size() == chunk.bytes) return bytes;
+        return Error{ErrorCode::kChecksum,
+                     fmt::format("part {} of the backup has the wrong size", digest)};
+    }
+
+  private:
+    const StoredShard& shard_;
+    ContentStore& objects_;
+};
+
+Result<TableDigestCache::Id> table_id_of(const std::string& path) {
+    QD_ASSIGN(const auto file, storage::OpenFile::open(path, O_RDONLY));
+    QD_ASSIGN(const auto info, file.stat());
+    return TableDigestCache::Id{info.st_ino, static_cast<std::uint64_t>(info.st_size),
+                                info.st_mtim.tv_sec * 1'000'000'000 + info.st_mtim.tv_nsec};
+}
+
 }  // namespace
 
 Result<std::string> store_shard(const std::string& directory, const shard::SnapshotFileList& list,
@@ -189,37 +248,22 @@ Result<std::string> store_shard(const std::string& directory, const shard::Snaps
     for (const auto& file : list.files)
         stored.files.push_back({file, std::vector<std::string>(parts_of(file.bytes))});
     std::vector<std::pair<TableDigestCache::Id, const StoredShard::File*>> tables;
-    TaskWindow window(*transfer.pool);
+    FileSet unknown;
+    std::vector<StoredShard::File*> entries;
     for (auto& entry : stored.files) {
-        auto& [file, parts] = entry;
-        QD_ASSIGN(const auto input, OpenFile::open(directory + "/" + file.name, O_RDONLY));
-        if (file.name.ends_with(".sst")) {
-            QD_ASSIGN(const auto file_stat, input.stat());
-            const TableDigestCache::Id id{
-                file_stat.st_ino, static_cast<std::uint64_t>(file_stat.st_size),
-                file_stat.st_mtim.tv_sec * 1'000'000'000 + file_stat.st_mtim.tv_nsec};
+        if (entry.file.name.ends_with(".sst")) {
+            QD_ASSIGN(const auto id, table_id_of(directory + "/" + entry.file.name));
             tables.emplace_back(id, &entry);
             if (reuse_cached_parts(entry, cache.find(id), objects)) {
-                *transfer.done += file.bytes;
+                transfer.add_done(entry.file.bytes);
                 continue;
             }
         }
-        file.checksum = 0;
-        for (std::size_t i = 0; i < parts.size(); ++i) {
-            QD_TRY(transfer.check_cancelled());
-            QD_ASSIGN(auto bytes, input.read(part_bytes(file.bytes, i)));
-            file.checksum = extend_checksum(bytes, file.checksum);
-            const auto started = window.run(
-                [&objects, &transfer, &digest = parts[i],
-                 part = std::make_shared<const std::string>(std::move(bytes))]() -> Status {
-                    QD_ASSIGN(digest, objects.put(*part));
-                    *transfer.done += part->size();
-                    return {};
-                });
-            QD_TRY(started);
-        }
+        unknown.push_back(entry.file);
+        entries.push_back(&entry);
     }
-    QD_TRY(window.finish());
+    PartUpload upload(directory, unknown, std::move(entries), objects);
+    QD_TRY(copy_files(unknown, upload, upload, transfer, {kPartBytes, kPartsInFlight}));
     for (const auto& [id, file] : tables)
         cache.note(id, *file);
     return objects.put(encode(stored));
@@ -227,35 +271,9 @@ Result<std::string> store_shard(const std::string& directory, const shard::Snaps
 
 Status fetch_shard(const StoredShard& shard, const std::string& directory, ContentStore& objects,
                    const TransferContext& transfer) {
-    QD_TRY(storage::create_directories_durably(directory));
-    std::set<std::string> directories{directory};
-    TaskWindow window(*transfer.pool);
-    for (const auto& [file, parts] : shard.files) {
-        const auto path = directory + "/" + file.name;
-        auto parent = std::filesystem::path(path).parent_path().string();
-        if (directories.insert(parent).second) QD_TRY(storage::create_directories_durably(parent));
-        QD_ASSIGN(auto opened, OpenFile::open(path, O_WRONLY | O_CREAT | O_EXCL));
-        const auto output = std::make_shared<const OpenFile>(std::move(opened));
-        const auto parts_left = std::make_shared<std::atomic<std::size_t>>(parts.size());
-        if (parts.empty()) QD_TRY(output->sync());
-        for (std::size_t i = 0; i < parts.size(); ++i) {
-            QD_TRY(transfer.check_cancelled());
-            const auto started = window.run(
-                [&objects, &transfer, output, parts_left, i, &digest = parts[i]]() -> Status {
-                    QD_ASSIGN(const auto bytes, objects.get(digest));
-                    QD_TRY(output->write(bytes, i * kPartBytes));
-                    *transfer.done += bytes.size();
-                    return parts_left->fetch_sub(1) == 1 ? output->sync() : Status();
-                });
-            QD_TRY(started);
-        }
-    }
-    QD_TRY(window.finish());
-    QD_TRY(storage::write_file_durably(fmt::format("{}/{}", directory, shard::kSnapshotListFile),
-                                       shard.list().encode()));
-    for (const auto& entry : directories)
-        QD_TRY(storage::sync_directory(entry));
-    return {};
+    PartDownload download(shard, objects);
+    return stage_snapshot(shard.list(), download, directory, transfer,
+                          {kPartBytes, kPartsInFlight});
 }
 
 }  // namespace qdrantd::cluster

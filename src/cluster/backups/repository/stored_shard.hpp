@@ -4,8 +4,7 @@
 // put() of an existing part costs only a hash and a lookup.
 // How to use: call load_index() once. store_shard() uploads hard-linked files, and fetch_shard()
 // downloads them into a new directory, which is then a shard snapshot.
-// Thread safety: all methods of ContentStore, after load_index(). The free functions block, and use
-// a few threads of `pool`.
+// Thread safety: all methods of ContentStore, after load_index(). The free functions block.
 // Ownership: borrows the store.
 // Errors: kChecksum for a missing or corrupt part; those of the store, the disk and
 // `check_cancelled`.
@@ -14,7 +13,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -23,10 +21,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/shard/snapshot.hpp>
-
-#include "cluster/backups/store/backup_store.hpp"
+#include <qdrantd/cluster/transfer/object_store.hpp>
 
 namespace qdrantd::cluster {
 
@@ -34,6 +29,7 @@ inline const std::string kObjectPrefix = "objects/";
 /// Markers of corrupt parts. The next backup that has the same bytes uploads them again.
 inline const std::string kCorruptMarkPrefix = "damaged/";
 inline constexpr std::uint64_t kPartBytes = 16U << 20;
+inline constexpr std::size_t kPartsInFlight = 4;
 
 struct StoredShard {
     struct File {
@@ -46,18 +42,18 @@ struct StoredShard {
     std::vector<File> files;
 
     [[nodiscard]] shard::SnapshotFileList list() const;
+    /// The digest and size of every part, as the name and size of a file.
+    [[nodiscard]] FileSet all_parts() const;
     bool operator==(const StoredShard&) const = default;
 };
 std::string encode(const StoredShard& shard);
 Result<StoredShard> decode_stored_shard(std::string_view bytes);
 /// Whether `text` is a SHA-256 in lower-case hex.
 bool is_sha256_hex(std::string_view text);
-/// The size of part `index` of a file.
-std::uint64_t part_bytes(std::uint64_t file_bytes, std::size_t index);
 
 class ContentStore {
   public:
-    explicit ContentStore(BackupStore& store) : store_(store) {}
+    explicit ContentStore(ObjectStore& store) : store_(store) {}
 
     /// Lists the parts and the corruption markers in the store.
     Status load_index();
@@ -65,6 +61,7 @@ class ContentStore {
     Result<std::string> put(std::string_view bytes);
     /// Reads a part and verifies its SHA-256.
     Result<std::string> get(const std::string& digest);
+    Result<StoredShard> get_shard(const std::string& digest);
     /// The number of bytes that put() has uploaded.
     [[nodiscard]] std::uint64_t new_bytes() const { return new_bytes_.load(); }
     [[nodiscard]] bool has(const std::string& digest, std::uint64_t bytes) const;
@@ -75,7 +72,7 @@ class ContentStore {
     static std::optional<std::string> digest_of_key(std::string_view key);
 
   private:
-    BackupStore& store_;
+    ObjectStore& store_;
     mutable std::mutex mutex_;
     std::unordered_map<std::string, std::uint64_t> sizes_;  // by digest
     std::unordered_map<std::string, std::uint64_t> corrupt_marks_;
@@ -102,17 +99,11 @@ class TableDigestCache {
     std::map<Id, StoredShard::File> previous_, current_;
 };
 
-struct TransferContext {
-    ThreadPool* pool = nullptr;
-    std::function<Status()> check_cancelled;
-    std::atomic<std::uint64_t>* done = nullptr;  // counts the bytes for progress reports
-};
-
 /// `list` comes from list_snapshot() and has no checksums. Returns the digest of the StoredShard.
 Result<std::string> store_shard(const std::string& directory, const shard::SnapshotFileList& list,
                                 ContentStore& objects, TableDigestCache& cache,
                                 const TransferContext& transfer);
-/// Downloads the shard into a new directory, durably.
+/// Downloads the shard into a new directory, as stage_snapshot() describes.
 Status fetch_shard(const StoredShard& shard, const std::string& directory, ContentStore& objects,
                    const TransferContext& transfer);
 

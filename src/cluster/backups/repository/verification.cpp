@@ -4,16 +4,16 @@
 #include <optional>
 #include <unordered_set>
 
+#include <qdrantd/base/concurrency/bounded_tasks.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/base/log.hpp>
-
-#include "cluster/backups/repository/task_window.hpp"
 
 namespace qdrantd::cluster {
 
 namespace {
 
 /// Nothing if the part is corrupt.
-Result<std::optional<std::string>> read_or_mark(BackupStore& target, ContentStore& objects,
+Result<std::optional<std::string>> read_or_mark(ObjectStore& target, ContentStore& objects,
                                                 const std::string& digest) {
     auto bytes = objects.get(digest);
     if (bytes.ok()) return std::optional(*std::move(bytes));
@@ -32,13 +32,15 @@ void log_absent_part(const std::string& digest) {
 
 }  // namespace
 
-Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManifest& manifest,
+Result<std::uint64_t> count_corrupt_parts(ObjectStore& target, const BackupManifest& manifest,
                                           const TransferContext& transfer, VerifyDepth depth) {
     ContentStore objects(target);
     QD_TRY(objects.load_index());
     std::atomic<std::uint64_t> corrupt{0};
     std::unordered_set<std::string> seen;
-    TaskWindow window(*transfer.pool);
+    TaskQueue queue(
+        {.name = "backup-verify", .concurrency = kPartsInFlight, .priority = TaskPriority::kLow});
+    BoundedTasks reads(queue, kPartsInFlight);
     const auto check = [&](const std::string& digest, std::uint64_t bytes) -> Status {
         QD_TRY(transfer.check_cancelled());
         const bool first = seen.insert(digest).second;
@@ -48,15 +50,16 @@ Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManif
             ++corrupt;
         }
         if (!first || !listed || depth == VerifyDepth::kListing) {
-            *transfer.done += bytes;
+            transfer.add_done(bytes);
             return {};
         }
-        return window.run([&target, &objects, &corrupt, &transfer, digest, bytes]() -> Status {
+        reads.start([&target, &objects, &corrupt, &transfer, digest, bytes]() -> Status {
             QD_ASSIGN(const auto part, read_or_mark(target, objects, digest));
             if (!part) ++corrupt;
-            *transfer.done += bytes;
+            transfer.add_done(bytes);
             return {};
         });
+        return reads.error();
     };
     for (const auto& collection : manifest.collections) {
         for (const auto& shard : collection.shards) {
@@ -71,13 +74,11 @@ Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManif
                 continue;
             }
             QD_ASSIGN(const auto stored, decode_stored_shard(*list));
-            for (const auto& [file, parts] : stored.files) {
-                for (std::size_t i = 0; i < parts.size(); ++i)
-                    QD_TRY(check(parts[i], part_bytes(file.bytes, i)));
-            }
+            for (const auto& part : stored.all_parts())
+                QD_TRY(check(part.name, part.bytes));
         }
     }
-    QD_TRY(window.finish());
+    QD_TRY(reads.wait());
     return corrupt.load();
 }
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks that the target has every part of a backup.
-// Thread safety: free function; it blocks, and uses the threads of `transfer`.
+// Thread safety: the function blocks.
 // Errors: those of the target. A part that is absent, archived or corrupt is counted instead. A
 // corrupt part is also marked, so that the next backup with the same bytes uploads it again.
 #pragma once
 
+#include <qdrantd/cluster/transfer/object_store.hpp>
+
 #include "cluster/backups/repository/manifest.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
-#include "cluster/backups/store/backup_store.hpp"
 
 namespace qdrantd::cluster {
 
@@ -16,7 +17,7 @@ enum class VerifyDepth : std::uint8_t {
     kContent,  // every part is also read and has the right checksum
 };
 
-Result<std::uint64_t> count_corrupt_parts(BackupStore& target, const BackupManifest& manifest,
+Result<std::uint64_t> count_corrupt_parts(ObjectStore& target, const BackupManifest& manifest,
                                           const TransferContext& transfer,
                                           VerifyDepth depth = VerifyDepth::kContent);
 
