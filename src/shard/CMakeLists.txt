@@ -16,31 +16,34 @@ qd_module(shard
     maintenance/file_check.cpp
     maintenance/index_loader.cpp
     maintenance/indexer.cpp
+    maintenance/maintenance.cpp
     maintenance/optimization_log.cpp
     maintenance/purger.cpp
     maintenance/vacuum.cpp
     replica/corruption_tracker.cpp
+    replica/replica_status.cpp
+    replica/replicated_committer.cpp
     replica/replicated_inbox.cpp
     replica/replicated_store.cpp
     replica/replicated_updates.cpp
-    replica/replicated_writer.cpp
     replica/tick_clock.cpp
     shard.cpp
     shard_data.cpp
-    shard_impl.cpp
+    shard_lifecycle.cpp
     shard_meta.cpp
     shard_registry.cpp
+    shard_state.cpp
     snapshot/directory_exchange.cpp
     snapshot/snapshot.cpp
     snapshot/snapshot_file_list.cpp
     snapshot/vector_names.cpp
     task_group.cpp
-    write/durable_write.cpp
+    write/batch_writer.cpp
     write/prepared_vectors.cpp
     write/resolver.cpp
-    write/segment_state.cpp
+    write/shard_writer.cpp
     write/space_guard.cpp
-    write/standalone_writer.cpp
+    write/standalone_committer.cpp
     write/update_queue.cpp
     write/update_size.cpp
     write/update_waiter.cpp

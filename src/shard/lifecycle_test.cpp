@@ -6,6 +6,7 @@
 
 #include <qdrantd/base/fault_point.hpp>
 
+#include "shard/shard_state.hpp"
 #include "shard/testing/shard_fixture.hpp"
 #include "shard/write/update_queue.hpp"
 
@@ -76,6 +77,47 @@ TEST_F(ShardLifeCycleTest, OnlyReplicaServesReadsButRejectsWritesWithoutItsFiles
     EXPECT_NE(shard->info().failure.find("store/CURRENT"), std::string::npos);
     EXPECT_FALSE(apply(*shard, upsert({test_point(2, 1)})).ok());
     EXPECT_EQ(all_points(*shard).value().size(), 1U);
+}
+
+TEST_F(ShardLifeCycleTest, ErrorsNameTheCollectionAndTheShard) {
+    auto options = env_.options(directory_);
+    options.collection = "docs";
+    options.id = ShardId(2);
+    const auto shard = Shard::open(std::move(options)).value();
+    shard->stop();
+    EXPECT_EQ(shard->sizes().error().message, "shard 2 of `docs` stopped");
+    EXPECT_EQ(apply(*shard, upsert({test_point(1, 1)})).error().message,
+              "shard 2 of `docs` is stopping");
+}
+
+TEST_F(ShardLifeCycleTest, StateHandsOverItsDataOnceAndKeepsTheFirstFailure) {
+    using Phase = ShardState::Phase;
+    ShardState state({}, {test_config(), {}});
+    auto data = open_data();
+    state.open(data);
+    const Error first{ErrorCode::kInternal, "first"};
+    EXPECT_FALSE(state.close({Phase::kFailed}, Phase::kReplacing, first));
+    EXPECT_EQ(state.close({Phase::kOpen}, Phase::kFailed, first), data);
+    EXPECT_FALSE(state.close({Phase::kOpen}, Phase::kFailed, {}));
+    EXPECT_EQ(state.close({Phase::kFailed}, Phase::kReplacing, {}).value(), nullptr);
+    EXPECT_EQ(state.phase(), Phase::kReplacing);
+    EXPECT_EQ(state.open_data().error(), first);
+    EXPECT_FALSE(state.closed_store().expired());
+    data.reset();
+    EXPECT_TRUE(state.closed_store().expired());
+}
+
+TEST(TimedReplyTest, OnlyTheFirstResponseArrives) {
+    std::vector<int> received;
+    const auto reply = std::make_shared<TimedReply<int>>(
+        [&](const Result<int>& result) { received.push_back(*result); });
+    reply->start_timer(Deadline::after(std::chrono::hours(1)), 1);
+    reply->set_timeout_response(2);
+    EXPECT_FALSE(reply->has_responded());
+    reply->respond_timed_out();
+    reply->respond(3);
+    EXPECT_TRUE(reply->has_responded());
+    EXPECT_EQ(received, std::vector{2});
 }
 
 TEST(UpdateQueueFairness, BusyStrandYieldsItsThread) {

@@ -14,37 +14,41 @@ namespace {
 constexpr int kPurgeSeconds = 120;
 
 /// The files of an empty shard with a pending purge.
-class PendingPurge {
+class PendingPurge final : public ShardHost {
   public:
     PendingPurge(ShardTestEnv& env, const std::string& name)
         : directory_(::testing::TempDir() + "/purger_test_" + name),
           background_(std::make_shared<TaskGroup>(env.background)),
-          purger({.background = background_.get(),
-                  .data =
-                      [this] {
-                          ++data_requests;
-                          return data_;
-                      },
-                  .on_error = [](const Error& error) { ADD_FAILURE() << describe(error); }},
-                 {}) {
+          purger(*this, *background_, 0) {
         EXPECT_TRUE(storage::remove_tree(directory_).ok());
         ShardData::Options options;
         options.directory = directory_;
         options.shared = &env.shared;
         options.schema.config = test_config();
         data_ = ShardData::open(std::move(options)).value();
+        state_.open(data_);
         storage::WriteBatch batch;
         Purger::request(OpSeq(0), batch);
         EXPECT_TRUE(data_->store().write(batch, storage::Sync::kSync).ok());
     }
     PendingPurge(const PendingPurge&) = delete;
     PendingPurge& operator=(const PendingPurge&) = delete;
-    ~PendingPurge() {
+    ~PendingPurge() override {
         purger.stop();
         background_->stop();
+        state_.close({ShardState::Phase::kOpen}, ShardState::Phase::kStopped, {});
         data_.reset();
         EXPECT_TRUE(storage::remove_tree(directory_).ok());
     }
+
+    [[nodiscard]] const ShardState& state() const override {
+        ++data_requests;
+        return state_;
+    }
+    void fail(const Error& error) override { ADD_FAILURE() << describe(error); }
+    void report_corruption(const Error& reason) override { fail(reason); }
+    void on_applied() override {}
+    void run_between_batches(Task /*task*/) override {}
 
     [[nodiscard]] bool finishes() const {
         return wait_until([this] { return purger.idle(); }, kPurgeSeconds) &&
@@ -54,10 +58,11 @@ class PendingPurge {
   private:
     const std::string directory_;
     const std::shared_ptr<TaskGroup> background_;
+    ShardState state_{{}, {test_config(), {}}};
     std::shared_ptr<ShardData> data_;
 
   public:
-    std::atomic<int> data_requests{0};  // one for each wake() and each attempt
+    mutable std::atomic<int> data_requests{0};  // one for each wake() and each attempt
     Purger purger;
 };
 

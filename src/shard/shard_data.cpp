@@ -24,10 +24,6 @@ constexpr std::size_t kReplayBytes = 8UL << 20;
 
 using replication::next;
 
-Error missing_row(std::string_view name) {
-    return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is missing", name)};
-}
-
 }  // namespace
 
 const std::vector<storage::ColumnFamilySpec>& store_families() {
@@ -48,6 +44,11 @@ std::string encode_manifest(const segment::SegmentManifest& manifest) {
 Result<segment::SegmentManifest> decode_manifest(std::string_view row) {
     QD_ASSIGN(const auto body, unseal_row(row, kManifestKey));
     return segment::SegmentManifest::decode(body);
+}
+
+Result<segment::SegmentManifest> read_manifest(const storage::KvStore& store) {
+    QD_ASSIGN(const auto row, required_row(store, kManifestKey));
+    return decode_manifest(row);
 }
 
 Result<std::shared_ptr<ShardData>> ShardData::open(Options options) {
@@ -81,9 +82,8 @@ std::string ShardData::place() const {
 }
 
 Status ShardData::check_place() const {
-    QD_ASSIGN(const auto row, store_->get(kMetaFamily, kPlaceKey));
-    if (!row) return missing_row(kPlaceKey);
-    QD_ASSIGN(const auto found, unseal_row(*row, kPlaceKey));
+    QD_ASSIGN(const auto row, required_row(*store_, kPlaceKey));
+    QD_ASSIGN(const auto found, unseal_row(row, kPlaceKey));
     if (found == place()) return {};
     return Error{ErrorCode::kChecksum,
                  fmt::format("the directory holds shard `{}` instead of `{}`", found, place())};
@@ -152,7 +152,8 @@ void ShardData::set_schema(ShardSchema schema) {
 }
 
 Status ShardData::fault_point_step(std::string_view name) const {
-    log_debug("shard", "step", "directory={} name={}", options_.directory, name);
+    log_debug("shard", "step", "directory={} name={} collection={} shard={}", options_.directory,
+              name, options_.collection, options_.id.value);
     if (fault_point(name)) return Error{ErrorCode::kIo, fmt::format("fault: {}", name)};
     return {};
 }
@@ -196,14 +197,12 @@ Status ShardData::create() {
 }
 
 Status ShardData::recover() {
-    QD_ASSIGN(const auto format, store_->get(kMetaFamily, kFormatKey));
-    if (!format) return missing_row(kFormatKey);
-    QD_ASSIGN(const auto decoded, decode_format(*format));
+    QD_ASSIGN(const auto format, required_row(*store_, kFormatKey));
+    QD_ASSIGN(const auto decoded, decode_format(format));
     identity_ = decoded.identity;
     if (!options_.relocated) QD_TRY(check_place());
-    QD_ASSIGN(const auto row, store_->get(kMetaFamily, kAppliedKey));
-    if (!row) return missing_row(kAppliedKey);
-    QD_ASSIGN(current_.applied, decode_applied(*row, identity_));
+    QD_ASSIGN(const auto row, required_row(*store_, kAppliedKey));
+    QD_ASSIGN(current_.applied, decode_applied(row, identity_));
     if (watermark_->identity() != identity_) {
         return Error{ErrorCode::kChecksum, "the durable watermark belongs to another shard"};
     }
@@ -213,7 +212,7 @@ Status ShardData::recover() {
     const auto saved = current_.segment->points_file_seq();
     if (!replayed.ok() && saved && *saved < current_.manifest.covered) {
         // The corruption may be in an old part of the log that only the saved point table needs.
-        log_warn("shard", "point_table_discarded", "directory={} error={:?}", options_.directory,
+        log_warn("shard", "point_table_discarded", "{} error={:?}", log_fields(),
                  describe(replayed.error()));
         QD_TRY(recover_segment(false));
         replayed = replay_log();
@@ -269,9 +268,7 @@ void ShardData::sign_wal() {
 }
 
 Status ShardData::recover_segment(bool with_points_file) {
-    QD_ASSIGN(const auto row, store_->get(kMetaFamily, kManifestKey));
-    if (!row) return missing_row(kManifestKey);
-    QD_ASSIGN(const auto manifest, decode_manifest(*row));
+    QD_ASSIGN(const auto manifest, read_manifest(*store_));
     if (manifest.covered > current_.applied.seq) {
         return Error{ErrorCode::kChecksum, "the checkpoint is ahead of the store"};
     }
@@ -331,27 +328,38 @@ Status ShardData::apply_unapplied() {
     return {};
 }
 
-/// Removes the segments that an interrupted vacuum left behind, before or after its switch.
-Status ShardData::remove_leftovers() {
-    std::error_code error;
+Result<std::vector<std::uint32_t>> ShardData::segment_numbers() const {
+    const auto path = path_of(kSegmentsDirectory);
     std::vector<std::uint32_t> numbers;
-    std::filesystem::directory_iterator entries(
-        fmt::format("{}/{}", options_.directory, kSegmentsDirectory), error);
+    std::error_code error;
+    std::filesystem::directory_iterator entries(path, error);
     for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
         const auto name = entries->path().filename().string();
         std::uint32_t number = 0;
         const auto [end, failed] = std::from_chars(name.data(), name.data() + name.size(), number);
-        const bool is_number = failed == std::errc() && end == name.data() + name.size();
-        if (is_number && number != current_.manifest.number) numbers.push_back(number);
+        if (failed == std::errc() && end == name.data() + name.size()) numbers.push_back(number);
     }
-    if (!numbers.empty()) sign_wal();
-    for (const auto number : numbers) {
-        storage::WriteBatch batch;
-        segment::Segment::erase_keys(number, batch);
-        QD_TRY(store_->write(batch, storage::Sync::kNoSync));
-        QD_TRY(storage::remove_tree(segment_directory(number)));
-        log_info("shard", "stale_segment_removed", "directory={} segment={}", options_.directory,
-                 number);
+    if (error) return storage::file_error(error.value(), "cannot list", path);
+    return numbers;
+}
+
+/// The rows go first, because the next open finds them only by the directory.
+Status ShardData::remove_segment(std::uint32_t number, storage::Sync sync) const {
+    storage::WriteBatch batch;
+    segment::Segment::erase_keys(number, batch);
+    QD_TRY(store_->write(batch, sync));
+    return storage::remove_tree(segment_directory(number));
+}
+
+/// Removes the segments that an interrupted vacuum left behind, before or after its switch.
+Status ShardData::remove_leftovers() {
+    const auto numbers = segment_numbers();
+    if (!numbers.ok()) return {};  // the next open tries again
+    for (const auto number : *numbers) {
+        if (number == current_.manifest.number) continue;
+        sign_wal();
+        QD_TRY(remove_segment(number, storage::Sync::kNoSync));
+        log_info("shard", "stale_segment_removed", "{} segment={}", log_fields(), number);
     }
     return {};
 }

@@ -26,6 +26,7 @@
 #include "shard/degraded/write_times.hpp"
 #include "shard/log/durable_watermark.hpp"
 #include "shard/log/operation_log.hpp"
+#include "shard/shard_name.hpp"
 
 namespace qdrantd::shard {
 
@@ -39,6 +40,7 @@ class ShardData {
   public:
     struct Options {
         std::string directory;
+        std::string collection;  // for log events
         ShardId id;
         std::shared_ptr<ShardRegistry> registry;  // if null, only the directory is consulted
         bool must_exist = false;                  // regardless of the registry
@@ -56,6 +58,9 @@ class ShardData {
     static Result<std::shared_ptr<ShardData>> open(Options options);
 
     [[nodiscard]] const std::string& directory() const { return options_.directory; }
+    [[nodiscard]] std::string log_fields() const {
+        return ShardName{options_.collection, options_.id, options_.directory}.log_fields();
+    }
     /// Returns whether open() created the shard.
     [[nodiscard]] bool is_new() const { return is_new_; }
     [[nodiscard]] storage::KvStore& store() const { return *store_; }
@@ -78,6 +83,10 @@ class ShardData {
     [[nodiscard]] ShardSchema schema() const;
     /// Makes the next open verify all files, because one was found to be corrupt.
     void require_verification() const;
+    /// Returns the numbers of the segment directories, in any order.
+    [[nodiscard]] Result<std::vector<std::uint32_t>> segment_numbers() const;
+    /// Erases the rows of a segment that is not current, and then removes its directory.
+    [[nodiscard]] Status remove_segment(std::uint32_t number, storage::Sync sync) const;
     /// Returns the relative path of a file that the next open needs and that no longer exists.
     /// Files that can be rebuilt are not checked.
     [[nodiscard]] std::optional<std::string> find_missing_file() const;
@@ -152,5 +161,6 @@ inline constexpr std::string_view kNeedsVerificationFile = "doubted";
 const std::vector<storage::ColumnFamilySpec>& store_families();
 std::string encode_manifest(const segment::SegmentManifest& manifest);
 Result<segment::SegmentManifest> decode_manifest(std::string_view row);
+Result<segment::SegmentManifest> read_manifest(const storage::KvStore& store);
 
 }  // namespace qdrantd::shard

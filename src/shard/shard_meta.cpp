@@ -5,6 +5,7 @@
 
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/checksum.hpp>
+#include <qdrantd/segment/segment.hpp>
 
 namespace qdrantd::shard {
 
@@ -17,6 +18,12 @@ Error corrupt_row(std::string_view name) {
 }
 
 }  // namespace
+
+Result<std::string> required_row(const storage::KvStore& store, std::string_view key) {
+    QD_ASSIGN(auto row, store.get(segment::kMetaFamily, key));
+    if (row) return *std::move(row);
+    return Error{ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is missing", key)};
+}
 
 std::string seal_row(std::string_view body) {
     std::string out;

@@ -48,6 +48,8 @@ struct ReplicaRow {
     bool operator==(const ReplicaRow&) const = default;
 };
 
+/// Returns kChecksum if the row is missing.
+Result<std::string> required_row(const storage::KvStore& store, std::string_view key);
 std::string encode_replica_row(const ReplicaRow& row);
 Result<ReplicaRow> decode_replica_row(std::string_view bytes);
 std::string encode_format(const ShardFormat& format);

@@ -297,7 +297,7 @@ TEST_F(ShardTest, WritesWaitWhileTheQueueIsFull) {
     const auto rejected = send(*shard_, upsert({test_point(9, 1)})).get();
     ASSERT_FALSE(rejected.ok());
     EXPECT_EQ(rejected.error().code, ErrorCode::kUnavailable);
-    EXPECT_EQ(rejected.error().message, "the update queue is full");
+    EXPECT_EQ(rejected.error().message, "the update queue of shard 0 is full");
     writers.run_all();
     std::uint64_t last = 0;
     for (auto& response : responses) {

@@ -15,12 +15,14 @@
 
 namespace qdrantd::shard {
 
-class TaskGroup : public std::enable_shared_from_this<TaskGroup> {
+class TaskGroup final : public Executor, public std::enable_shared_from_this<TaskGroup> {
   public:
     explicit TaskGroup(Executor& executor) : executor_(executor) {}
-    ~TaskGroup() { stop(); }
+    ~TaskGroup() override { stop(); }
 
-    Status post(Task task);
+    Status post(Task task) override { return try_post(task); }
+    /// Like post(), but retries while the pool is full.
+    void post_or_retry(Task task);
     /// Posts the task after `time`, and retries while the pool is full. stop() drops it.
     void after(Duration time, Task task);
     /// Returns whether running tasks should finish early.

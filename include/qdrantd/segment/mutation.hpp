@@ -4,7 +4,6 @@
 // docs/formats/mutation.md describes the disk and wire format, which is versioned by its first
 // byte.
 //
-// Thread safety: plain values.
 // Errors: decoding returns kFormat for malformed input. It never returns kChecksum, because the log
 // holds the checksum.
 // Invariants: the ids in a mutation are unique. Vectors carry their stored names
@@ -56,7 +55,28 @@ using Mutation = std::variant<NoOp, PutPoints, PutVectors, RemovePoints, PatchPa
 
 void encode_mutation(const Mutation& mutation, std::string& out);
 Result<Mutation> decode_mutation(std::string_view bytes);
+/// Decodes into `out` and reuses the vectors that it holds, so a series of similar mutations
+/// allocates no memory for them. After an error, the content of `out` is unspecified.
+Status decode_mutation(std::string_view bytes, Mutation& out);
+/// Encodes a PutPoints of this one point, with its vectors sorted by name. Every replica gets the
+/// same bytes for the same content.
+std::string canonical_bytes(const model::Point& point);
+/// Returns the ids in the order in which the mutation lists them.
+std::vector<model::PointId> ids_written_by(const Mutation& mutation);
 /// The number of slots that applying the mutation allocates.
 std::size_t slots_needed(const Mutation& mutation);
+
+/// Appends the encoding of a PutPoints to `out`, for points that the caller does not own. For each
+/// point, call begin_point(), add_vector() for each of its vectors, and end_point().
+class PutPointsEncoder {
+  public:
+    PutPointsEncoder(std::size_t points, std::string& out);
+    void begin_point(const model::PointId& id, std::size_t vectors);
+    void add_vector(std::string_view stored_name, const model::VectorValue& value);
+    void end_point(const model::Payload& payload);
+
+  private:
+    std::string& out_;
+};
 
 }  // namespace qdrantd::segment

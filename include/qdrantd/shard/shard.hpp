@@ -25,7 +25,7 @@
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
 #include <qdrantd/model/config/strict_mode.hpp>
-#include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/point/write_batch.hpp>
 #include <qdrantd/model/query/referenced_fields.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/model/report/optimization.hpp>
@@ -52,6 +52,7 @@ enum class Durability : std::uint8_t { kDisk, kInterval, kOs };
 
 struct ShardOptions {
     std::string directory;
+    std::string collection;  // the name that errors and log events show
     ShardId id;
     /// Records whether this shard was created, in which case its files must exist. Null in tests.
     std::shared_ptr<ShardRegistry> registry;
@@ -85,6 +86,8 @@ struct ShardOptions {
     std::optional<ReplicationOptions> replication;
 };
 
+class ShardLifecycle;
+
 class Shard {
   public:
     /// Opens the shard, or creates it if the registry does not list it. Corruption yields a shard
@@ -98,8 +101,7 @@ class Shard {
     /// while it stays queued. Otherwise replies kAcknowledged once it is logged, and drops client
     /// errors. A full queue always makes the caller wait, up to kTimeout with nothing written.
     /// Missing explicit ids yield kNotFound after the existing points have been changed.
-    void update(model::UpdateOperation operation, WriteOptions options,
-                Reply<model::UpdateResult> reply);
+    void update(model::WriteBatch batch, WriteOptions options, Reply<model::UpdateResult> reply);
     /// Reserves queue capacity for an update (see update_bytes()). The shard outlives the permit.
     void reserve(std::size_t bytes, Deadline deadline, Reply<std::unique_ptr<UpdatePermit>> reply);
 
@@ -236,10 +238,8 @@ class Shard {
     void abandon();
 
   private:
-    class Impl;
-    class Permit;
-    explicit Shard(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
+    explicit Shard(ShardOptions options);
+    const std::unique_ptr<ShardLifecycle> shard_;
 };
 
 }  // namespace qdrantd::shard

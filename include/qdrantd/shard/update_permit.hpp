@@ -9,7 +9,7 @@
 #pragma once
 
 #include <qdrantd/base/concurrency/reply.hpp>
-#include <qdrantd/model/point/update.hpp>
+#include <qdrantd/model/point/write_batch.hpp>
 #include <qdrantd/shard/write_options.hpp>
 
 namespace qdrantd::shard {
@@ -18,7 +18,7 @@ class UpdatePermit {
   public:
     virtual ~UpdatePermit() = default;
     /// Queues the update. Call it at most once.
-    virtual void update(model::UpdateOperation operation, WriteOptions options,
+    virtual void update(model::WriteBatch batch, WriteOptions options,
                         Reply<model::UpdateResult> reply) = 0;
 };
 

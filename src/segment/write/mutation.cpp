@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/segment/mutation.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <qdrantd/base/bytes.hpp>
@@ -25,205 +26,231 @@ Error malformed(std::string_view problem) {
     return {ErrorCode::kFormat, "cannot decode mutation: " + std::string(problem)};
 }
 
-void put_id(const model::PointId& id, std::string& out) { id.append_key(out); }
-
-void put_vectors(const model::NamedVectors& vectors, std::string& out) {
-    ByteWriter w(out);
-    w.varint(vectors.size());
-    for (const auto& vector : vectors) {
-        w.str(vector.name);
-        append_vector(vector.value, out);
-    }
-}
-
-void put_ids(const std::vector<model::PointId>& ids, std::string& out) {
-    ByteWriter(out).varint(ids.size());
-    for (const auto& id : ids)
-        put_id(id, out);
-}
-
-/// Counts are checked against the remaining input before they are used to allocate memory.
+/// Overwrites its outputs in place. A list grows only as its elements are read, so a forged count
+/// allocates no more than the input justifies.
 class Decoder {
   public:
-    explicit Decoder(std::string_view bytes) : in_(bytes) {}
+    explicit Decoder(std::string_view bytes) : bytes_(bytes), in_(bytes) {}
 
-    Result<Mutation> mutation() {
-        ByteReader head(in_);
-        const auto version = head.u8();
-        const auto kind = head.u8();
-        if (!head.ok()) return malformed("truncated");
+    Status read(Mutation& out) {
+        const auto version = in_.u8();
+        const auto kind = in_.u8();
+        QD_TRY(check_length());
         if (version != kVersion) return malformed("unknown version " + std::to_string(version));
-        in_.remove_prefix(2);
-        QD_ASSIGN(auto mutation, body(static_cast<Kind>(kind)));
-        if (!in_.empty()) return malformed("trailing bytes");
-        return mutation;
+        QD_TRY(read_body(static_cast<Kind>(kind), out));
+        return in_.at_end() ? Status() : malformed("trailing bytes");
     }
 
   private:
-    Result<Mutation> body(Kind kind) {
+    Status read_body(Kind kind, Mutation& out) {
         switch (kind) {
             case Kind::kNone:
-                return Mutation(NoOp{});
+                out = NoOp{};
+                return {};
             case Kind::kPutPoints:
-                return put_points();
+                if (!std::holds_alternative<PutPoints>(out)) out = PutPoints{};
+                return read(std::get<PutPoints>(out).points);
             case Kind::kPutVectors:
-                return put_vectors();
-            case Kind::kRemovePoints: {
-                RemovePoints remove;
-                QD_ASSIGN(remove.ids, ids());
-                return Mutation(std::move(remove));
-            }
+                return read(out.emplace<PutVectors>().points);
+            case Kind::kRemovePoints:
+                return read(out.emplace<RemovePoints>().ids);
             case Kind::kPatchPayload:
-                return patch();
+                return read(out.emplace<PatchPayload>());
         }
         return malformed("unknown kind " + std::to_string(static_cast<unsigned>(kind)));
     }
 
-    Result<Mutation> put_points() {
-        PutPoints put;
-        QD_ASSIGN(const auto count, varint());
-        for (std::uint64_t i = 0; i < count; ++i) {
-            model::Point point;
-            QD_ASSIGN(point.id, id());
-            QD_ASSIGN(point.vectors, vectors());
-            QD_ASSIGN(const auto json, str());
-            point.payload = model::Payload::trusted(std::string(json));
-            put.points.push_back(std::move(point));
-        }
-        return Mutation(std::move(put));
+    template <typename T>
+    Status read(std::vector<T>& list) {
+        const auto count = in_.varint();
+        QD_TRY(check_length());
+        if (count < list.size()) list.resize(count);
+        for (std::size_t i = 0; i < count; ++i)
+            QD_TRY(read(i < list.size() ? list[i] : list.emplace_back()));
+        return {};
     }
 
-    Result<Mutation> put_vectors() {
-        PutVectors put;
-        QD_ASSIGN(const auto count, varint());
-        for (std::uint64_t i = 0; i < count; ++i) {
-            model::PointVectors point;
-            QD_ASSIGN(point.id, id());
-            QD_ASSIGN(point.vectors, vectors());
-            put.points.push_back(std::move(point));
-        }
-        return Mutation(std::move(put));
+    Status read(model::Point& point) {
+        QD_TRY(read(point.id));
+        QD_TRY(read(point.vectors));
+        return read(point.payload);
     }
 
-    Result<Mutation> patch() {
-        PatchPayload patch;
-        ByteReader r(in_);
-        const auto kind = r.u8();
-        if (!r.ok()) return malformed("truncated");
+    Status read(model::PointVectors& point) {
+        QD_TRY(read(point.id));
+        return read(point.vectors);
+    }
+
+    Status read(PatchPayload& patch) {
+        const auto kind = in_.u8();
+        QD_TRY(check_length());
         if (kind < 1 || kind > 5) return malformed("unknown payload change");
-        in_.remove_prefix(1);
         patch.kind = static_cast<PatchPayload::Kind>(kind);
-        QD_ASSIGN(patch.ids, ids());
-        QD_ASSIGN(const auto json, str());
-        patch.payload = model::Payload::trusted(std::string(json));
-        QD_ASSIGN(const auto count, varint());
-        for (std::uint64_t i = 0; i < count; ++i) {
-            QD_ASSIGN(const auto text, str());
-            auto path = model::JsonPath::parse(text);
-            if (!path.ok()) return malformed("malformed path");
-            patch.keys.push_back(*std::move(path));
-        }
-        if (patch.kind == PatchPayload::Kind::kMergeAt && patch.keys.size() != 1) {
+        QD_TRY(read(patch.ids));
+        QD_TRY(read(patch.payload));
+        QD_TRY(read(patch.keys));
+        if (patch.kind == PatchPayload::Kind::kMergeAt && patch.keys.size() != 1)
             return malformed("a merge at a path needs one path");
-        }
-        return Mutation(std::move(patch));
+        return {};
     }
 
-    Result<std::vector<model::PointId>> ids() {
-        std::vector<model::PointId> out;
-        QD_ASSIGN(const auto count, varint());
-        for (std::uint64_t i = 0; i < count; ++i) {
-            QD_ASSIGN(const auto point_id, id());
-            out.push_back(point_id);
-        }
-        return out;
+    Status read(model::PointId& id) {
+        auto rest = unread();
+        const auto taken = model::PointId::take_key(rest);
+        if (!taken.ok()) return malformed("malformed point id");
+        id = *taken;
+        in_ = ByteReader(rest);
+        return {};
     }
 
-    Result<model::PointId> id() {
-        auto id = model::PointId::take_key(in_);
-        if (!id.ok()) return malformed("malformed point id");
-        return id;
+    Status read(model::NamedVector& vector) {
+        vector.name = in_.str();
+        QD_TRY(check_length());
+        auto rest = unread();
+        QD_TRY(take_vector(rest, vector.value));
+        in_ = ByteReader(rest);
+        return {};
     }
 
-    Result<model::NamedVectors> vectors() {
-        model::NamedVectors out;
-        QD_ASSIGN(const auto count, varint());
-        for (std::uint64_t i = 0; i < count; ++i) {
-            model::NamedVector vector;
-            QD_ASSIGN(const auto name, str());
-            vector.name = std::string(name);
-            QD_ASSIGN(vector.value, take_vector(in_));
-            out.push_back(std::move(vector));
-        }
-        return out;
+    Status read(model::Payload& payload) {
+        payload = model::Payload::trusted(std::string(in_.str()));
+        return check_length();
     }
 
-    Result<std::uint64_t> varint() {
-        ByteReader r(in_);
-        const auto value = r.varint();
-        if (!r.ok()) return malformed("truncated");
-        in_ = in_.substr(in_.size() - r.left());
-        return value;
+    Status read(model::JsonPath& path) {
+        auto parsed = model::JsonPath::parse(in_.str());
+        QD_TRY(check_length());
+        if (!parsed.ok()) return malformed("malformed path");
+        path = *std::move(parsed);
+        return {};
     }
 
-    Result<std::string_view> str() {
-        ByteReader r(in_);
-        const auto value = r.str();
-        if (!r.ok()) return malformed("truncated");
-        in_ = in_.substr(in_.size() - r.left());
-        return value;
+    [[nodiscard]] Status check_length() const {
+        return in_.ok() ? Status() : malformed("truncated");
+    }
+    [[nodiscard]] std::string_view unread() const {
+        return bytes_.substr(bytes_.size() - in_.left());
     }
 
-    std::string_view in_;
+    const std::string_view bytes_;
+    ByteReader in_;
 };
+
+void put_kind(Kind kind, std::string& out) {
+    ByteWriter writer(out);
+    writer.u8(kVersion);
+    writer.u8(static_cast<std::uint8_t>(kind));
+}
 
 struct Encoder {
     std::string& out;
 
-    void kind(Kind k) const { ByteWriter(out).u8(static_cast<std::uint8_t>(k)); }
-
-    void operator()(const NoOp&) const { kind(Kind::kNone); }
+    void operator()(const NoOp&) const { put_kind(Kind::kNone, out); }
     void operator()(const PutPoints& put) const {
-        kind(Kind::kPutPoints);
-        ByteWriter(out).varint(put.points.size());
+        PutPointsEncoder encoder(put.points.size(), out);
         for (const auto& point : put.points) {
-            put_id(point.id, out);
-            put_vectors(point.vectors, out);
-            ByteWriter(out).str(point.payload.json());
+            add(point.id, point.vectors);
+            encoder.end_point(point.payload);
         }
     }
     void operator()(const PutVectors& put) const {
-        kind(Kind::kPutVectors);
+        put_kind(Kind::kPutVectors, out);
         ByteWriter(out).varint(put.points.size());
-        for (const auto& point : put.points) {
-            put_id(point.id, out);
-            put_vectors(point.vectors, out);
-        }
+        for (const auto& point : put.points)
+            add(point.id, point.vectors);
     }
     void operator()(const RemovePoints& remove) const {
-        kind(Kind::kRemovePoints);
-        put_ids(remove.ids, out);
+        put_kind(Kind::kRemovePoints, out);
+        add(remove.ids);
     }
     void operator()(const PatchPayload& patch) const {
-        kind(Kind::kPatchPayload);
-        ByteWriter(out).u8(static_cast<std::uint8_t>(patch.kind));
-        put_ids(patch.ids, out);
-        ByteWriter w(out);
-        w.str(patch.payload.json());
-        w.varint(patch.keys.size());
+        put_kind(Kind::kPatchPayload, out);
+        ByteWriter writer(out);
+        writer.u8(static_cast<std::uint8_t>(patch.kind));
+        add(patch.ids);
+        writer.str(patch.payload.json());
+        writer.varint(patch.keys.size());
         for (const auto& key : patch.keys)
-            w.str(key.to_string());
+            writer.str(key.to_string());
+    }
+
+    void add(const std::vector<model::PointId>& ids) const {
+        ByteWriter(out).varint(ids.size());
+        for (const auto& id : ids)
+            id.append_key(out);
+    }
+    void add(const model::PointId& id, const model::NamedVectors& vectors) const {
+        id.append_key(out);
+        ByteWriter(out).varint(vectors.size());
+        for (const auto& vector : vectors)
+            add(vector.name, vector.value);
+    }
+    void add(std::string_view name, const model::VectorValue& value) const {
+        ByteWriter(out).str(name);
+        append_vector(value, out);
     }
 };
 
 }  // namespace
 
+PutPointsEncoder::PutPointsEncoder(std::size_t points, std::string& out) : out_(out) {
+    put_kind(Kind::kPutPoints, out_);
+    ByteWriter(out_).varint(points);
+}
+
+void PutPointsEncoder::begin_point(const model::PointId& id, std::size_t vectors) {
+    id.append_key(out_);
+    ByteWriter(out_).varint(vectors);
+}
+
+void PutPointsEncoder::add_vector(std::string_view stored_name, const model::VectorValue& value) {
+    Encoder{out_}.add(stored_name, value);
+}
+
+void PutPointsEncoder::end_point(const model::Payload& payload) {
+    ByteWriter(out_).str(payload.json());
+}
+
 void encode_mutation(const Mutation& mutation, std::string& out) {
-    ByteWriter(out).u8(kVersion);
     std::visit(Encoder{out}, mutation);
 }
 
-Result<Mutation> decode_mutation(std::string_view bytes) { return Decoder(bytes).mutation(); }
+std::string canonical_bytes(const model::Point& point) {
+    std::vector<const model::NamedVector*> vectors;
+    for (const auto& vector : point.vectors)
+        vectors.push_back(&vector);
+    std::sort(vectors.begin(), vectors.end(),
+              [](const auto* a, const auto* b) { return a->name < b->name; });
+    std::string bytes;
+    PutPointsEncoder encoder(1, bytes);
+    encoder.begin_point(point.id, vectors.size());
+    for (const auto* vector : vectors)
+        encoder.add_vector(vector->name, vector->value);
+    encoder.end_point(point.payload);
+    return bytes;
+}
+
+Status decode_mutation(std::string_view bytes, Mutation& out) { return Decoder(bytes).read(out); }
+
+Result<Mutation> decode_mutation(std::string_view bytes) {
+    Mutation mutation;
+    QD_TRY(decode_mutation(bytes, mutation));
+    return mutation;
+}
+
+std::vector<model::PointId> ids_written_by(const Mutation& mutation) {
+    if (const auto* removal = std::get_if<RemovePoints>(&mutation)) return removal->ids;
+    if (const auto* patch = std::get_if<PatchPayload>(&mutation)) return patch->ids;
+    std::vector<model::PointId> ids;
+    if (const auto* put = std::get_if<PutPoints>(&mutation)) {
+        for (const auto& point : put->points)
+            ids.push_back(point.id);
+    } else if (const auto* vectors = std::get_if<PutVectors>(&mutation)) {
+        for (const auto& point : vectors->points)
+            ids.push_back(point.id);
+    }
+    return ids;
+}
 
 std::size_t slots_needed(const Mutation& mutation) {
     if (const auto* points = std::get_if<PutPoints>(&mutation)) return points->points.size();

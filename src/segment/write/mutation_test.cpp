@@ -68,6 +68,26 @@ TEST(Mutation, DecodesWhatItEncoded) {
     EXPECT_EQ(slots_needed(examples()[3].second), 0U);
 }
 
+TEST(Mutation, DecodingInPlaceLeavesNothingOfThePreviousMutation) {
+    auto all = examples();
+    all.emplace_back("one", PutPoints{{{model::PointId(3), {{"x", model::DenseVector{7}}}, {}}}});
+    all.emplace_back("bare", PutPoints{{{model::PointId(4), {}, {}}}});
+    for (const auto& previous : all) {
+        for (const auto& [name, mutation] : all) {
+            auto target = previous.second;
+            ASSERT_TRUE(decode_mutation(encoded(mutation), target).ok()) << name;
+            EXPECT_EQ(encoded(target), encoded(mutation)) << name << " after " << previous.first;
+        }
+    }
+}
+
+TEST(Mutation, CanonicalBytesSortTheVectorsByName) {
+    const model::NamedVector a{"a", model::DenseVector{1}};
+    const model::NamedVector b{"b", model::DenseVector{2}};
+    EXPECT_EQ(canonical_bytes({model::PointId(1), {b, a}, {}}),
+              encoded(PutPoints{{{model::PointId(1), {a, b}, {}}}}));
+}
+
 TEST(Mutation, BytesMatchTheGoldenFile) {
     std::string text;
     for (const auto& [name, mutation] : examples())

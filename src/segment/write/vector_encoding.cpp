@@ -30,6 +30,12 @@ void append_vector(const model::VectorValue& value, std::string& out) {
 }
 
 Result<model::VectorValue> take_vector(std::string_view& in) {
+    model::VectorValue out;
+    QD_TRY(take_vector(in, out));
+    return out;
+}
+
+Status take_vector(std::string_view& in, model::VectorValue& out) {
     ByteReader r(in);
     const auto kind = static_cast<VectorKind>(r.u8());
     std::uint32_t dimension = 0;
@@ -39,9 +45,10 @@ Result<model::VectorValue> take_vector(std::string_view& in) {
     if (!r.ok() || count > r.left() / bytes_per_component)
         return Error{ErrorCode::kFormat, "cannot decode mutation: truncated vector"};
     const auto n = static_cast<std::size_t>(count);
-    model::VectorValue out;
     if (kind == VectorKind::kDense) {
-        r.floats(out.emplace<model::DenseVector>(n));
+        auto* dense = std::get_if<model::DenseVector>(&out);
+        r.floats(dense != nullptr && dense->size() == n ? *dense
+                                                        : out.emplace<model::DenseVector>(n));
     } else if (kind == VectorKind::kSparse) {
         auto& sparse = out.emplace<model::SparseVector>();
         sparse.indices.resize(n);
@@ -58,7 +65,7 @@ Result<model::VectorValue> take_vector(std::string_view& in) {
         return Error{ErrorCode::kFormat, "cannot decode mutation: unknown kind of vector"};
     }
     in = in.substr(in.size() - r.left());
-    return out;
+    return {};
 }
 
 }  // namespace qdrantd::segment

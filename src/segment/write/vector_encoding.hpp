@@ -16,5 +16,7 @@ namespace qdrantd::segment {
 void append_vector(const model::VectorValue& value, std::string& out);
 /// Decodes a vector and removes it from the front of `in`.
 Result<model::VectorValue> take_vector(std::string_view& in);
+/// The same, but reuses the memory of `out` if both are dense vectors of the same dimension.
+Status take_vector(std::string_view& in, model::VectorValue& out);
 
 }  // namespace qdrantd::segment

@@ -8,6 +8,8 @@
 #include <qdrantd/replication/merge.hpp>
 #include <qdrantd/segment/mutation.hpp>
 
+#include "shard/log/log_record.hpp"
+
 namespace qdrantd::shard {
 
 namespace {
@@ -16,17 +18,6 @@ model::PointId id_of(const model::PointId& id) { return id; }
 template <typename Point>
 model::PointId id_of(const Point& point) {
     return point.id;
-}
-
-/// The content of a point in a form that orders two versions the same way on every replica.
-std::string canonical_bytes(model::Point point) {
-    std::sort(point.vectors.begin(), point.vectors.end(),
-              [](const auto& a, const auto& b) { return a.name < b.name; });
-    segment::PutPoints put;
-    put.points.push_back(std::move(point));
-    std::string bytes;
-    segment::encode_mutation(std::move(put), bytes);
-    return bytes;
 }
 
 /// The state of one merge call, in which earlier entries count for later ones.
@@ -77,8 +68,9 @@ class MergeResolver {
     Result<Verdict> break_tie(const model::Point* incoming, bool exists_locally) {
         if (incoming == nullptr) return exists_locally ? Verdict::kWins : Verdict::kSame;
         if (!exists_locally) return Verdict::kLoses;
-        QD_ASSIGN(auto stored, local_.point(incoming->id));
-        const auto order = canonical_bytes(*incoming).compare(canonical_bytes(std::move(stored)));
+        QD_ASSIGN(const auto stored, local_.point(incoming->id));
+        const auto order =
+            segment::canonical_bytes(*incoming).compare(segment::canonical_bytes(stored));
         if (order == 0) return Verdict::kSame;
         return order > 0 ? Verdict::kWins : Verdict::kLoses;
     }
@@ -146,10 +138,7 @@ Result<MergeDecision> decide_merge(const std::vector<replication::Entry>& diverg
         if (!mutation.ok()) return Error{ErrorCode::kBadInput, mutation.error().message};
         QD_ASSIGN(const bool remains, resolver.prune(*mutation, entry.time));
         if (!remains) continue;
-        std::string bytes;
-        segment::encode_mutation(*mutation, bytes);
-        decision.entries.push_back(
-            {std::make_shared<const std::string>(std::move(bytes)), entry.id, entry.time});
+        decision.entries.push_back({encode_shared(*mutation), entry.id, entry.time});
     }
     decision.outcome = resolver.outcome();
     decision.outcome.operations = decision.entries.size();

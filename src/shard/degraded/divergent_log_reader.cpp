@@ -15,21 +15,6 @@ using PointState = std::optional<model::Point>;
 
 constexpr std::size_t kTailReadBytes = 4UL << 20;
 
-/// Returns the ids in the order in which the mutation lists them.
-std::vector<model::PointId> ids_written_by(const segment::Mutation& mutation) {
-    if (const auto* removal = std::get_if<segment::RemovePoints>(&mutation)) return removal->ids;
-    if (const auto* patch = std::get_if<segment::PatchPayload>(&mutation)) return patch->ids;
-    std::vector<model::PointId> ids;
-    if (const auto* put = std::get_if<segment::PutPoints>(&mutation)) {
-        for (const auto& point : put->points)
-            ids.push_back(point.id);
-    } else if (const auto* vectors = std::get_if<segment::PutVectors>(&mutation)) {
-        for (const auto& point : vectors->points)
-            ids.push_back(point.id);
-    }
-    return ids;
-}
-
 model::Payload patched_payload(const model::Payload& old, const segment::PatchPayload& patch) {
     using PatchKind = segment::PatchPayload::Kind;
     switch (patch.kind) {
@@ -112,7 +97,7 @@ class PointHistory {
                 QD_ASSIGN(auto mutation, segment::decode_mutation(record.mutation));
                 const auto& stored = tail_.emplace_back(std::move(mutation));
                 std::size_t index = 0;
-                for (const auto& id : ids_written_by(stored))
+                for (const auto& id : segment::ids_written_by(stored))
                     steps_[id].push_back({&stored, index++});
                 loaded_ = record.position.seq;
             }
@@ -138,7 +123,7 @@ class DivergentPageBuilder {
     Result<bool> add(const LogRecord& record) {
         QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
         const auto seq = record.position.seq;
-        const auto ids = ids_written_by(mutation);
+        const auto ids = segment::ids_written_by(mutation);
         const bool removes = std::holds_alternative<segment::RemovePoints>(mutation);
         segment::PutPoints put;
         segment::RemovePoints removal;
@@ -189,12 +174,6 @@ class DivergentPageBuilder {
 };
 
 }  // namespace
-
-replication::Mutation encode_shared(const segment::Mutation& mutation) {
-    std::string bytes;
-    segment::encode_mutation(mutation, bytes);
-    return std::make_shared<const std::string>(std::move(bytes));
-}
 
 Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, DivergentLogCursor from,
                                                  std::size_t bytes_max) {

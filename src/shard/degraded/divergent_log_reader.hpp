@@ -8,7 +8,6 @@
 
 #include <cstddef>
 
-#include <qdrantd/segment/mutation.hpp>
 #include <qdrantd/shard/degraded_writes.hpp>
 
 #include "shard/shard_data.hpp"
@@ -18,8 +17,5 @@ namespace qdrantd::shard {
 /// Advances by at least one point or one log entry, unless `from` is the end of the log.
 Result<DivergentLogPage> read_divergent_log_page(const ShardData& data, DivergentLogCursor from,
                                                  std::size_t bytes_max);
-
-/// Encodes the mutation as a log entry holds it.
-replication::Mutation encode_shared(const segment::Mutation& mutation);
 
 }  // namespace qdrantd::shard

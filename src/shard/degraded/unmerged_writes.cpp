@@ -92,9 +92,8 @@ Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
     options.relocated = true;
     std::unique_ptr<DetachedReplica> replica(new DetachedReplica());
     QD_ASSIGN(replica->data_, ShardData::open(std::move(options)));
-    QD_ASSIGN(const auto bytes, replica->data_->store().get(segment::kMetaFamily, kReplicaKey));
-    if (!bytes) return Error{ErrorCode::kChecksum, "shard metadata: row 'replica' is missing"};
-    QD_ASSIGN(const auto row, decode_replica_row(*bytes));
+    QD_ASSIGN(const auto bytes, required_row(replica->data_->store(), kReplicaKey));
+    QD_ASSIGN(const auto row, decode_replica_row(bytes));
     replica->mark_ = row.hard.divergence;
     return replica;
 }

@@ -13,27 +13,6 @@ namespace {
 
 constexpr std::size_t kLogBytesMax = std::size_t{4} << 20;
 
-struct IdCollector {
-    std::vector<model::PointId>& ids;
-
-    void operator()(const segment::NoOp&) const {}
-    void operator()(const segment::PutPoints& mutation) const {
-        for (const auto& point : mutation.points)
-            ids.push_back(point.id);
-    }
-    void operator()(const segment::PutVectors& mutation) const {
-        for (const auto& point : mutation.points)
-            ids.push_back(point.id);
-    }
-    void operator()(const segment::RemovePoints& mutation) const { add(mutation.ids); }
-    void operator()(const segment::PatchPayload& mutation) const { add(mutation.ids); }
-
-  private:
-    void add(const std::vector<model::PointId>& more) const {
-        ids.insert(ids.end(), more.begin(), more.end());
-    }
-};
-
 }  // namespace
 
 Result<ChangedPoints> changed_since(const ShardData& data, OpSeq seq) {
@@ -50,7 +29,8 @@ Result<ChangedPoints> changed_since(const ShardData& data, OpSeq seq) {
     for (const auto& record : records) {
         if (record.position.seq > applied) break;
         QD_ASSIGN(const auto mutation, segment::decode_mutation(record.mutation));
-        std::visit(IdCollector{changed.ids}, mutation);
+        const auto ids = segment::ids_written_by(mutation);
+        changed.ids.insert(changed.ids.end(), ids.begin(), ids.end());
         changed.until = record.position.seq;
     }
     std::sort(changed.ids.begin(), changed.ids.end());

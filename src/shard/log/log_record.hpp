@@ -11,6 +11,7 @@
 #include <qdrantd/base/ids.hpp>
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/replication/entry.hpp>
+#include <qdrantd/segment/mutation.hpp>
 
 namespace qdrantd::shard {
 
@@ -35,6 +36,17 @@ struct LogRecordView {
 
 inline constexpr std::uint8_t kLogRecordVersion = 1;
 inline constexpr std::uint8_t kTimedLogRecordVersion = 2;
+
+/// Encodes the mutation as a log entry holds it.
+inline replication::Mutation encode_shared(const segment::Mutation& mutation) {
+    auto bytes = std::make_shared<std::string>();
+    segment::encode_mutation(mutation, *bytes);
+    return bytes;
+}
+inline const replication::Mutation& no_op_mutation() {
+    static const auto mutation = encode_shared(segment::NoOp{});
+    return mutation;
+}
 
 replication::Entry entry_of(LogRecord record);
 std::string log_key(OpSeq seq);

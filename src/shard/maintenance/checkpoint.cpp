@@ -17,13 +17,6 @@ constexpr Duration kPostponedMax = std::chrono::seconds(20);
 /// Replaying less than this is faster than writing a table.
 constexpr std::uint64_t kIdleFlushBytesMin = 1UL << 20;
 
-/// A lack of disk space or descriptors leaves the shard intact. A failed allocation is not retried,
-/// because it may have left in-memory state partially updated (decision 0007).
-bool is_retryable_checkpoint_error(const Error& error) {
-    return error.code == ErrorCode::kInsufficientStorage ||
-           (error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kOutOfMemory);
-}
-
 TimePoint now() { return SystemClock::instance().now(); }
 
 /// Writes the manifest to the store, then advances the durable watermark.
@@ -47,6 +40,11 @@ Status commit_manifest(ShardData& data, const std::shared_ptr<segment::Segment>&
 
 }  // namespace
 
+bool is_lack_of_resources(const Error& error) {
+    return error.code == ErrorCode::kInsufficientStorage ||
+           (error.code == ErrorCode::kUnavailable && error.reason != ErrorReason::kOutOfMemory);
+}
+
 Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopping,
                        OpSeq tail_first) {
     const std::lock_guard lock(data.checkpointing());
@@ -68,7 +66,7 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
 
 void Checkpointer::set_flush_interval(Duration interval) {
     const std::lock_guard lock(mutex_);
-    flush_interval_ = std::max<Duration>(interval, std::chrono::milliseconds(100));
+    flush_interval_ = interval;
 }
 
 void Checkpointer::on_write() {
@@ -77,12 +75,14 @@ void Checkpointer::on_write() {
         const std::lock_guard lock(mutex_);
         dirty_ = true;
         last_write_ = now();
-        if (options_.sync_interval.count() > 0 && !sync_armed_) sync_now = sync_armed_ = true;
+        if (options_.durability == Durability::kInterval && options_.sync_interval_ms > 0)
+            sync_now = !std::exchange(sync_armed_, true);
         if (!armed_) arm(flush_interval_);
     }
-    if (sync_now) options_.background->after(options_.sync_interval, [this] { sync(); });
-    const auto data = options_.data();
-    if (data && data->log().bytes_after(data->covered()) >= options_.log_bytes_max) start();
+    if (sync_now)
+        tasks_.after(std::chrono::milliseconds(options_.sync_interval_ms), [this] { sync(); });
+    const auto data = shard_.data();
+    if (data && data->log().bytes_after(data->covered()) >= options_.checkpoint_log_bytes) start();
 }
 
 void Checkpointer::request() {
@@ -94,7 +94,7 @@ void Checkpointer::request() {
 /// REQUIRES: `mutex_` is held.
 void Checkpointer::arm(Duration time) {
     armed_ = true;
-    options_.background->after(time, [this] { poll(); });
+    tasks_.after(time, [this] { poll(); });
 }
 
 void Checkpointer::poll() {
@@ -108,7 +108,7 @@ void Checkpointer::poll() {
         if (now() - *postponed_since_ < kPostponedMax) return;
         postponed_since_.reset();
         lock.unlock();
-        return options_.on_done();
+        return vacuum_.start_if_needed();
     }
     running_ = true;
     lock.unlock();
@@ -121,7 +121,7 @@ void Checkpointer::start() {
         if (running_) return;
         running_ = true;
     }
-    if (options_.background->post([this] { run(false); }).ok()) return;
+    if (tasks_.post([this] { run(false); }).ok()) return;
     const std::lock_guard lock(mutex_);
     running_ = false;
 }
@@ -133,14 +133,14 @@ void Checkpointer::run(bool is_idle) {
         postponed_since_.reset();
     }
     Status status;
-    if (const auto data = options_.data()) {
+    if (const auto data = shard_.data()) {
         status = catch_out_of_memory([&]() -> Status {
             QD_TRY(with_write_reserve(
                 *data, [&] { return make_checkpoint(*data, options_.log_tail_bytes, false); }));
             if (!is_idle) return {};
             auto& store = data->store();
             if (store.unflushed_bytes() >= kIdleFlushBytesMin) QD_TRY(store.flush());
-            return store.compact_reclaimed(options_.background->stop_flag());
+            return store.compact_reclaimed(tasks_.stop_flag());
         });
     }
     {
@@ -150,11 +150,12 @@ void Checkpointer::run(bool is_idle) {
         if (dirty_ && !armed_) arm(status.ok() ? flush_interval_ : kPauseAfterError);
     }
     if (status.ok()) {
-        options_.on_done();
-    } else if (is_retryable_checkpoint_error(status.error())) {
-        log_warn("shard", "checkpoint_failed", "error={:?}", describe(status.error()));
+        vacuum_.start_if_needed();
+    } else if (is_lack_of_resources(status.error())) {
+        log_warn("shard", "checkpoint_failed", "{} error={:?}", shard_.name().log_fields(),
+                 describe(status.error()));
     } else {
-        options_.on_error(status.error());
+        shard_.fail(status.error());
     }
 }
 
@@ -163,13 +164,13 @@ void Checkpointer::sync() {
         const std::lock_guard lock(mutex_);
         sync_armed_ = false;
     }
-    const auto data = options_.data();
+    const auto data = shard_.data();
     if (!data) return;
     const auto applied = data->applied();
     auto status = data->store().sync_wal();
     if (status.ok()) status = data->watermark().advance(applied);
-    if (!status.ok() && !is_retryable_checkpoint_error(status.error())) {
-        options_.on_error(status.error());
+    if (!status.ok() && !is_lack_of_resources(status.error())) {
+        shard_.fail(status.error());
     }
 }
 

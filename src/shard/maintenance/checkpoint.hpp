@@ -5,19 +5,23 @@
 // Durability::kInterval, and flushes the memtables of an idle shard to shorten recovery.
 // Usage: call on_write() after each batch. make_checkpoint() checkpoints synchronously.
 // Thread safety: all methods are thread-safe.
-// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
-// Errors: reported to Options::on_error, except that a lack of disk space or descriptors is
+// Ownership: borrows what the constructor takes. Nothing runs after the task group has stopped.
+// Errors: reported to ShardHost::fail(), except that a lack of disk space or descriptors is
 // retried.
 #pragma once
 
-#include <functional>
 #include <mutex>
 #include <optional>
 
-#include "shard/shard_data.hpp"
+#include "shard/maintenance/vacuum.hpp"
+#include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
+
+/// A lack of disk space or descriptors leaves the shard intact. A failed allocation does not count,
+/// because it may have left in-memory state partially updated (decision 0007).
+bool is_lack_of_resources(const Error& error);
 
 /// With `stopping`, graphs are saved even if they have hardly grown. The log tail that is retained
 /// for absent replicas starts no earlier than `tail_first`.
@@ -26,17 +30,9 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
 
 class Checkpointer {
   public:
-    struct Options {
-        TaskGroup* background = nullptr;
-        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        std::function<void(const Error&)> on_error;
-        /// Called after each checkpoint, and regularly while writes postpone the next one.
-        std::function<void()> on_done;
-        std::uint64_t log_bytes_max = 0;
-        std::uint64_t log_tail_bytes = 0;
-        Duration sync_interval{};  // zero disables periodic syncs
-    };
-    explicit Checkpointer(Options options) : options_(std::move(options)) {}
+    /// Gives `vacuum` a chance after each checkpoint, and regularly while writes postpone one.
+    Checkpointer(ShardHost& shard, TaskGroup& tasks, Vacuum& vacuum, const ShardOptions& options)
+        : shard_(shard), tasks_(tasks), vacuum_(vacuum), options_(options) {}
 
     void set_flush_interval(Duration interval);
     void on_write();
@@ -50,7 +46,10 @@ class Checkpointer {
     void run(bool is_idle);
     void sync();
 
-    const Options options_;
+    ShardHost& shard_;
+    TaskGroup& tasks_;
+    Vacuum& vacuum_;
+    const ShardOptions& options_;
     std::mutex mutex_;
     Duration flush_interval_ = std::chrono::seconds(5);
     bool dirty_ = false;

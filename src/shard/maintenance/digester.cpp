@@ -11,6 +11,7 @@
 #include <qdrantd/base/memory/out_of_memory.hpp>
 
 #include "shard/maintenance/file_check.hpp"
+#include "shard/reply_guard.hpp"
 
 namespace qdrantd::shard {
 
@@ -27,70 +28,32 @@ Duration thread_cpu_time() {
     return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
 }
 
-Error digester_stopped() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
-
-void add_to_digest(StateDigest& digest, model::Point point, std::string& scratch) {
-    std::sort(point.vectors.begin(), point.vectors.end(),
-              [](const auto& a, const auto& b) { return a.name < b.name; });
-    scratch.clear();
-    segment::PutPoints put;
-    put.points.push_back(std::move(point));
-    segment::encode_mutation(put, scratch);
-    ++digest.points;
-    for (std::size_t i = 0; i < digest.sum.size(); ++i)
-        digest.sum.at(i) += checksum64(scratch, i + 1);
-}
-
 }  // namespace
 
-class Digester::Job {
-  public:
-    explicit Job(Reply<StateDigest> reply) : reply_(std::move(reply)) {}
-    Job(const Job&) = delete;
-    Job& operator=(const Job&) = delete;
-    ~Job() { respond(Error{ErrorCode::kUnavailable, "the digest was cancelled"}); }
-    void respond(Result<StateDigest> result) {
-        if (auto reply = std::exchange(reply_, {})) reply(std::move(result));
-    }
-    void capture_points(std::shared_ptr<ShardData> source) {
-        data = std::move(source);
-        segment = data->segment();
-        points.emplace(segment->live_points());
-        digest.applied = data->applied().seq;
-    }
-    void release_data() {
-        points.reset();
-        segment.reset();
-        data.reset();
-    }
+struct Digester::Job {
+    explicit Job(Reply<StateDigest> callback) : reply(std::move(callback)) {}
 
+    ReplyGuard<StateDigest> reply;
     StateDigest digest;
     std::shared_ptr<ShardData> data;
     std::shared_ptr<segment::Segment> segment;
     std::optional<segment::LivePoints> points;  // borrows the segment
-
-  private:
-    Reply<StateDigest> reply_;
 };
-
-void Digester::start(Reply<StateDigest> reply) {
-    options_.run_between_batches(make_capture_task(std::move(reply)));
-}
 
 Task Digester::make_capture_task(Reply<StateDigest> reply) {
     return [this, job = std::make_shared<Job>(std::move(reply))] { capture_points(job); };
 }
 
 void Digester::capture_points(const std::shared_ptr<Job>& job) {
-    auto data = options_.data();
-    if (!data) return job->respond(Error{ErrorCode::kUnavailable, "the shard is not open"});
-    const auto captured = catch_out_of_memory([&]() -> Status {
-        job->capture_points(std::move(data));
-        return {};
+    const auto posted = catch_out_of_memory([&]() -> Status {
+        job->data = shard_.data();
+        if (!job->data) return shard_.name().unavailable("is not open");
+        job->segment = job->data->segment();
+        job->points.emplace(job->segment->live_points());
+        job->digest.applied = job->data->applied().seq;
+        return tasks_.post([this, job] { compute_digest(*job); });
     });
-    if (!captured.ok()) return job->respond(captured.error());
-    auto posted = options_.background->post([this, job] { compute_digest(*job); });
-    if (!posted.ok()) job->respond(std::move(posted).error());
+    if (!posted.ok()) job->reply.complete(posted.error());
 }
 
 Status Digester::add_all(Job& job) const {
@@ -98,18 +61,20 @@ Status Digester::add_all(Job& job) const {
     // The scan must not keep a closed shard's files open.
     const auto check_cancelled = [&]() -> Status {
         const bool checks_open = ++calls % kPointsPerOpenCheck == 0;
-        if (options_.background->stopping() || (checks_open && options_.data() != job.data))
-            return digester_stopped();
+        if (tasks_.stopping() || (checks_open && shard_.data() != job.data))
+            return shard_.name().unavailable("is stopping");
         return {};
     };
-    std::string scratch;
-    auto scanned = job.points->for_each([&](OpSeq, model::Point point) -> Status {
+    auto scanned = job.points->for_each([&](OpSeq, const model::Point& point) -> Status {
         QD_TRY(check_cancelled());
-        add_to_digest(job.digest, std::move(point), scratch);
+        const auto bytes = segment::canonical_bytes(point);
+        ++job.digest.points;
+        for (std::size_t i = 0; i < job.digest.sum.size(); ++i)
+            job.digest.sum.at(i) += checksum64(bytes, i + 1);
         return {};
     });
     if (!scanned.ok()) return scanned;
-    return options_.verifies_files ? verify_files(*job.data, check_cancelled) : Status();
+    return verifies_files_ ? verify_files(*job.data, check_cancelled) : Status();
 }
 
 void Digester::compute_digest(Job& job) {
@@ -117,14 +82,16 @@ void Digester::compute_digest(Job& job) {
     const auto started_at = clock.now();
     const auto cpu_before = thread_cpu_time();
     auto scanned = catch_out_of_memory([&] { return add_all(job); });
-    job.release_data();
+    job.points.reset();
+    job.segment.reset();
+    job.data.reset();
     const auto cost =
         std::max(thread_cpu_time() - cpu_before, (clock.now() - started_at) / kElapsedCostDivisor);
     job.digest.took = std::chrono::duration_cast<std::chrono::microseconds>(cost);
-    if (scanned.ok()) return job.respond(job.digest);
-    if (scanned.error().code == ErrorCode::kChecksum && options_.on_corruption)
-        options_.on_corruption(scanned.error());
-    job.respond(std::move(scanned).error());
+    if (scanned.ok()) return job.reply.complete(job.digest);
+    if (scanned.error().code == ErrorCode::kChecksum && verifies_files_)
+        shard_.report_corruption(scanned.error());
+    job.reply.complete(std::move(scanned).error());
 }
 
 }  // namespace qdrantd::shard

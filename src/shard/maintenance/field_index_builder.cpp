@@ -6,12 +6,6 @@
 
 namespace qdrantd::shard {
 
-namespace {
-
-constexpr Duration kBuildRetryDelay = std::chrono::milliseconds(100);
-
-}  // namespace
-
 void FieldIndexBuilder::opened(const Fields& fields) {
     std::unique_lock lock(mutex_);
     built_.clear();
@@ -30,7 +24,7 @@ void FieldIndexBuilder::work_if_needed(std::unique_lock<std::mutex> lock) {
     if (stopped_ || working_ || (waiting_.empty() && !next_step())) return;
     working_ = true;
     lock.unlock();
-    start_worker();
+    tasks_.post_or_retry([this] { work(); });
 }
 
 void FieldIndexBuilder::when_built(const model::JsonPath& path, const model::FieldSchema& schema,
@@ -38,7 +32,7 @@ void FieldIndexBuilder::when_built(const model::JsonPath& path, const model::Fie
     std::unique_lock lock(mutex_);
     if (stopped_) {
         lock.unlock();
-        reply(Error{ErrorCode::kUnavailable, "the shard is stopping"});
+        reply(shard_.name().unavailable("is stopping"));
         return;
     }
     const auto existing = built_.find(path);
@@ -69,17 +63,11 @@ void FieldIndexBuilder::stop() {
         waiting.swap(waiting_);
     }
     for (auto& waiter : waiting)
-        waiter.reply(Error{ErrorCode::kUnavailable, "the shard is stopping"});
-}
-
-void FieldIndexBuilder::start_worker() {
-    if (options_.background->post([this] { work(); }).ok()) return;
-    // after() retries until the pool accepts the task.
-    options_.background->after(kBuildRetryDelay, [this] { work(); });
+        waiter.reply(shard_.name().unavailable("is stopping"));
 }
 
 void FieldIndexBuilder::work() {
-    auto data = options_.data();
+    auto data = shard_.data();
     std::optional<Step> step;
     Responses responses;
     {
@@ -92,13 +80,14 @@ void FieldIndexBuilder::work() {
             // opened() resumes the work when the shard recovers.
             for (auto& waiter : waiting_) {
                 responses.emplace_back(std::move(waiter.reply),
-                                       Error{ErrorCode::kUnavailable, "the shard is closed"});
+                                       shard_.name().unavailable("is closed"));
             }
             waiting_.clear();
         }
         if (!step) working_ = false;
     }
-    send_responses(std::move(responses));
+    for (auto& [reply, response] : responses)
+        reply(std::move(response));
     if (!step) return;
 
     const auto done = catch_out_of_memory([&] { return build(*data, *step); });
@@ -110,13 +99,13 @@ void FieldIndexBuilder::work() {
             built_[step->path] = {*step->schema, std::nullopt};
         } else if (done.error().code != ErrorCode::kCancelled) {
             built_[step->path] = {*step->schema, done.error()};
-            log_error("shard", "payload_index_failed", "path={} error={:?}", step->path.to_string(),
-                      describe(done.error()));
+            log_error("shard", "payload_index_failed", "{} path={} error={:?}", data->log_fields(),
+                      step->path.to_string(), describe(done.error()));
         }
     }
     // Release the data before the next step, so that a failed shard can be closed.
     data.reset();
-    start_worker();
+    tasks_.post_or_retry([this] { work(); });
 }
 
 std::optional<FieldIndexBuilder::Step> FieldIndexBuilder::next_step() const {
@@ -137,7 +126,7 @@ bool FieldIndexBuilder::is_desired(const model::JsonPath& path,
 
 Status FieldIndexBuilder::build(ShardData& data, const Step& step) {
     const auto cancelled = [this, &step] {
-        if (options_.background->stopping()) return true;
+        if (tasks_.stopping()) return true;
         const std::lock_guard lock(mutex_);
         return !is_desired(step.path, *step.schema);
     };
@@ -167,11 +156,6 @@ FieldIndexBuilder::Responses FieldIndexBuilder::take_completed() {
         return true;
     });
     return responses;
-}
-
-void FieldIndexBuilder::send_responses(Responses responses) {
-    for (auto& [reply, response] : responses)
-        reply(std::move(response));
 }
 
 }  // namespace qdrantd::shard

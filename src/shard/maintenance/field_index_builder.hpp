@@ -5,11 +5,10 @@
 // Usage: construct it with the initial schema, call opened() whenever the segment has been opened,
 // and stop() after the task group has stopped.
 // Thread safety: all methods are thread-safe.
-// Ownership: borrows everything in Options.
+// Ownership: borrows what the constructor takes.
 // Errors: a failed build is remembered, and retried only when a caller waits for it.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -19,7 +18,7 @@
 
 #include <qdrantd/base/concurrency/reply.hpp>
 
-#include "shard/shard_data.hpp"
+#include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
@@ -27,12 +26,8 @@ namespace qdrantd::shard {
 class FieldIndexBuilder {
   public:
     using Fields = std::map<model::JsonPath, model::FieldSchema>;
-    struct Options {
-        TaskGroup* background = nullptr;
-        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-    };
-    FieldIndexBuilder(Options options, Fields desired)
-        : options_(std::move(options)), desired_(std::move(desired)) {}
+    FieldIndexBuilder(ShardHost& shard, TaskGroup& tasks, Fields desired)
+        : shard_(shard), tasks_(tasks), desired_(std::move(desired)) {}
 
     /// Reports that the shard has been opened with all of `fields` indexed.
     void opened(const Fields& fields);
@@ -67,16 +62,15 @@ class FieldIndexBuilder {
 
     /// Starts the worker if there is work and it is not running. Consumes the held lock.
     void work_if_needed(std::unique_lock<std::mutex> lock);
-    void start_worker();
     void work();
     [[nodiscard]] std::optional<Step> next_step() const;
     [[nodiscard]] bool is_desired(const model::JsonPath& path,
                                   const model::FieldSchema& schema) const;
     Status build(ShardData& data, const Step& step);
     Responses take_completed();
-    static void send_responses(Responses responses);
 
-    const Options options_;
+    ShardHost& shard_;
+    TaskGroup& tasks_;
     mutable std::mutex mutex_;
     Fields desired_;
     std::map<model::JsonPath, Built> built_;

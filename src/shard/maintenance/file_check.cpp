@@ -5,20 +5,12 @@
 
 #include <qdrantd/shard/snapshot_check.hpp>
 
-#include "shard/shard_meta.hpp"
-
 namespace qdrantd::shard {
 
 namespace {
 
 constexpr std::size_t kRowsPerCancelCheck = 1024;
 constexpr std::size_t kCheckCacheBytes = std::size_t{1} << 20;
-
-Result<segment::SegmentManifest> manifest_of(const storage::KvStore& store) {
-    QD_ASSIGN(const auto row, store.get(segment::kMetaFamily, kManifestKey));
-    if (!row) return Error{ErrorCode::kChecksum, "the manifest is missing"};
-    return decode_manifest(*row);
-}
 
 Status read_rows(const storage::KvStore& store, const std::function<Status()>& check_cancelled) {
     for (const auto family : {segment::kLogFamily, segment::kPointsFamily, segment::kSlotsFamily,
@@ -35,12 +27,12 @@ Status read_rows(const storage::KvStore& store, const std::function<Status()>& c
 }  // namespace
 
 Status verify_files(const ShardData& data, const std::function<Status()>& check_cancelled) {
-    QD_ASSIGN(const auto manifest, manifest_of(data.store()));
+    QD_ASSIGN(const auto manifest, read_manifest(data.store()));
     auto checked = segment::Segment::verify(data.segment_directory(manifest.number), manifest,
                                             check_cancelled);
     if (!checked.ok()) {
         // A concurrent vacuum removes the files of the segment that it replaces.
-        QD_ASSIGN(const auto current, manifest_of(data.store()));
+        QD_ASSIGN(const auto current, read_manifest(data.store()));
         if (current.number == manifest.number) return checked;
     }
     return read_rows(data.store(), check_cancelled);
@@ -55,7 +47,7 @@ Status check_linked_snapshot(const std::string& directory,
     QD_ASSIGN(const auto linked,
               storage::open_rocksdb(fmt::format("{}/{}", directory, kStoreDirectory),
                                     store_families(), uncached, storage::OpenMode::kReadOnly));
-    QD_ASSIGN(const auto manifest, manifest_of(*linked));
+    QD_ASSIGN(const auto manifest, read_manifest(*linked));
     QD_TRY(segment::Segment::verify(
         fmt::format("{}/{}/{}", directory, kSegmentsDirectory, manifest.number), manifest,
         check_cancelled));

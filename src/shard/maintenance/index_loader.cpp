@@ -2,11 +2,8 @@
 #include "shard/maintenance/index_loader.hpp"
 
 #include <algorithm>
-#include <map>
-#include <mutex>
 #include <thread>
 
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/segment/payload_index_load.hpp>
 
 namespace qdrantd::shard {
@@ -15,108 +12,72 @@ namespace {
 
 constexpr Duration kLoaderPause = std::chrono::milliseconds(20);
 
-Error loader_stopped() { return {ErrorCode::kUnavailable, "the shard is stopping"}; }
-
 }  // namespace
 
-class IndexLoader::Waiters : public std::enable_shared_from_this<Waiters> {
-  public:
-    void add(Deadline deadline, Reply<void> reply) {
-        std::unique_lock lock(mutex_);
-        if (ended_) {
-            lock.unlock();
-            return reply(loader_stopped());
-        }
-        const auto id = next_++;
-        auto& waiter = by_id_[id];
-        waiter.reply = std::move(reply);
-        if (deadline.is_never()) return;
-        waiter.ticket = Timer::instance().at(deadline.when(), [weak = weak_from_this(), id] {
-            if (const auto self = weak.lock()) self->expire(id);
-        });
-    }
-    void complete_all(const Status& status, bool is_final = false) {
-        std::map<std::uint64_t, Waiter> completed;
-        {
-            const std::lock_guard lock(mutex_);
-            ended_ = ended_ || is_final;
-            completed.swap(by_id_);
-        }
-        for (auto& [id, waiter] : completed) {
-            Timer::instance().cancel(waiter.ticket);
-            waiter.reply(status);
-        }
-    }
-
-  private:
-    struct Waiter {
-        Reply<void> reply;
-        Timer::Ticket ticket{};
-    };
-    void expire(std::uint64_t id) {
-        std::unique_lock lock(mutex_);
-        const auto expired = by_id_.extract(id);
-        lock.unlock();
-        if (expired.empty()) return;
-        expired.mapped().reply(
-            Error{ErrorCode::kTimeout, "timed out waiting for a payload index to load"});
-    }
-
-    std::mutex mutex_;
-    std::map<std::uint64_t, Waiter> by_id_;
-    std::uint64_t next_ = 1;
-    bool ended_ = false;
-};
-
-IndexLoader::IndexLoader(Options options)
-    : options_(std::move(options)), waiters_(std::make_shared<Waiters>()) {}
-IndexLoader::~IndexLoader() = default;
-
 bool IndexLoader::loading() const {
-    const auto data = options_.data();
+    const auto data = shard_.data();
     return data && !data->segment()->payload_index_load().is_done();
 }
 
 void IndexLoader::opened() {
-    if (!loading()) return waiters_->complete_all({});
+    if (!loading()) return complete_all({});
     for (auto threads = std::max(std::thread::hardware_concurrency(), 1U); threads > 0; --threads)
-        start_worker();
+        tasks_.post_or_retry([this] { work(); });
 }
 
 void IndexLoader::when_loaded(Deadline deadline, Reply<void> reply) {
-    waiters_->add(deadline, std::move(reply));
+    const auto waiter = std::make_shared<TimedReply<void>>(std::move(reply));
+    std::unique_lock lock(mutex_);
+    if (ended_) {
+        lock.unlock();
+        return waiter->respond(shard_.name().unavailable("is stopping"));
+    }
+    while (!waiters_.empty() && waiters_.front()->has_responded())
+        waiters_.pop_front();
+    waiters_.push_back(waiter);
+    waiter->start_timer(deadline,
+                        Error{ErrorCode::kTimeout,
+                              fmt::format("timed out waiting for a payload index of {} to load",
+                                          shard_.name().text())});
+    lock.unlock();
     // Loading may have finished before the waiter was added.
-    if (!loading()) waiters_->complete_all({});
+    if (!loading()) complete_all({});
 }
 
-void IndexLoader::reject(const Error& reason) { waiters_->complete_all(reason); }
+void IndexLoader::complete_all(const Status& status) {
+    std::unique_lock lock(mutex_);
+    const auto completed = std::exchange(waiters_, {});
+    lock.unlock();
+    for (const auto& waiter : completed)
+        waiter->respond(status);
+}
 
-void IndexLoader::end() { waiters_->complete_all(loader_stopped(), true); }
-
-void IndexLoader::start_worker() {
-    if (options_.background->post([this] { work(); }).ok()) return;
-    // after() retries until the pool accepts the task.
-    options_.background->after(kLoaderPause, [this] { work(); });
+void IndexLoader::end() {
+    {
+        const std::lock_guard lock(mutex_);
+        ended_ = true;
+    }
+    complete_all(shard_.name().unavailable("is stopping"));
 }
 
 /// Loads one slice per task, because the writers share the pool.
 void IndexLoader::work() {
-    if (options_.background->stopping()) return;
-    const auto data = options_.data();
+    if (tasks_.stopping()) return;
+    const auto data = shard_.data();
     if (!data) return;
     const auto segment = data->segment();
     const auto more = segment->payload_index_load().load_some();
     if (!more.ok()) {
         // Another thread may have reported the error already, and the shard may have been reopened.
-        if (data == options_.data()) options_.on_error(more.error());
+        if (data == shard_.data()) shard_.fail(more.error());
         return;
     }
-    if (*more) return start_worker();
+    if (*more) return tasks_.post_or_retry([this] { work(); });
     // A writer may still be loading the remainder.
     if (!segment->payload_index_load().is_done())
-        return options_.background->after(kLoaderPause, [this] { work(); });
-    waiters_->complete_all({});
-    options_.on_done();
+        return tasks_.after(kLoaderPause, [this] { work(); });
+    complete_all({});
+    vacuum_.start_if_needed();
 }
 
 }  // namespace qdrantd::shard

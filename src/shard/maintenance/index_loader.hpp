@@ -4,31 +4,26 @@
 // Usage: call opened() whenever the shard opens, reject() when it fails, and end() before waiting
 // for its users to finish.
 // Thread safety: all methods are thread-safe.
-// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
-// Errors: read errors go to Options::on_error, after which the shard must be reopened.
+// Ownership: borrows what the constructor takes. Nothing runs after the task group has stopped.
+// Errors: read errors go to ShardHost::fail(), after which the shard must be reopened.
 #pragma once
 
-#include <functional>
+#include <deque>
 #include <memory>
+#include <mutex>
 
-#include <qdrantd/base/concurrency/reply.hpp>
-#include <qdrantd/base/deadline.hpp>
-
-#include "shard/shard_data.hpp"
+#include "shard/maintenance/vacuum.hpp"
+#include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
+#include "shard/timed_reply.hpp"
 
 namespace qdrantd::shard {
 
 class IndexLoader {
   public:
-    struct Options {
-        TaskGroup* background = nullptr;
-        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        std::function<void(const Error&)> on_error;
-        std::function<void()> on_done;
-    };
-    explicit IndexLoader(Options options);
-    ~IndexLoader();
+    /// Gives `vacuum` a chance once the indexes are loaded.
+    IndexLoader(ShardHost& shard, TaskGroup& tasks, Vacuum& vacuum)
+        : shard_(shard), tasks_(tasks), vacuum_(vacuum) {}
 
     void opened();
     [[nodiscard]] bool loading() const;
@@ -36,17 +31,20 @@ class IndexLoader {
     /// or on any thread.
     void when_loaded(Deadline deadline, Reply<void> reply);
     /// Fails the current waiters with the reason why the shard is not open.
-    void reject(const Error& reason);
+    void reject(const Error& reason) { complete_all(reason); }
     /// Fails all current and future waiters, because the shard is stopping.
     void end();
 
   private:
-    class Waiters;
-    void start_worker();
+    void complete_all(const Status& status);
     void work();
 
-    const Options options_;
-    const std::shared_ptr<Waiters> waiters_;  // timers hold it weakly
+    ShardHost& shard_;
+    TaskGroup& tasks_;
+    Vacuum& vacuum_;
+    std::mutex mutex_;
+    std::deque<std::shared_ptr<TimedReply<void>>> waiters_;
+    bool ended_ = false;
 };
 
 }  // namespace qdrantd::shard

@@ -12,7 +12,6 @@ namespace {
 constexpr std::size_t kVectorsPerSlice = 128;  // vectors, which take tens of milliseconds
 /// A backlog of this size justifies another worker.
 constexpr std::size_t kParallelBacklogMin = 4 * kVectorsPerSlice;
-constexpr Duration kIndexRetryDelay = std::chrono::milliseconds(100);
 constexpr std::size_t kDefaultIndexWorkers = 2;
 
 /// Returns the number of workers for one shard. The size of the pool caps it further.
@@ -27,22 +26,16 @@ std::size_t workers_of(const model::CollectionConfig& config) {
 
 void Indexer::wake() {
     // Checking is cheaper than waking a thread, and most writes to a small shard need no indexing.
-    if (const auto data = options_.data(); data && data->segment()->index_some(0) == 0) return;
+    if (const auto data = shard_.data(); data && data->segment()->index_some(0) == 0) return;
     {
         const std::lock_guard lock(mutex_);
         woken_ = true;
         if (workers_ > 0) return;
         ++workers_;
         indexed_any_ = false;
-        started_ = options_.log->now();
+        started_ = log_.now();
     }
     start_worker();
-}
-
-void Indexer::start_worker() {
-    if (options_.background->post([this] { work(); }).ok()) return;
-    // after() retries until the pool accepts the task.
-    options_.background->after(kIndexRetryDelay, [this] { work(); });
 }
 
 void Indexer::work() {
@@ -50,7 +43,7 @@ void Indexer::work() {
     bool again = false;
     bool done = false;
     bool began = false;
-    std::string directory;
+    bool is_open = false;
     std::size_t remaining = 0;
     bool had_work = false;
     std::size_t workers_max = 1;
@@ -61,15 +54,15 @@ void Indexer::work() {
         woken_ = false;
     }
     // Release the data before the next slice, so that a failed shard can be closed.
-    if (const auto data = options_.data()) {
+    if (const auto data = shard_.data()) {
         const auto segment = data->segment();
         had_work = segment->index_some(0) > 0;
         remaining = segment->index_some(kVectorsPerSlice);
         if (remaining == 0) state = segment->indexing_progress();
         if (remaining > kParallelBacklogMin) workers_max = workers_of(data->schema().config);
-        directory = data->directory();
+        is_open = true;
     }
-    options_.on_indexed();
+    waiters_.poll();
     {
         const std::lock_guard lock(mutex_);
         indexed_any_ = indexed_any_ || had_work;
@@ -88,18 +81,18 @@ void Indexer::work() {
             done = workers_ == 0 && indexing_;
             if (done) indexing_ = false;
             // A shard that has failed meanwhile has no statistics to record.
-            if (workers_ == 0 && indexed_any_ && !directory.empty()) finished_run_start = started_;
+            if (workers_ == 0 && indexed_any_ && is_open) finished_run_start = started_;
         }
     }
-    if (began || done) {
-        log_debug("shard", "step", "directory={} name=shard.link.{}", directory,
-                  done ? "end" : "begin");
+    if (const auto& name = shard_.name(); is_open && (began || done)) {
+        log_debug("shard", "step", "directory={} name=shard.link.{} collection={} shard={}",
+                  name.directory, done ? "end" : "begin", name.collection, name.id.value);
     }
     if (finished_run_start)
-        options_.log->add(model::Optimization::Kind::kIndexing, *finished_run_start, {}, state);
+        log_.add(model::Optimization::Kind::kIndexing, *finished_run_start, {}, state);
     if (add_worker) start_worker();
     if (again) start_worker();
-    if (done) options_.on_done();
+    if (done) checkpointer_.request();
 }
 
 bool Indexer::optimizing() const {

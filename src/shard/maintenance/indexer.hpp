@@ -3,28 +3,25 @@
 // configuration sets the number of workers, which is two by default.
 // Usage: call wake() after each change.
 // Thread safety: all methods are thread-safe.
-// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
+// Ownership: borrows what the constructor takes. Nothing runs after the task group has stopped.
 #pragma once
 
-#include <functional>
 #include <mutex>
 
+#include "shard/maintenance/checkpoint.hpp"
 #include "shard/maintenance/optimization_log.hpp"
-#include "shard/shard_data.hpp"
+#include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
+#include "shard/write/visibility_waiters.hpp"
 
 namespace qdrantd::shard {
 
 class Indexer {
   public:
-    struct Options {
-        TaskGroup* background = nullptr;
-        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        std::function<void()> on_done;                     // called once the backlog is indexed
-        OptimizationLog* log = nullptr;                    // records each indexing run
-        std::function<void()> on_indexed = {};             // called after each slice; required
-    };
-    explicit Indexer(Options options) : options_(std::move(options)) {}
+    /// Polls `waiters` after each slice, and requests a checkpoint once the backlog is indexed.
+    Indexer(ShardHost& shard, TaskGroup& tasks, OptimizationLog& log, Checkpointer& checkpointer,
+            VisibilityWaiters& waiters)
+        : shard_(shard), tasks_(tasks), log_(log), checkpointer_(checkpointer), waiters_(waiters) {}
 
     void wake();
     [[nodiscard]] bool optimizing() const;
@@ -32,10 +29,16 @@ class Indexer {
     [[nodiscard]] bool idle() const;
 
   private:
-    void start_worker();
+    void start_worker() {
+        tasks_.post_or_retry([this] { work(); });
+    }
     void work();
 
-    const Options options_;
+    ShardHost& shard_;
+    TaskGroup& tasks_;
+    OptimizationLog& log_;
+    Checkpointer& checkpointer_;
+    VisibilityWaiters& waiters_;
     mutable std::mutex mutex_;
     std::size_t workers_ = 0;
     bool woken_ = false;

@@ -2,7 +2,6 @@
 #include "shard/maintenance/purger.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 
 #include <qdrantd/base/bytes.hpp>
@@ -35,16 +34,9 @@ std::mutex& one_purge_at_a_time() {
 /// The rows of an old segment are erased before its directory, once no reader uses it.
 bool has_old_segment(const ShardData& data) {
     const auto current = data.segment_number();
-    std::error_code error;
-    std::filesystem::directory_iterator entries(
-        fmt::format("{}/{}", data.directory(), kSegmentsDirectory), error);
-    for (; !error && entries != std::filesystem::directory_iterator(); entries.increment(error)) {
-        const auto name = entries->path().filename().string();
-        std::uint32_t number = current;
-        std::from_chars(name.data(), name.data() + name.size(), number);
-        if (number < current) return true;
-    }
-    return static_cast<bool>(error);
+    const auto numbers = data.segment_numbers();
+    return !numbers.ok() || std::any_of(numbers->begin(), numbers->end(),
+                                        [&](std::uint32_t number) { return number < current; });
 }
 
 bool has_space_to_rewrite(const ShardData& data) {
@@ -57,11 +49,6 @@ bool has_space_to_rewrite(const ShardData& data) {
 }
 
 }  // namespace
-
-Purger::Purger(Options options, const replication::ReplicaSet& replicas)
-    : options_(std::move(options)) {
-    set_replicas(replicas);
-}
 
 void Purger::request(OpSeq copied, storage::WriteBatch& batch) {
     std::string body;
@@ -89,7 +76,7 @@ void Purger::stop() {
 }
 
 void Purger::wake() {
-    const auto data = options_.data();
+    const auto data = shard_.data();
     if (!data) return;
     // An error is found again, and reported, by the purge.
     if (const auto row = data->store().get(segment::kMetaFamily, kPurgeKey); row.ok() && !*row)
@@ -106,7 +93,7 @@ void Purger::wake() {
 void Purger::schedule(Duration pause) {
     // The jitter keeps shards that were vacuumed together from retrying at the same moments.
     const auto jitter = pause * static_cast<Duration::rep>(Random::entropy() % 64) / 128;
-    options_.background->after(pause + jitter, [this, pause] { run(pause); });
+    tasks_.after(pause + jitter, [this, pause] { run(pause); });
 }
 
 void Purger::run(Duration pause) {
@@ -119,19 +106,17 @@ void Purger::run(Duration pause) {
     if (stopped_) return;
     // A shard that is opened again wakes the purger again.
     bool again = false;
-    if (const auto data = options_.data()) {
+    if (const auto data = shard_.data()) {
         const auto purged = catch_out_of_memory([&] { return purge(*data); });
         if (purged.ok()) {
             again = !*purged;
-        } else if (const auto code = purged.error().code; code == ErrorCode::kCancelled) {
+        } else if (purged.error().code == ErrorCode::kCancelled) {
             again = true;
         } else {
-            log_warn("shard", "purge_failed", "directory={} error={:?}", data->directory(),
+            log_warn("shard", "purge_failed", "{} error={:?}", data->log_fields(),
                      describe(purged.error()));
-            again = code == ErrorCode::kInsufficientStorage ||
-                    (code == ErrorCode::kUnavailable &&
-                     purged.error().reason != ErrorReason::kOutOfMemory);
-            if (!again) options_.on_error(purged.error());
+            again = is_lack_of_resources(purged.error());
+            if (!again) shard_.fail(purged.error());
         }
     }
     {
@@ -161,7 +146,7 @@ Result<bool> Purger::purge(ShardData& data) {
     if (must_wait(data, copied)) return false;
     const std::unique_lock only_one(one_purge_at_a_time(), std::try_to_lock);
     if (!only_one) return false;
-    QD_TRY(make_checkpoint(data, options_.log_tail_bytes, false, copied));
+    QD_TRY(make_checkpoint(data, log_tail_bytes_, false, copied));
     if (data.log().first() < copied) return false;
     QD_TRY(data.fault_point_step("shard.purge.rewrite"));
     QD_TRY(data.store().purge(cancelled_));
@@ -177,7 +162,7 @@ Result<bool> Purger::purge(ShardData& data) {
     storage::WriteBatch batch;
     batch.erase(segment::kMetaFamily, kPurgeKey);
     QD_TRY(data.store().write(batch, storage::Sync::kSync));
-    log_info("shard", "purged", "directory={} through={}", data.directory(), copied.value);
+    log_info("shard", "purged", "{} through={}", data.log_fields(), copied.value);
     return true;
 }
 

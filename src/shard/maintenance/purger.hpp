@@ -5,39 +5,32 @@
 // Usage: add request() to the batch that switches segments. Call wake() after that batch and after
 // opening the shard.
 // Thread safety: all methods are thread-safe.
-// Ownership: borrows everything in Options. Nothing runs after the task group has stopped.
-// Errors: reported to Options::on_error, except that a lack of disk space or descriptors is
+// Ownership: borrows what the constructor takes. Nothing runs after the task group has stopped.
+// Errors: reported to ShardHost::fail(), except that a lack of disk space or descriptors is
 // retried.
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <mutex>
 
 #include <qdrantd/replication/replica_set.hpp>
 
-#include "shard/shard_data.hpp"
+#include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
 
 class Purger {
   public:
-    struct Options {
-        TaskGroup* background = nullptr;
-        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        std::function<void(const Error&)> on_error;
-        std::uint64_t log_tail_bytes = 0;
-    };
-    Purger(Options options, const replication::ReplicaSet& replicas);
+    Purger(ShardHost& shard, TaskGroup& tasks, std::uint64_t log_tail_bytes)
+        : shard_(shard), tasks_(tasks), log_tail_bytes_(log_tail_bytes) {}
 
     /// `copied` is the last operation before the vacuum began to copy the live points.
     static void request(OpSeq copied, storage::WriteBatch& batch);
     void wake();
     /// A replica that is out of sync catches up from the log, which delays a purge for a while.
     void set_replicas(const replication::ReplicaSet& replicas);
-    /// Ends a running purge soon, so that the store can close. Call it after Options::data has
-    /// stopped returning that store.
+    /// Ends a running purge soon, so that the store can close. Call it after the shard has closed.
     void cancel() { cancelled_ = true; }
     /// Like cancel(), and no purge begins afterwards.
     void stop();
@@ -51,7 +44,9 @@ class Purger {
     Result<bool> purge(ShardData& data);
     [[nodiscard]] bool must_wait(const ShardData& data, OpSeq copied) const;
 
-    const Options options_;
+    ShardHost& shard_;
+    TaskGroup& tasks_;
+    const std::uint64_t log_tail_bytes_;
     std::atomic<bool> replica_is_behind_{false};
     std::atomic<bool> cancelled_{false};
     std::atomic<bool> stopped_{false};

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/maintenance/vacuum.hpp"
 
-#include <condition_variable>
-
 #include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/segment/payload_index_load.hpp>
@@ -11,6 +10,7 @@
 
 #include "shard/maintenance/purger.hpp"
 #include "shard/maintenance/with_write_reserve.hpp"
+#include "shard/reply_guard.hpp"
 #include "shard/shard_meta.hpp"
 
 namespace qdrantd::shard {
@@ -47,37 +47,6 @@ bool is_reserve_released(const ShardData& data) {
     return reserve && reserve->is_released();
 }
 
-/// The outcome of a task that another thread runs or drops.
-class Outcome {
-  public:
-    void set(Status status) {
-        const std::lock_guard lock(mutex_);
-        if (!status_) status_ = std::move(status);
-        done_.notify_all();
-    }
-    Status wait() {
-        std::unique_lock lock(mutex_);
-        done_.wait(lock, [this] { return status_.has_value(); });
-        return *status_;
-    }
-
-  private:
-    std::mutex mutex_;
-    std::condition_variable done_;
-    std::optional<Status> status_;
-};
-
-/// Completes the outcome as cancelled if the task is destroyed without running.
-struct OutcomeGuard {
-    explicit OutcomeGuard(std::shared_ptr<Outcome> target) : outcome(std::move(target)) {}
-    OutcomeGuard(OutcomeGuard&&) noexcept = default;
-    OutcomeGuard& operator=(OutcomeGuard&&) = delete;
-    ~OutcomeGuard() {
-        if (outcome) outcome->set(cancelled());
-    }
-    std::shared_ptr<Outcome> outcome;
-};
-
 }  // namespace
 
 // The writer is paused, so the log cannot be compacted past the applied position before it is
@@ -109,13 +78,10 @@ SegmentRebuild::~SegmentRebuild() {
     data_->pin_log(OpSeq(UINT64_MAX));
     if (switching_ || !segment_) return;
     segment_.reset();
-    storage::WriteBatch batch;
-    segment::Segment::erase_keys(number_, batch);
-    auto removed = data_->store().write(batch, storage::Sync::kSync);
-    if (removed.ok()) removed = storage::remove_tree(data_->segment_directory(number_));
+    const auto removed = data_->remove_segment(number_, storage::Sync::kSync);
     // The next open removes it otherwise.
     if (!removed.ok())
-        log_warn("shard", "vacuum_failed", "directory={} error={:?}", data_->directory(),
+        log_warn("shard", "vacuum_failed", "{} error={:?}", data_->log_fields(),
                  describe(removed.error()));
 }
 
@@ -211,7 +177,7 @@ Status SegmentRebuild::activate() {
 }
 
 void Vacuum::start_if_needed() {
-    const auto data = options_.data();
+    const auto data = shard_.data();
     if (!data) return;
     const auto optimizers = data->schema().config.optimizers;
     const auto segment = data->segment();
@@ -223,52 +189,35 @@ void Vacuum::start_if_needed() {
     // The minimum size saves the work of a rebuild, and an empty shard has none.
     if (deleted_ratio < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
     if (is_reserve_released(*data) && !fits_reserve(*data)) return;
-    {
-        const std::lock_guard lock(mutex_);
-        if (running_) return;
-        running_ = true;
+    if (running_.exchange(true)) return;
+    if (!tasks_.post([this] { run_and_report(); }).ok()) running_ = false;
+}
+
+void Vacuum::run_and_report() {
+    Status status;
+    if (const auto data = shard_.data()) {
+        const auto started = log_.now();
+        status = catch_out_of_memory([&] {
+            return fits_reserve(*data) ? with_write_reserve(*data, [&] { return run(data); })
+                                       : run(data);
+        });
+        const auto after = shard_.data();
+        log_.add(model::Optimization::Kind::kVacuum, started, status,
+                 after ? after->segment()->indexing_progress() : segment::IndexingProgress());
     }
-    const auto posted = options_.background->post([this] {
-        Status status;
-        if (auto current = options_.data()) {
-            const auto started = options_.log->now();
-            status = catch_out_of_memory([&]() -> Status {
-                if (!fits_reserve(*current)) return run(std::move(current));
-                return with_write_reserve(*current, [&] { return run(current); });
-            });
-            const auto after = options_.data();
-            options_.log->add(
-                model::Optimization::Kind::kVacuum, started, status,
-                after ? after->segment()->indexing_progress() : segment::IndexingProgress());
-        }
-        {
-            const std::lock_guard lock(mutex_);
-            running_ = false;
-        }
-        if (status.ok()) {
-            options_.on_done();
-            return;
-        }
-        const auto code = status.error().code;
-        if (code == ErrorCode::kCancelled) return;
-        log_warn("shard", "vacuum_failed", "error={:?}", describe(status.error()));
-        if (code != ErrorCode::kInsufficientStorage) options_.on_error(status.error());
-    });
-    if (posted.ok()) return;
-    const std::lock_guard lock(mutex_);
     running_ = false;
+    if (status.ok()) return on_done_();
+    const auto& error = status.error();
+    if (error.code == ErrorCode::kCancelled) return;
+    log_warn("shard", "vacuum_failed", "{} error={:?}", shard_.name().log_fields(),
+             describe(error));
+    if (error.code != ErrorCode::kInsufficientStorage) shard_.fail(error);
 }
 
-bool Vacuum::running() const {
-    const std::lock_guard lock(mutex_);
-    return running_;
-}
-
-Status Vacuum::run(std::shared_ptr<ShardData> data) {
+Status Vacuum::run(const std::shared_ptr<ShardData>& data) {
     const bool fits = fits_reserve(*data);
     const auto stopping = [this, &data, fits] {
-        return options_.background->stopping() || options_.data() != data ||
-               (!fits && is_reserve_released(*data));
+        return tasks_.stopping() || shard_.data() != data || (!fits && is_reserve_released(*data));
     };
     std::unique_ptr<SegmentRebuild> rebuild;
     const auto begin = [&]() -> Status {
@@ -306,13 +255,16 @@ Status Vacuum::run(std::shared_ptr<ShardData> data) {
 }
 
 Status Vacuum::between_batches(const ShardData& data, const std::function<Status()>& work) {
-    auto outcome = std::make_shared<Outcome>();
-    options_.run_between_batches([this, guard = OutcomeGuard(outcome), &data, &work] {
-        // After a failed write, the store may hold a batch that was never published.
-        const bool served = options_.data().get() == &data;
-        guard.outcome->set(served ? work() : Status(cancelled()));
+    Status status = cancelled();
+    const auto waited = sync_wait<void>([&](Reply<void> reply) {
+        // The guard replies when the task is destroyed, whether or not it has run.
+        shard_.run_between_batches([&, guard = ReplyGuard<void>(std::move(reply))] {
+            // After a failed write, the store may hold a batch that was never published.
+            if (shard_.data().get() == &data) status = work();
+        });
     });
-    return outcome->wait();
+    ignore_result(waited, "`status` has the outcome");
+    return status;
 }
 
 Status Vacuum::switch_over(ShardData& data, SegmentRebuild& rebuild,
@@ -333,25 +285,21 @@ Status Vacuum::switch_over(ShardData& data, SegmentRebuild& rebuild,
 /// Removes the old segment once no reader uses it.
 void Vacuum::remove_old(const std::weak_ptr<ShardData>& weak, std::uint32_t number,
                         const std::weak_ptr<segment::Segment>& old) {
-    options_.background->after(kOldSegmentPollInterval, [this, weak, number, old] {
+    tasks_.after(kOldSegmentPollInterval, [this, weak, number, old] {
         const auto data = weak.lock();
         if (!data) return;
         if (!old.expired()) {
             remove_old(weak, number, old);
             return;
         }
-        storage::WriteBatch batch;
-        segment::Segment::erase_keys(number, batch);
-        // Erase the rows durably first, because the next open finds them only by the directory.
-        auto removed = data->store().write(batch, storage::Sync::kSync);
-        if (removed.ok()) removed = storage::remove_tree(data->segment_directory(number));
+        auto removed = data->remove_segment(number, storage::Sync::kSync);
         if (removed.ok()) removed = segment::Segment::reclaim_keys(number, data->store());
         if (!removed.ok()) {
-            log_warn("shard", "vacuum_failed", "directory={} error={:?}", data->directory(),
+            log_warn("shard", "vacuum_failed", "{} error={:?}", data->log_fields(),
                      describe(removed.error()));
             return;
         }
-        options_.on_done();
+        on_done_();
     });
 }
 

@@ -5,17 +5,16 @@
 // the disk is full, a rebuild runs only if it fits into the write reserve.
 // Usage: call start_if_needed() after checkpoints.
 // Thread safety: all methods are thread-safe.
-// Ownership: borrows everything in Options. Nothing runs after the task group and the writer have
-// stopped.
-// Errors: reported to Options::on_error, except that a full disk is retried later.
+// Ownership: borrows what the constructor takes. Nothing runs after the task group and the writer
+// have stopped. Errors: reported to ShardHost::fail(), except that a full disk is retried later.
 #pragma once
 
+#include <atomic>
 #include <functional>
-#include <mutex>
 #include <optional>
 
 #include "shard/maintenance/optimization_log.hpp"
-#include "shard/shard_data.hpp"
+#include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 
 namespace qdrantd::shard {
@@ -65,22 +64,16 @@ class SegmentRebuild {
 
 class Vacuum {
   public:
-    struct Options {
-        TaskGroup* background = nullptr;
-        std::function<std::shared_ptr<ShardData>()> data;  // null while the shard is failed
-        /// Runs a task on the writer's strand between two batches, or destroys it if it cannot.
-        std::function<void(Task)> run_between_batches;
-        std::function<void(const Error&)> on_error;
-        std::function<void()> on_done;
-        OptimizationLog* log = nullptr;
-    };
-    explicit Vacuum(Options options) : options_(std::move(options)) {}
+    /// Calls `on_done` after it has activated a new segment, and again after removing the old one.
+    Vacuum(ShardHost& shard, TaskGroup& tasks, OptimizationLog& log, std::function<void()> on_done)
+        : shard_(shard), tasks_(tasks), log_(log), on_done_(std::move(on_done)) {}
 
     void start_if_needed();
-    [[nodiscard]] bool running() const;
+    [[nodiscard]] bool running() const { return running_; }
 
   private:
-    Status run(std::shared_ptr<ShardData> data);
+    void run_and_report();
+    Status run(const std::shared_ptr<ShardData>& data);
     /// Runs `work` on the writer's strand and waits. Returns kCancelled if `data` was closed.
     Status between_batches(const ShardData& data, const std::function<Status()>& work);
     /// Calls `catch_up` first, so that little is left to do on the writer's strand.
@@ -89,9 +82,11 @@ class Vacuum {
     void remove_old(const std::weak_ptr<ShardData>& data, std::uint32_t number,
                     const std::weak_ptr<segment::Segment>& old);
 
-    const Options options_;
-    mutable std::mutex mutex_;
-    bool running_ = false;
+    ShardHost& shard_;
+    TaskGroup& tasks_;
+    OptimizationLog& log_;
+    const std::function<void()> on_done_;
+    std::atomic<bool> running_{false};
 };
 
 }  // namespace qdrantd::shard

@@ -13,7 +13,9 @@ constexpr const char* kCorruptionMarkerFile = "damaged";
 
 }  // namespace
 
-std::string CorruptionTracker::path() const { return directory_ + "/" + kCorruptionMarkerFile; }
+std::string CorruptionTracker::path() const {
+    return name_.directory + "/" + kCorruptionMarkerFile;
+}
 
 void CorruptionTracker::record(const Error& reason) {
     if (!found_)
@@ -36,19 +38,18 @@ void CorruptionTracker::record_open_failure(const Error& reason) {
     record(reason);
 }
 
-bool CorruptionTracker::record_bad_content(const Error& reason) {
-    if (self_ == PeerId()) return false;
+void CorruptionTracker::record_bad_content(const Error& reason) {
+    if (self_ == PeerId()) return;
     {
         const std::lock_guard lock(mutex_);
-        if (std::exchange(has_bad_content_, true)) return false;
+        if (std::exchange(has_bad_content_, true)) return;
         record(reason);
     }
-    log_error("shard", "shard_corrupt", "directory={} error={:?}", directory_, describe(reason));
+    log_error("shard", "shard_corrupt", "{} error={:?}", name_.log_fields(), describe(reason));
     const auto saved = storage::write_file_durably(path(), reason.message);
     if (!saved.ok())
-        log_warn("shard", "corruption_marker_not_saved", "directory={} error={:?}", directory_,
+        log_warn("shard", "corruption_marker_not_saved", "{} error={:?}", name_.log_fields(),
                  describe(saved.error()));
-    return true;
 }
 
 void CorruptionTracker::opened() {

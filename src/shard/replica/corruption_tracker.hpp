@@ -19,19 +19,21 @@
 #include <qdrantd/replication/replica_set.hpp>
 #include <qdrantd/shard/replica_corruption.hpp>
 
+#include "shard/shard_name.hpp"
+
 namespace qdrantd::shard {
 
 class CorruptionTracker {
   public:
-    /// `self` is kNoPeer for a standalone shard, for which nothing is recorded.
-    CorruptionTracker(std::string directory, PeerId self, replication::ReplicaSet set)
-        : directory_(std::move(directory)), self_(self), set_(std::move(set)) {}
+    /// `self` is kNoPeer for a standalone shard, for which nothing is recorded. Borrows `name`.
+    CorruptionTracker(const ShardName& name, PeerId self, replication::ReplicaSet set)
+        : name_(name), self_(self), set_(std::move(set)) {}
 
     void load();
     /// Records that the files cannot be opened.
     void record_open_failure(const Error& reason);
-    /// Records that the files open but their content is wrong. Returns false if already known.
-    bool record_bad_content(const Error& reason);
+    /// Records that the files open but their content is wrong.
+    void record_bad_content(const Error& reason);
     /// Clears an open failure.
     void opened();
     /// Clears everything, because the files have been replaced.
@@ -58,7 +60,7 @@ class CorruptionTracker {
     /// REQUIRES: `mutex_` is held.
     void record(const Error& reason);
 
-    const std::string directory_;
+    const ShardName& name_;
     const PeerId self_;
     std::atomic<bool> is_corrupt_{false};  // mirrors found_ for the read path
     mutable std::mutex mutex_;

@@ -7,10 +7,6 @@ namespace qdrantd::shard {
 
 namespace {
 
-Error inbox_full() {
-    return {ErrorCode::kUnavailable, "too many tasks are waiting for the shard", 1};
-}
-
 /// A random phase per process keeps peers on one machine from waking at the same instants.
 Duration phase_of(Duration tick) {
     static const auto random_offset = Random::entropy();
@@ -25,13 +21,6 @@ ReplicatedInbox::ReplicatedInbox(Options options, replication::ReplicaSet set)
       set_(std::move(set)),
       clock_(options_.tick, phase_of(options_.tick)) {}
 
-std::size_t ReplicatedInbox::bytes_of(const replication::Message& message) {
-    std::size_t bytes = sizeof(message);
-    for (const auto& entry : message.entries)
-        bytes += replication::entry_bytes(entry);
-    return bytes;
-}
-
 bool ReplicatedInbox::wake_strand() {
     if (closed_ || waking_) return !closed_;
     // Call it under the lock, so that close() waits for it.
@@ -40,7 +29,9 @@ bool ReplicatedInbox::wake_strand() {
 }
 
 void ReplicatedInbox::put(replication::Message message) {
-    const auto bytes = bytes_of(message);
+    std::size_t bytes = sizeof(message);
+    for (const auto& entry : message.entries)
+        bytes += replication::entry_bytes(entry);
     const std::lock_guard lock(mutex_);
     const bool full = inputs_.messages.size() >= options_.messages_max ||
                       message_bytes_ + bytes > options_.message_bytes_max;
@@ -79,15 +70,13 @@ void ReplicatedInbox::put_read(Reply<bool> reply) {
     read.complete(false);
 }
 
-Status ReplicatedInbox::put(ReplicaTask task) {
+void ReplicatedInbox::put(ReplicaTask task) {
     // Declared before the lock, so that a rejected task is destroyed outside it.
     auto held = std::move(task);
     const std::lock_guard lock(mutex_);
-    if (closed_) return Error{ErrorCode::kUnavailable, "the shard is stopping"};
-    if (inputs_.tasks.size() >= options_.tasks_max) return inbox_full();
+    if (closed_ || inputs_.tasks.size() >= options_.tasks_max) return;
     inputs_.tasks.push_back(std::move(held));
     wake_strand();
-    return {};
 }
 
 void ReplicatedInbox::wake() {

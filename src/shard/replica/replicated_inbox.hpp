@@ -62,8 +62,8 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
     void put_quorum(bool available);
     /// Replies false if too many reads are waiting.
     void put_read(Reply<bool> reply);
-    /// On error, the task is destroyed.
-    Status put(ReplicaTask task);
+    /// Destroys the task if it cannot be queued, so the task must report that by itself.
+    void put(ReplicaTask task);
     /// Schedules a step.
     void wake();
     void close();
@@ -87,7 +87,6 @@ class ReplicatedInbox : public std::enable_shared_from_this<ReplicatedInbox> {
     /// REQUIRES: `mutex_` is held, for arm() and wake_strand().
     void arm(TimePoint when);
     bool wake_strand();
-    [[nodiscard]] static std::size_t bytes_of(const replication::Message& message);
 
     const Options options_;
     ReadBarrier read_barrier_;

@@ -4,38 +4,19 @@
 #include <algorithm>
 
 #include <qdrantd/base/assert.hpp>
-#include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/base/log.hpp>
-
-#include "shard/write/durable_write.hpp"
+#include <qdrantd/shard/unmerged_writes.hpp>
 
 namespace qdrantd::shard {
 
 namespace {
 
+using replication::next;
 using segment::kMetaFamily;
 
-/// The amount of log that is read and applied in one batch.
-constexpr std::size_t kApplyBytes = 8UL << 20;
-
-using replication::next;
-
-const std::string& no_op_bytes() {
-    static const std::string bytes = [] {
-        std::string out;
-        segment::encode_mutation(segment::NoOp{}, out);
-        return out;
-    }();
-    return bytes;
-}
-
-std::string_view bytes_of(const replication::Entry& entry) {
-    return entry.mutation && !entry.mutation->empty() ? *entry.mutation : no_op_bytes();
-}
-
-void log_prune_failure(const Status& status) {
-    if (!status.ok())
-        log_warn("shard", "write_times_not_pruned", "error={:?}", describe(status.error()));
+LogRecordView record_of(const replication::Entry& entry) {
+    const bool is_empty = !entry.mutation || entry.mutation->empty();
+    return {entry.position, entry.id, is_empty ? *no_op_mutation() : *entry.mutation, entry.time};
 }
 
 /// Returns the lowest shard format version that can hold this write.
@@ -46,140 +27,162 @@ std::uint32_t format_for(const replication::Write& write) {
     return timed || marked ? kTimedFormatVersion : kReplicatedFormatVersion;
 }
 
-LogPosition position_at(const OperationLog& log, OpSeq seq) {
-    LogPosition position{Epoch(0), seq};
-    for (const auto& start : log.epoch_history()) {
-        if (start.first <= seq) position.epoch = start.epoch;
-    }
-    return position;
-}
-
 }  // namespace
 
-ReplicatedStore::ReplicatedStore(Durability durability, SpaceGuard space, std::string boot_id,
-                                 bool fence_if_new)
-    : durability_(durability),
-      space_(std::move(space)),
-      boot_id_(std::move(boot_id)),
-      fence_if_new_(fence_if_new) {}
+Result<bool> ReplicatedStore::load_row(const ShardData& source) {
+    QD_ASSIGN(const auto format_row, required_row(source.store(), kFormatKey));
+    QD_ASSIGN(const auto format, decode_format(format_row));
+    format_ = std::max(format.version, kReplicatedFormatVersion);
+    QD_ASSIGN(const auto bytes, source.store().get(kMetaFamily, kReplicaKey));
+    QD_ASSIGN(row_, bytes ? decode_replica_row(*bytes) : ReplicaRow());
+    return bytes.has_value();
+}
 
-Status ReplicatedStore::write_row(ShardData& data, const ReplicaRow& row) {
+Status ReplicatedStore::write_row(ShardData& target, const ReplicaRow& row) {
     storage::WriteBatch batch;
-    batch.put(kMetaFamily, kFormatKey, encode_format({format_, data.identity()}));
+    batch.put(kMetaFamily, kFormatKey, encode_format({format_, target.identity()}));
     batch.put(kMetaFamily, kReplicaKey, encode_replica_row(row));
-    QD_TRY(data.store().write(batch, storage::Sync::kSync));
+    QD_TRY(target.store().write(batch, storage::Sync::kSync));
     row_ = row;
     return {};
 }
 
-Result<replication::StartState> ReplicatedStore::open(std::shared_ptr<ShardData> data,
-                                                      bool installed) {
-    QD_ASSIGN(const auto format_row, data->store().get(kMetaFamily, kFormatKey));
-    if (!format_row) return Error{ErrorCode::kChecksum, "shard metadata: row 'format' is missing"};
-    QD_ASSIGN(const auto format, decode_format(*format_row));
-    format_ = std::max(format.version, kReplicatedFormatVersion);
-    QD_ASSIGN(const auto bytes, data->store().get(kMetaFamily, kReplicaKey));
-    ReplicaRow row;
-    if (bytes) {
-        QD_ASSIGN(row, decode_replica_row(*bytes));
-    }
-    auto updated = row;
-    updated.boot_id = durability_ == Durability::kDisk ? std::string() : boot_id_;
-    if (installed) {
+Result<replication::StartState> ReplicatedStore::open(bool from_snapshot) {
+    QD_ASSIGN(const bool has_row, load_row(data()));
+    auto updated = row_;
+    updated.boot_id = durability_ == Durability::kDisk ? std::string() : options_.boot_id;
+    if (from_snapshot) {
         updated.hard.fenced = false;
         updated.hard.divergence.reset();
-    } else if (!bytes && fence_if_new_) {
-        log_warn("shard", "replica_fenced", "directory={} reason=files_lost", data->directory());
+    } else if (!has_row && options_.replaces_lost_files) {
+        log_warn("shard", "replica_fenced", "{} reason=files_lost", data().log_fields());
         updated.hard.fenced = true;
-    } else if (!row.boot_id.empty() && row.boot_id != boot_id_) {
+    } else if (!row_.boot_id.empty() && row_.boot_id != options_.boot_id) {
         log_warn("shard", "replica_fenced",
-                 "directory={} reason=unclean_restart boot_id={} previous_boot_id={}",
-                 data->directory(), boot_id_, row.boot_id);
+                 "{} reason=unclean_restart boot_id={} previous_boot_id={}", data().log_fields(),
+                 options_.boot_id, row_.boot_id);
         updated.hard.fenced = true;
     }
-    row_ = row;
-    if (!bytes || updated != row) QD_TRY(write_row(*data, updated));
-    data_ = std::move(data);
-    if (row_.hard.divergence) data_->retain_log_from(next(row_.hard.divergence->applied));
-    const auto& log = data_->log();
+    if (!has_row || updated != row_) QD_TRY(write_row(data(), updated));
+    if (divergence()) data().retain_log_from(next(divergence()->applied));
+    QD_TRY(load_marker());
+    const auto& log = data().log();
     replication::StartState state;
     state.hard_state = row_.hard;
     state.log_first = log.first();
     state.log_last = log.last();
     state.history = log.epoch_history();
-    state.applied = data_->applied().seq;
+    state.applied = data().applied().seq;
     state.latest = log.latest();
     return state;
 }
 
-Status ReplicatedStore::record_clean_stop(ShardData& data) {
-    if (row_.boot_id.empty()) return {};
-    auto row = row_;
-    row.boot_id.clear();
-    return write_row(data, row);
+Status ReplicatedStore::record_clean_stop(ShardData& closing) {
+    // The writer may never have opened this data. A row of an earlier boot must then stay, so that
+    // the next start fences the replica.
+    QD_TRY(load_row(closing));
+    if (row_.boot_id.empty() || row_.boot_id != options_.boot_id) return {};
+    return write_row(closing, {row_.hard, {}});
 }
 
-Status ReplicatedStore::stage_mutation(segment::Segment& segment, OpSeq seq,
-                                       std::string_view mutation, WriteTime time) {
-    QD_ASSIGN(const auto decoded, segment::decode_mutation(mutation));
-    QD_TRY(segment.stage(seq, decoded, batch_));
-    if (const auto* remove = std::get_if<segment::RemovePoints>(&decoded))
-        data_->times().record_removal(remove->ids, time, batch_);
+Status ReplicatedStore::load_marker() {
+    marker_.reset();
+    const auto found = read_unmerged_marker(data().directory());
+    if (found.ok()) marker_ = found->mark;
+    // The store decides: older versions write no marker, and a corrupt one is replaced.
+    if (divergence()) return write_marker(*divergence());
+    if (found.ok() || found.error().code == ErrorCode::kNotFound) return {};
+    if (found.error().code == ErrorCode::kIo) return found.error();
+    return remove_unmerged_marker(data().directory());
+}
+
+Status ReplicatedStore::write_marker(const replication::DivergenceMarker& marker) {
+    if (marker_ == marker) return {};
+    QD_TRY(write_unmerged_marker(data().directory(), {marker, options_.port->ring()}));
+    marker_ = marker;
     return {};
 }
 
-Status ReplicatedStore::stage_write(const replication::Write& write, LogPosition& last) {
-    auto& log = data_->log();
-    if (write.truncate_after) {
-        last = position_at(log, *write.truncate_after);
-        QD_TRY(data_->watermark().lower(last));
-        log.truncate_after(*write.truncate_after, batch_);
-    }
-    const auto segment = write.apply_with_write ? data_->segment() : nullptr;
+Status ReplicatedStore::remove_marker_if_merged(const replication::Replica& replica) {
+    if (!marker_ || divergence() || replica.report().divergence) return {};
+    // A forced promotion of another replica supersedes the writes. The marker stays, so that the
+    // resync quarantines these files instead of deleting them.
+    const auto& set = replica.set();
+    if (set.forced_promotions > marker_->forced_promotions && !set.in_sync(options_.self))
+        return {};
+    QD_TRY(remove_unmerged_marker(data().directory()));
+    marker_.reset();
+    return {};
+}
+
+Status ReplicatedStore::stage(const replication::Write& write) {
+    if (write.truncate_after) QD_TRY(batch_.truncate_after(*write.truncate_after));
     for (const auto& entry : write.entries) {
-        if (segment)
-            QD_TRY(stage_mutation(*segment, entry.position.seq, bytes_of(entry), entry.time));
-        log.append(entry.position, entry.id, bytes_of(entry), batch_, entry.time);
-        last = entry.position;
+        if (write.apply_with_write) QD_TRY(batch_.apply(record_of(entry)));
+        batch_.append(record_of(entry));
     }
-    if (segment) batch_.put(kMetaFamily, kAppliedKey, encode_applied(last, data_->identity()));
     if (write.hard_state)
-        batch_.put(kMetaFamily, kReplicaKey, encode_replica_row({*write.hard_state, row_.boot_id}));
+        batch_.put_meta(kReplicaKey, encode_replica_row({*write.hard_state, row_.boot_id}));
     return {};
 }
 
 Status ReplicatedStore::write(const replication::Write& write) {
-    batch_.clear();
-    auto last = data_->log().last();
+    // The marker must be durable before the first write without quorum is acknowledged.
+    if (write.hard_state && write.hard_state->divergence)
+        QD_TRY(write_marker(*write.hard_state->divergence));
     const auto format = std::max(format_, format_for(write));
-    if (format != format_)
-        batch_.put(kMetaFamily, kFormatKey, encode_format({format, data_->identity()}));
-    auto status = stage_write(write, last);
-    if (status.ok()) {
-        const bool sync = durability_ == Durability::kDisk || write.hard_state.has_value();
-        status = write_durably(*data_, batch_, sync ? storage::Sync::kSync : storage::Sync::kNoSync,
-                               last);
+    if (format != format_) batch_.put_meta(kFormatKey, encode_format({format, data().identity()}));
+    if (auto staged = stage(write); !staged.ok()) {
+        batch_.discard();
+        return staged;
     }
-    batch_.clear();
-    if (!status.ok()) {
-        data_->log().discard();
-        if (write.apply_with_write) data_->segment()->discard();
-        return status;
-    }
+    QD_TRY(batch_.write(write.hard_state.has_value()));
     format_ = format;
     if (write.hard_state) row_.hard = *write.hard_state;
-    data_->log().publish();
-    if (write.apply_with_write) publish_applied(*data_->segment(), last);
+    if (write.apply_with_write) expire_trigger();
     return {};
 }
 
-void ReplicatedStore::publish_applied(segment::Segment& segment, LogPosition applied) {
-    if (fault_point("shard.batch.memory")) throw std::bad_alloc();
-    data_->log().set_applied(applied.seq);
-    segment.publish(applied.seq);
-    // Do this last, so that a reader that sees the position also sees the operations up to it.
-    data_->set_applied(applied);
-    expire_trigger();
+Status ReplicatedStore::apply(const replication::Apply& apply) {
+    QD_ASSERT(apply.first <= next(data().applied().seq));
+    const auto last_on_disk = apply.entries.empty()
+                                  ? apply.last
+                                  : replication::previous(apply.entries.front().position.seq);
+    while (data().applied().seq < last_on_disk) {
+        QD_ASSIGN(const auto entries,
+                  read(data().applied().seq, last_on_disk, BatchWriter::kFullBytes));
+        QD_ASSERT(!entries.empty());
+        QD_TRY(apply_entries(entries));
+    }
+    return apply_entries(apply.entries);
+}
+
+Status ReplicatedStore::apply_entries(const std::vector<replication::Entry>& entries) {
+    const auto applied = data().applied().seq;
+    for (const auto& entry : entries) {
+        const auto seq = entry.position.seq;
+        // On a retry, some entries were applied before the disk filled up.
+        if (seq <= applied) continue;
+        if (auto staged = batch_.apply(record_of(entry)); !staged.ok()) {
+            batch_.discard();
+            return staged;
+        }
+        const bool ends_batch = &entry == &entries.back() || (trigger_ && trigger_->seq == seq);
+        if (!ends_batch && batch_.bytes() < BatchWriter::kFullBytes) continue;
+        QD_TRY(batch_.write());
+        expire_trigger();
+    }
+    return {};
+}
+
+Result<std::vector<replication::Entry>> ReplicatedStore::read(OpSeq previous, OpSeq last,
+                                                              std::size_t bytes_max) const {
+    QD_ASSIGN(auto records, data().log().read_from(next(previous), bytes_max));
+    std::vector<replication::Entry> entries;
+    for (auto& record : records) {
+        if (record.position.seq <= last) entries.push_back(entry_of(std::move(record)));
+    }
+    return entries;
 }
 
 void ReplicatedStore::run_at_seq(OpSeq seq, Deadline until, Task task) {
@@ -189,90 +192,10 @@ void ReplicatedStore::run_at_seq(OpSeq seq, Deadline until, Task task) {
 
 void ReplicatedStore::expire_trigger() {
     if (!trigger_) return;
-    const auto applied = data_->applied().seq;
+    const auto applied = data().applied().seq;
     if (applied < trigger_->seq && !trigger_->until.passed()) return;
     auto trigger = std::exchange(trigger_, std::nullopt);
     if (applied == trigger->seq) trigger->task();
-}
-
-Status ReplicatedStore::flush_applied(segment::Segment& segment, LogPosition position) {
-    batch_.put(kMetaFamily, kAppliedKey, encode_applied(position, data_->identity()));
-    // No sync is needed, because the entries are already in the log.
-    auto written = data_->store().write(batch_, storage::Sync::kNoSync);
-    batch_.clear();
-    if (!written.ok()) {
-        segment.discard();
-        return written;
-    }
-    publish_applied(segment, position);
-    return {};
-}
-
-/// Applies entries that are no longer in memory by reading them from the log.
-Status ReplicatedStore::apply_records(segment::Segment& segment, OpSeq through) {
-    while (data_->applied().seq < through) {
-        QD_ASSIGN(const auto records,
-                  data_->log().read_from(next(data_->applied().seq), kApplyBytes));
-        LogPosition position;
-        for (const auto& record : records) {
-            if (record.position.seq > through) break;
-            auto staged =
-                stage_mutation(segment, record.position.seq, record.mutation, record.time);
-            if (!staged.ok()) {
-                segment.discard();
-                return staged;
-            }
-            position = record.position;
-            if (is_trigger_seq(position.seq)) break;
-        }
-        QD_TRY(flush_applied(segment, position));
-    }
-    return {};
-}
-
-Status ReplicatedStore::apply(const replication::Apply& apply) {
-    QD_ASSERT(apply.first <= next(data_->applied().seq));
-    batch_.clear();
-    const auto segment = data_->segment();
-    const auto& entries = apply.entries;
-    const auto in_memory = entries.empty() ? next(apply.last) : entries.front().position.seq;
-    QD_TRY(apply_records(*segment, OpSeq(in_memory.value - 1)));
-    for (std::size_t i = 0; i < entries.size(); ++i) {
-        const auto& entry = entries[i];
-        // On a retry, some entries were applied before the disk filled up.
-        if (entry.position.seq <= data_->applied().seq) continue;
-        auto staged = stage_mutation(*segment, entry.position.seq, bytes_of(entry), entry.time);
-        if (!staged.ok()) {
-            segment->discard();
-            return staged;
-        }
-        if (batch_.bytes() >= kApplyBytes || i + 1 == entries.size() ||
-            is_trigger_seq(entry.position.seq))
-            QD_TRY(flush_applied(*segment, entry.position));
-    }
-    return {};
-}
-
-bool ReplicatedStore::write_times_idle() const {
-    return data_->log().latest() == WriteTime() || data_->times().settled(data_->applied().seq);
-}
-
-void ReplicatedStore::rotate_write_times() {
-    log_prune_failure(data_->times().rotate(data_->applied().seq));
-}
-
-void ReplicatedStore::forget_times() {
-    if (!write_times_idle()) log_prune_failure(data_->times().forget(data_->applied().seq));
-}
-
-Result<bool> ReplicatedStore::fill(replication::Message& message, std::size_t bytes_max) const {
-    QD_ASSIGN(auto records, data_->log().read_from(next(message.previous.seq), bytes_max));
-    for (auto& record : records) {
-        if (record.position.seq > message.fill_through) break;
-        message.entries.push_back(entry_of(std::move(record)));
-    }
-    message.fill_through = OpSeq(0);
-    return !message.entries.empty();
 }
 
 }  // namespace qdrantd::shard

@@ -90,12 +90,12 @@ Result<std::uint64_t> checksum_of(const std::string& path, std::uint64_t bytes,
     std::uint64_t sum = 0;
     for (std::uint64_t done = 0; done < bytes;) {
         if (check_cancelled) QD_TRY(check_cancelled());
-        const auto wanted = std::min<std::uint64_t>(kBlockBytes, bytes - done);
-        const auto part = std::span(block).first(static_cast<std::size_t>(wanted));
+        const auto length = std::min<std::uint64_t>(kBlockBytes, bytes - done);
+        const auto part = std::span(block).first(static_cast<std::size_t>(length));
         QD_ASSIGN(const auto bytes_read, file.read(part));
-        if (bytes_read != wanted) return Error{ErrorCode::kNotFound, path + " is too short"};
+        if (bytes_read != length) return Error{ErrorCode::kNotFound, path + " is too short"};
         sum = checksum64(part, sum);
-        done += wanted;
+        done += length;
     }
     return sum;
 }
@@ -126,20 +126,13 @@ struct StoredState {
     segment::SegmentManifest manifest;
 };
 
-Result<std::string> row_of(const storage::KvStore& store, std::string_view key) {
-    QD_ASSIGN(auto row, store.get(kMetaFamily, key));
-    if (!row) return Error{ErrorCode::kChecksum, fmt::format("row '{}' is missing", key)};
-    return *std::move(row);
-}
-
 Result<StoredState> state_of(const storage::KvStore& store) {
     StoredState state;
-    QD_ASSIGN(const auto format, row_of(store, kFormatKey));
+    QD_ASSIGN(const auto format, required_row(store, kFormatKey));
     QD_ASSIGN(state.format, decode_format(format));
-    QD_ASSIGN(const auto applied, row_of(store, kAppliedKey));
+    QD_ASSIGN(const auto applied, required_row(store, kAppliedKey));
     QD_ASSIGN(state.applied, decode_applied(applied, state.format.identity));
-    QD_ASSIGN(const auto manifest, row_of(store, kManifestKey));
-    QD_ASSIGN(state.manifest, decode_manifest(manifest));
+    QD_ASSIGN(state.manifest, read_manifest(store));
     return state;
 }
 
@@ -230,9 +223,8 @@ Status link_snapshot(ShardData& data, const std::string& directory, Deadline dea
     QD_ASSIGN(const auto lock, lock_checkpoints(data, deadline));
     QD_TRY(data.fault_point_step("shard.snapshot.copy"));
     QD_TRY(data.store().create_checkpoint(join_path(directory, kStoreDirectory)));
-    QD_ASSIGN(const auto manifest, row_of(data.store(), kManifestKey));
-    QD_ASSIGN(const auto decoded, decode_manifest(manifest));
-    return link_segment(data, decoded, directory);
+    QD_ASSIGN(const auto manifest, read_manifest(data.store()));
+    return link_segment(data, manifest, directory);
 }
 
 Result<SnapshotFileList> list_snapshot(const std::string& directory,
@@ -379,8 +371,8 @@ Status install_snapshots(const std::vector<PreparedSnapshot>& snapshots,
         const auto registered = target.registry->add(target.id);
         // Opening the shard registers it too.
         if (!registered.ok()) {
-            log_warn("shard", "shard_list_not_updated", "directory={} error={:?}", target.directory,
-                     describe(registered.error()));
+            log_warn("shard", "shard_list_not_updated", "shard={} directory={} error={:?}",
+                     target.id.value, target.directory, describe(registered.error()));
         }
     }
     return outcome.status;

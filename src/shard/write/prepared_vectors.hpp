@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Prepares client vectors for the log: checks their kinds and dimensions, normalizes them for
-// cosine distance, and replaces their names with the stored names.
+// Checks client vectors against a collection's parameters, and converts them to the form in which
+// they are logged and stored.
 // Errors: kBadInput, with Qdrant's messages.
 #pragma once
 
@@ -13,7 +13,14 @@
 namespace qdrantd::shard {
 
 Error no_such_vector(std::string_view name);
-/// After an error, the vectors may be partially prepared.
-Status prepare_vectors(const model::CollectionParams& params, model::NamedVectors& vectors);
+/// Checks the names, kinds and dimensions, and that sparse indices are unique.
+Status check_client_vectors(const model::CollectionParams& params,
+                            const model::NamedVectors& vectors);
+/// Returns the value normalized for cosine distance, sorted by index or turned into a multivector.
+/// That is `vector.value` itself if nothing has to change, and otherwise `scratch`.
+/// REQUIRES: check_client_vectors() has accepted the vector.
+const model::VectorValue& prepare_vector(const model::CollectionParams& params,
+                                         const model::NamedVector& vector,
+                                         model::VectorValue& scratch);
 
 }  // namespace qdrantd::shard

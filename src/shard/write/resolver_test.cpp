@@ -12,19 +12,6 @@ namespace {
 using model::PointId;
 using Ids = std::vector<PointId>;
 
-class FakeSelection final : public SelectedPoints {
-  public:
-    explicit FakeSelection(std::set<PointId> ids) : ids_(std::move(ids)), at_(ids_.begin()) {}
-    std::optional<PointId> next() override {
-        if (at_ == ids_.end()) return std::nullopt;
-        return *at_++;
-    }
-
-  private:
-    const std::set<PointId> ids_;
-    std::set<PointId>::const_iterator at_;
-};
-
 /// Holds the points by id. Every filter matches the ids in `selected`.
 class FakeState final : public PointsState {
   public:
@@ -35,10 +22,12 @@ class FakeState final : public PointsState {
     [[nodiscard]] Result<std::size_t> payload_bytes(const PointId&) const override {
         return payload_size;
     }
-    [[nodiscard]] Result<std::unique_ptr<SelectedPoints>> matching(
-        const model::Filter&) const override {
+    [[nodiscard]] Result<PointCursor> matching(const model::Filter&) const override {
         if (broken) return Error{ErrorCode::kChecksum, "broken"};
-        return std::unique_ptr<SelectedPoints>(std::make_unique<FakeSelection>(selected));
+        return PointCursor([left = selected]() mutable -> std::optional<PointId> {
+            if (left.empty()) return std::nullopt;
+            return left.extract(left.begin()).value();
+        });
     }
     [[nodiscard]] Result<bool> matches(const PointId& id, const model::Filter&) const override {
         return selected.contains(id);
@@ -74,22 +63,24 @@ class ResolverTest : public ::testing::Test {
         std::vector<segment::Mutation> mutations;  // at least one
         std::optional<Error> client_error;
     };
-    Resolved run(model::UpdateOperation operation) {
-        auto resolution = Resolution::start(std::move(operation), params_, state_, limits_);
-        EXPECT_TRUE(resolution.ok());
+    [[nodiscard]] SharedParams params() const {
+        return std::make_shared<const model::CollectionParams>(params_);
+    }
+    Resolved run(model::WriteBatch batch) {
+        Resolution resolution(std::move(batch), limits_);
         Resolved resolved;
         while (true) {
-            auto mutation = resolution->next();
+            const auto mutation = resolution.next(params(), &state_);
             EXPECT_TRUE(mutation.ok());
             if (!mutation.ok() || !*mutation) break;
-            resolved.mutations.push_back(**mutation);
+            resolved.mutations.push_back(segment::decode_mutation(**mutation).value());
             const auto* removed = std::get_if<segment::RemovePoints>(&resolved.mutations.back());
             if (!removed || !applies_) continue;
             for (const auto& id : removed->ids)
                 state_.points.erase(id);
         }
-        EXPECT_TRUE(resolution->finished());
-        resolved.client_error = resolution->client_error();
+        EXPECT_TRUE(resolution.finished());
+        resolved.client_error = resolution.client_error();
         if (resolved.mutations.empty()) resolved.mutations.emplace_back(segment::NoOp{});
         return resolved;
     }
@@ -127,6 +118,48 @@ TEST_F(ResolverTest, UpsertNormalisesCosineOnlyAndKeepsTheLastOfEqualIds) {
     EXPECT_EQ(put.points[1].vectors, plain({3, 4}, "a"));
 }
 
+TEST_F(ResolverTest, RepeatedIdsKeepTheLastValueAtTheFirstPosition) {
+    model::UpsertPoints upsert;
+    float value = 0;
+    for (const std::uint64_t n : {9U, 4U, 9U, 5U, 4U, 9U})
+        upsert.points.push_back({PointId(n), plain({++value, 0}), {}});
+    const auto put = only<segment::PutPoints>(run(upsert));
+    ASSERT_EQ(numbers(put), (std::vector<std::uint64_t>{9, 4, 5}));
+    EXPECT_EQ(put.points[0].vectors, plain({6, 0}));
+    EXPECT_EQ(put.points[1].vectors, plain({5, 0}));
+    EXPECT_EQ(put.points[2].vectors, plain({4, 0}));
+}
+
+TEST_F(ResolverTest, PreparesVectorsWithoutChangingTheBatch) {
+    params_.sparse_vectors["sparse"] = {};
+    params_.vectors.by_name["multi"] = params_.vectors.by_name["cos"];
+    params_.vectors.by_name["multi"].multivector = true;
+    const model::NamedVectors sent{{"cos", model::DenseVector{0, 5}},
+                                   {"multi", model::DenseVector{2, 0}},
+                                   {"sparse", model::SparseVector{{7, 3}, {1, 2}}}};
+    const model::NamedVectors stored{{"cos", model::DenseVector{0, 1}},
+                                     {"multi", model::MultiVector{2, {1, 0}}},
+                                     {"sparse", model::SparseVector{{3, 7}, {2, 1}}}};
+    model::UpsertPoints upsert;
+    upsert.points.push_back({PointId(7), sent, model::Payload::trusted(R"({"k":1})")});
+    const model::WriteBatch batch(upsert);
+    const auto encoded = Resolution(batch, {}).next(params(), nullptr).value();
+    EXPECT_EQ(*encoded,
+              *encode_shared(segment::PutPoints{{{PointId(7), stored, upsert.points[0].payload}}}));
+    EXPECT_EQ(std::get<model::UpsertPoints>(batch.operation()).points[0].vectors, sent);
+
+    upsert.points[0].vectors = {{"sparse", model::SparseVector{{7, 3, 7}, {1, 2, 3}}}};
+    EXPECT_EQ(message(run(upsert)), "indices: must be unique");
+}
+
+TEST_F(ResolverTest, DeleteWithoutStateListsEveryId) {
+    Resolution resolution(model::DeletePoints{ids({2, 9, 2})}, {});
+    EXPECT_FALSE(resolution.depends_on_state());
+    EXPECT_EQ(*resolution.next(params(), nullptr).value(),
+              *encode_shared(segment::RemovePoints{ids({2, 9})}));
+    EXPECT_TRUE(resolution.finished());
+}
+
 TEST_F(ResolverTest, UpsertKeepsPointsBeforeAClientError) {
     model::UpsertPoints upsert;
     upsert.points.push_back({PointId(7), plain({3, 4}), {}});
@@ -161,7 +194,9 @@ TEST_F(ResolverTest, ConditionalUpserts) {
         for (const std::uint64_t n : {1U, 2U, 9U}) {
             upsert.points.push_back({PointId(n), plain({0, 0}), {}});
         }
-        EXPECT_EQ(needs_published_state(upsert), filter);
+        EXPECT_EQ(Resolution(upsert, {}).needs_published_state(), filter);
+        EXPECT_EQ(Resolution(upsert, {}).depends_on_state(),
+                  filter || mode != model::UpdateMode::kUpsert);
         const auto resolved = run(upsert);
         EXPECT_FALSE(resolved.client_error);
         return numbers(only<segment::PutPoints>(resolved));
@@ -183,12 +218,12 @@ TEST_F(ResolverTest, DeleteIgnoresUnknownIds) {
 
 TEST_F(ResolverTest, EvaluatesFiltersOnce) {
     const model::DeletePoints remove{model::Filter{}};
-    EXPECT_TRUE(needs_published_state(remove));
+    EXPECT_TRUE(Resolution(remove, {}).needs_published_state());
     only<segment::NoOp>(run(remove));
     state_.selected = {PointId(1), PointId(3)};
     EXPECT_EQ(only<segment::RemovePoints>(run(remove)).ids, ids({1, 3}));
     state_.broken = true;
-    EXPECT_EQ(Resolution::start(remove, params_, state_).error().code, ErrorCode::kChecksum);
+    EXPECT_EQ(Resolution(remove, {}).next(params(), &state_).error().code, ErrorCode::kChecksum);
 }
 
 TEST_F(ResolverTest, UpdateVectorsKeepsTheOthers) {

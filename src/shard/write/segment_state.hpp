@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adapts a segment to the PointsState that a Resolution reads (resolver.hpp).
-// Usage: pass it to Resolution::start(). Call rebind() if the segment was replaced between two
-// mutations.
 // Thread safety: only the shard's writer may use it.
-// Ownership: shares the segment. Each selection keeps its own segment alive.
 #pragma once
 
 #include <memory>
@@ -18,17 +15,33 @@ class SegmentState final : public PointsState {
   public:
     explicit SegmentState(std::shared_ptr<segment::Segment> segment)
         : segment_(std::move(segment)) {}
-    void rebind(std::shared_ptr<segment::Segment> segment) { segment_ = std::move(segment); }
 
-    [[nodiscard]] bool exists(const model::PointId& id) const override;
-    [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const override;
-    [[nodiscard]] Result<std::size_t> payload_bytes(const model::PointId& id) const override;
-    [[nodiscard]] Result<std::unique_ptr<SelectedPoints>> matching(
-        const model::Filter& filter) const override;
+    [[nodiscard]] bool exists(const model::PointId& id) const override {
+        return segment_->exists(id);
+    }
+    [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const override {
+        return segment_->vectors_of(id);
+    }
+    [[nodiscard]] Result<std::size_t> payload_bytes(const model::PointId& id) const override {
+        return segment_->payload_bytes(id);
+    }
+    [[nodiscard]] Result<PointCursor> matching(const model::Filter& filter) const override {
+        QD_ASSIGN(auto points, segment_->matching(filter));
+        return PointCursor(Cursor{segment_, std::move(points)});
+    }
     [[nodiscard]] Result<bool> matches(const model::PointId& id,
-                                       const model::Filter& filter) const override;
+                                       const model::Filter& filter) const override {
+        return segment_->matches(id, filter);
+    }
 
   private:
+    /// A vacuum may replace the segment between two mutations, so the cursor keeps its own alive.
+    struct Cursor {
+        std::shared_ptr<segment::Segment> segment;
+        segment::MatchingPoints points;
+        std::optional<model::PointId> operator()() { return points.next(); }
+    };
+
     std::shared_ptr<segment::Segment> segment_;
 };
 

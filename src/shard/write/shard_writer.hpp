@@ -1,45 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
-// The interface of the single writer of a shard (standalone_writer.hpp, replicated_writer.hpp).
-// Usage: install() the open shard. Only the update queue's strand calls commit().
-// Thread safety: install() and set_params() are thread-safe.
-// Errors: go to the waiters. A disk failure is reported to on_failure once, and nothing is written
-// until the next install().
+// The single writer of a shard. It queues updates and processes them in steps on one strand. Each
+// step switches to the shard's current data, admits a group of updates, and has the Committer
+// resolve, log, apply and acknowledge them.
+// Usage: reserve() a permit, then submit() the update with it. Call stop() before destruction.
+// Thread safety: all methods are thread-safe. The strand must not call stop().
+// Ownership: borrows the shard and its options.
+// Errors: go to the callers' replies. A disk failure also fails the shard, and nothing is written
+// until it has been reopened.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <vector>
 
-#include "shard/shard_data.hpp"
-#include "shard/write/resolver.hpp"
-#include "shard/write/update_queue.hpp"
+#include "shard/replica/replicated_committer.hpp"
+#include "shard/write/committer.hpp"
 
 namespace qdrantd::shard {
 
-struct WriterHooks {
-    /// Called after each batch has been applied and published.
-    std::function<void()> on_applied;
-    /// The store can no longer be trusted, so the shard must be reopened or failed.
-    std::function<void(const Error&)> on_failure;
-    /// A log record that another replica needs is corrupt. The writer continues.
-    std::function<void(const Error&)> on_corruption;
-};
-
-struct WriterLimits {
-    MutationLimits mutation;
-    /// An operation whose log records and rows fit into this size is atomic. A larger one is split
-    /// between points into batches of this size. On a replicated shard, only each mutation is
-    /// atomic.
-    std::size_t atomic_bytes = 64UL << 20;
-};
-
 class ShardWriter {
   public:
-    virtual ~ShardWriter() = default;
-    /// If `data` is null, writes fail with `rejection`.
-    virtual void install(std::shared_ptr<ShardData> data, Error rejection) = 0;
-    virtual void set_params(const model::CollectionParams& params) = 0;
-    virtual void commit(std::vector<PendingUpdate> group) = 0;
+    ShardWriter(ShardHost& shard, const ShardOptions& options,
+                std::shared_ptr<VisibilityWaiters> visibility_waiters);
+
+    [[nodiscard]] UpdateQueue& queue() { return queue_; }
+    /// Returns null for a standalone shard.
+    [[nodiscard]] ReplicatedCommitter* replicated() const { return replicated_; }
+    void submit(model::WriteBatch batch, WriteOptions options, UpdateQueue::Permit permit,
+                Reply<model::UpdateResult> reply);
+    /// Rejects new updates, processes the queued ones, and fails those that are not committed yet.
+    void stop();
+
+  private:
+    void enqueue(model::WriteBatch batch, const WriteOptions& options, UpdateQueue::Permit permit,
+                 Reply<model::UpdateResult> reply);
+    void step(std::vector<PendingUpdate> group);
+    Status follow_shard_data();
+    Status process(PendingUpdate update);
+    /// Runs part of a step, and fails the shard if that part fails.
+    template <typename Work>
+    Status run_or_fail(const Work& work);
+
+    ShardHost& shard_;
+    const ShardOptions& options_;
+    const std::shared_ptr<VisibilityWaiters> visibility_waiters_;
+    // Only the strand uses these members.
+    BatchWriter batch_;
+    SpaceGuard space_;
+    std::unique_ptr<Committer> committer_;
+
+    ReplicatedCommitter* replicated_ = nullptr;  // points to `committer_`
+    UpdateQueue queue_;
 };
 
 }  // namespace qdrantd::shard

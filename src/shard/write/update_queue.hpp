@@ -19,29 +19,31 @@
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/base/memory/byte_budget.hpp>
 
+#include "shard/shard_name.hpp"
+#include "shard/write/resolver.hpp"
 #include "shard/write/update_waiter.hpp"
 
 namespace qdrantd::shard {
 
 struct PendingUpdate {
-    model::UpdateOperation operation;
+    Resolution resolution;
     std::shared_ptr<UpdateWaiter> waiter;
+    OperationId id = {};  // from the client; origin 0 if there is none
+    // The queue fills in the rest from the permit.
     std::size_t bytes = 0;
     /// The update's share of the budget of all shards, until it is applied or dropped.
     ByteBudget::Reservation held = {};
-    OperationId id = {};  // from the client; origin 0 if there is none
 };
 
 class UpdateQueue {
   public:
     struct Options {
         Executor* executor = nullptr;
+        ShardName shard = {};
         std::size_t operations_max = 200;
         std::size_t bytes_max = 256UL << 20;
         std::size_t waiting_max = 1000;           // callers that wait for a permit
         std::shared_ptr<ByteBudget> budget = {};  // shared by all shards; may be null
-        std::size_t group_operations_max = 64;
-        std::size_t group_bytes_max = 16UL << 20;
     };
     using Work = std::function<void(std::vector<PendingUpdate>)>;
 
@@ -67,8 +69,11 @@ class UpdateQueue {
 
       private:
         friend class UpdateQueue;
-        Permit(UpdateQueue& queue, std::size_t bytes, ByteBudget::Reservation held)
-            : queue_(&queue), bytes_(bytes), held_(std::move(held)) {}
+        /// REQUIRES: the queue's mutex is held.
+        Permit(UpdateQueue& queue, std::size_t bytes) : queue_(&queue), bytes_(bytes) {
+            ++queue.reserved_;
+            queue.bytes_ += bytes;
+        }
         UpdateQueue* queue_ = nullptr;
         std::size_t bytes_ = 0;
         ByteBudget::Reservation held_;
@@ -80,8 +85,7 @@ class UpdateQueue {
     /// Replies with a permit for an update of `bytes`, inline if there is capacity.
     void reserve(std::size_t bytes, Deadline deadline, Reply<Permit> reply);
     /// If this returns an error, the queue does not call the waiter.
-    Status submit(model::UpdateOperation operation, std::shared_ptr<UpdateWaiter> waiter,
-                  Permit permit, OperationId id = {});
+    Status submit(PendingUpdate update, Permit permit);
     /// Runs `task` on the strand between two groups, possibly ahead of queued updates. If the queue
     /// has stopped or the executor is full, it returns an error and destroys the task.
     Status run_between_batches(Task task);
@@ -90,29 +94,29 @@ class UpdateQueue {
     [[nodiscard]] std::size_t length() const;
     /// Returns whether nothing is queued, in progress or reserved.
     [[nodiscard]] bool idle() const;
-    /// Returns the number of callers that wait for a permit, which may include expired ones.
-    [[nodiscard]] std::size_t waiting() const;
 
   private:
-    class PermitRequest;
-    using Grants = std::vector<std::pair<Reply<Permit>, Permit>>;
+    /// A caller that waits for a permit. The grant, the deadline and stop() race to take its reply.
+    struct PermitRequest {
+        std::size_t bytes = 0;
+        std::shared_ptr<TimedReply<Permit>> reply;
+    };
 
     [[nodiscard]] bool fits(std::size_t bytes) const;
-    Grants grant_permits();
-    static void deliver_permits(Grants&& grants);
+    /// Grants permits in FIFO order, and unlocks `lock` before it delivers them.
+    void grant_permits(std::unique_lock<std::mutex>& lock);
     void release(std::size_t bytes);
     Status start_strand();
     void run_strand();
     /// Releases `lock` while the group is being processed.
     void commit_group(std::unique_lock<std::mutex>& lock);
-    std::vector<PendingUpdate> take_group();
 
     const Options options_;
     const Work work_;
     mutable std::mutex mutex_;
     std::condition_variable idle_;
     std::deque<PendingUpdate> updates_;
-    std::deque<std::shared_ptr<PermitRequest>> waiting_;
+    std::deque<PermitRequest> waiting_;
     std::deque<Task> tasks_;
     std::size_t bytes_ = 0;     // of permits, queued updates and those in progress
     std::size_t reserved_ = 0;  // the number of unused permits

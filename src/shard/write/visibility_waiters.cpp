@@ -8,7 +8,8 @@ namespace qdrantd::shard {
 bool VisibilityWaiters::keep(const std::shared_ptr<UpdateWaiter>& waiter, OpSeq seq) {
     if (!active_.load()) return false;
     if (const auto visible = visible_seq_(); visible && *visible >= seq) return false;
-    waiter->record_applied(seq);
+    // The write is applied, so a timeout reports its position.
+    waiter->set_timeout_response(model::UpdateResult{seq.value, model::UpdateStatus::kWaitTimeout});
     bool ended = false;
     {
         const std::lock_guard lock(mutex_);

@@ -4,6 +4,7 @@
 // Thread safety: all methods.
 #pragma once
 
+#include <concepts>
 #include <memory>
 #include <utility>
 
