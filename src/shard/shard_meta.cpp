@@ -13,11 +13,32 @@ namespace {
 
 constexpr std::uint8_t kRowVersion = 1;
 
-Error corrupt_row(std::string_view name) {
-    return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is corrupt", name)};
+void replica_row_fields(WireCodec& codec, ReplicaRow& row) {
+    codec.u64(row.hard.epoch);
+    codec.u8(row.hard.fenced);
+    codec.str(row.boot_id);
+    auto& divergence = row.hard.divergence;
+    if (codec.decoding() && codec.has_more()) divergence.emplace();
+    if (divergence) codec.u64(divergence->applied, divergence->forced_promotions);
+}
+
+void epochs_fields(WireCodec& codec, std::vector<EpochStart>& epochs) {
+    codec.list(epochs, [&](EpochStart& start) { codec.u64(start.epoch, start.first); });
+}
+
+void summary_fields(WireCodec& codec, LogSummary& summary) {
+    codec.u64(summary.identity, summary.through);
+    codec.list(summary.sizes, [&](auto& sample) { codec.u64(sample.seq, sample.bytes_until); });
+    // This field is present only if the shard's operations have write times.
+    if (codec.decoding() ? codec.has_more() : summary.latest != WriteTime())
+        codec.u64(summary.latest);
 }
 
 }  // namespace
+
+Error corrupt_row(std::string_view name) {
+    return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is corrupt", name)};
+}
 
 Result<std::string> required_row(const storage::KvStore& store, std::string_view key) {
     QD_ASSIGN(auto row, store.get(segment::kMetaFamily, key));
@@ -79,31 +100,11 @@ Result<ShardFormat> decode_format(std::string_view bytes) {
 }
 
 std::string encode_replica_row(const ReplicaRow& row) {
-    std::string body;
-    ByteWriter writer(body);
-    writer.u64(row.hard.epoch.value);
-    writer.u8(row.hard.fenced ? 1 : 0);
-    writer.str(row.boot_id);
-    if (const auto& divergence = row.hard.divergence) {
-        writer.u64(divergence->applied.value);
-        writer.u64(divergence->forced_promotions);
-    }
-    return seal_row(body);
+    return encode_row(row, replica_row_fields);
 }
 
 Result<ReplicaRow> decode_replica_row(std::string_view bytes) {
-    QD_ASSIGN(const auto body, unseal_row(bytes, kReplicaKey));
-    ByteReader reader(body);
-    ReplicaRow row;
-    row.hard.epoch = Epoch(reader.u64());
-    row.hard.fenced = reader.u8() != 0;
-    row.boot_id = std::string(reader.str());
-    if (!reader.at_end()) {
-        const OpSeq applied(reader.u64());
-        row.hard.divergence = replication::DivergenceMarker{applied, reader.u64()};
-    }
-    if (!reader.ok() || !reader.at_end()) return corrupt_row(kReplicaKey);
-    return row;
+    return decode_row(bytes, kReplicaKey, replica_row_fields);
 }
 
 std::string encode_applied(LogPosition applied, std::uint64_t identity) {
@@ -129,60 +130,19 @@ Result<LogPosition> decode_applied(std::string_view bytes, std::uint64_t identit
 }
 
 std::string encode_epochs(const std::vector<EpochStart>& epochs) {
-    std::string body;
-    ByteWriter writer(body);
-    writer.varint(epochs.size());
-    for (const auto& start : epochs) {
-        writer.u64(start.epoch.value);
-        writer.u64(start.first.value);
-    }
-    return seal_row(body);
+    return encode_row(epochs, epochs_fields);
 }
 
 Result<std::vector<EpochStart>> decode_epochs(std::string_view bytes) {
-    QD_ASSIGN(const auto body, unseal_row(bytes, kEpochsKey));
-    ByteReader reader(body);
-    const auto count = reader.varint();
-    std::vector<EpochStart> epochs;
-    for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
-        EpochStart start;
-        start.epoch = Epoch(reader.u64());
-        start.first = OpSeq(reader.u64());
-        epochs.push_back(start);
-    }
-    if (!reader.ok() || !reader.at_end()) return corrupt_row(kEpochsKey);
-    return epochs;
+    return decode_row(bytes, kEpochsKey, epochs_fields);
 }
 
 std::string encode_summary(const LogSummary& summary) {
-    std::string body;
-    ByteWriter writer(body);
-    writer.u64(summary.identity);
-    writer.u64(summary.through.value);
-    writer.varint(summary.sizes.size());
-    for (const auto& sample : summary.sizes) {
-        writer.u64(sample.seq.value);
-        writer.u64(sample.bytes_until);
-    }
-    if (summary.latest != WriteTime()) writer.u64(summary.latest.value);
-    return seal_row(body);
+    return encode_row(summary, summary_fields);
 }
 
 Result<LogSummary> decode_summary(std::string_view bytes) {
-    QD_ASSIGN(const auto body, unseal_row(bytes, kSummaryKey));
-    ByteReader reader(body);
-    LogSummary summary;
-    summary.identity = reader.u64();
-    summary.through = OpSeq(reader.u64());
-    const auto count = reader.varint();
-    for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
-        const OpSeq seq(reader.u64());
-        summary.sizes.push_back({seq, reader.u64()});
-    }
-    // This field is present only if the shard's operations have write times.
-    if (reader.ok() && !reader.at_end()) summary.latest = WriteTime(reader.u64());
-    if (!reader.ok() || !reader.at_end()) return corrupt_row(kSummaryKey);
-    return summary;
+    return decode_row(bytes, kSummaryKey, summary_fields);
 }
 
 std::string id_key(OpSeq seq) {

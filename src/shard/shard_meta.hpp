@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <qdrantd/base/result.hpp>
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/replication/ready.hpp>
 
 #include "shard/log/operation_log.hpp"
@@ -62,6 +63,27 @@ Result<LogPosition> decode_applied(std::string_view bytes, std::uint64_t identit
 std::string seal_row(std::string_view body);
 /// Returns a view into `row`. `name` identifies the row in errors.
 Result<std::string_view> unseal_row(std::string_view row, std::string_view name);
+Error corrupt_row(std::string_view name);
+
+/// These two encode and decode a sealed row from one description of its fields.
+template <typename T>
+std::string encode_row(T value, void (*fields)(WireCodec&, T&)) {
+    std::string body;
+    WireCodec codec(body);
+    fields(codec, value);
+    return seal_row(body);
+}
+template <typename T>
+Result<T> decode_row(std::string_view row, std::string_view name, void (*fields)(WireCodec&, T&)) {
+    QD_ASSIGN(const std::string_view body, unseal_row(row, name));
+    WireCodec codec(body);
+    T value{};
+    fields(codec, value);
+    codec.require_end();
+    if (!codec.ok()) return corrupt_row(name);
+    return value;
+}
+
 std::string encode_epochs(const std::vector<EpochStart>& epochs);
 Result<std::vector<EpochStart>> decode_epochs(std::string_view bytes);
 std::string encode_summary(const LogSummary& summary);

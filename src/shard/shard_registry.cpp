@@ -86,7 +86,7 @@ Status ShardRegistry::load() {
     if (!bytes.ok()) return bytes.error();
     auto ids = decode_registry(*bytes, name_, path_);
     if (!ids.ok() && ids.error().code == ErrorCode::kChecksum && !assumed_.empty()) {
-        log_warn("shard", "shard_list_rebuilt", "error={:?}", describe(ids.error()));
+        log_warn("shard", "shard_list_rebuilt", "file={} error={:?}", path_, describe(ids.error()));
         return save(assumed_);
     }
     QD_ASSIGN(ids_, std::move(ids));

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/segment/mutation.hpp>
@@ -25,6 +24,11 @@ std::string unmerged_marker_path(const std::string& shard_directory) {
     return fmt::format("{}/{}", shard_directory, kUnmergedMarkerFile);
 }
 
+void unmerged_marker_fields(WireCodec& codec, UnmergedMarker& marker) {
+    codec.u64(marker.mark.applied, marker.mark.forced_promotions);
+    codec.list(marker.ring, [&](ShardId& shard) { codec.u32(shard); });
+}
+
 }  // namespace
 
 bool has_unmerged_marker(const std::string& shard_directory) {
@@ -34,26 +38,12 @@ bool has_unmerged_marker(const std::string& shard_directory) {
 Result<UnmergedMarker> read_unmerged_marker(const std::string& shard_directory) {
     const auto path = unmerged_marker_path(shard_directory);
     QD_ASSIGN(const auto bytes, storage::read_file(path));
-    QD_ASSIGN(const auto body, unseal_row(bytes, kUnmergedMarkerFile));
-    ByteReader reader(body);
-    UnmergedMarker marker;
-    marker.mark.applied = OpSeq(reader.u64());
-    marker.mark.forced_promotions = reader.u64();
-    for (auto left = reader.varint(); left > 0 && reader.ok(); --left)
-        marker.ring.emplace_back(reader.u32());
-    if (reader.ok() && reader.at_end()) return marker;
-    return Error{ErrorCode::kChecksum, fmt::format("{} is malformed", path)};
+    return decode_row(bytes, path, unmerged_marker_fields);
 }
 
 Status write_unmerged_marker(const std::string& shard_directory, const UnmergedMarker& marker) {
-    std::string body;
-    ByteWriter writer(body);
-    writer.u64(marker.mark.applied.value);
-    writer.u64(marker.mark.forced_promotions);
-    writer.varint(marker.ring.size());
-    for (const auto shard : marker.ring)
-        writer.u32(shard.value);
-    return storage::write_file_durably(unmerged_marker_path(shard_directory), seal_row(body));
+    return storage::write_file_durably(unmerged_marker_path(shard_directory),
+                                       encode_row(marker, unmerged_marker_fields));
 }
 
 Status remove_unmerged_marker(const std::string& shard_directory) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/degraded/write_times.hpp"
 
-#include <fmt/core.h>
-
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/segment/segment.hpp>
 
@@ -52,19 +50,12 @@ std::uint64_t zigzag_decode(std::uint64_t value) {
     return (value >> 1) ^ (std::uint64_t{0} - (value & 1));
 }
 
-Error corrupt_times_row(std::string_view name) {
-    return {ErrorCode::kChecksum, fmt::format("shard metadata: row '{}' is corrupt", name)};
-}
-
 }  // namespace
 
-std::string WriteTimes::encode(const Row& row) {
-    std::string body;
-    ByteWriter writer(body);
-    writer.u64(row.known.value);
-    writer.u64(row.rotated_at.value);
-    writer.u8(row.removed);
-    return seal_row(body);
+void WriteTimes::row_fields(WireCodec& codec, Row& row) {
+    codec.u64(row.known, row.rotated_at);
+    codec.u8(row.removed);
+    codec.require(row.removed <= 1);
 }
 
 std::string WriteTimes::encode(const Block& block, bool coarse) {
@@ -87,13 +78,13 @@ Result<WriteTimes::Block> WriteTimes::decode_block(std::string_view bytes) {
     Block block;
     block.first = OpSeq(reader.u64());
     const auto count = reader.varint();
-    if (count > kBlockMax) return corrupt_times_row(kBlockPrefix);
+    if (count > kBlockMax) return corrupt_row(kBlockPrefix);
     WriteTime time;
     for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
         if (!reader.at_end()) time = WriteTime(time.value + zigzag_decode(reader.varint()));
         block.times.push_back(time);
     }
-    if (!reader.ok() || !reader.at_end()) return corrupt_times_row(kBlockPrefix);
+    if (!reader.ok() || !reader.at_end()) return corrupt_row(kBlockPrefix);
     return block;
 }
 
@@ -102,13 +93,7 @@ Result<std::unique_ptr<WriteTimes>> WriteTimes::open(storage::KvStore& store,
     std::unique_ptr<WriteTimes> times(new WriteTimes(store, log));
     QD_ASSIGN(const auto bytes, store.get(kMetaFamily, kTimesKey));
     if (!bytes) return times;
-    QD_ASSIGN(const auto body, unseal_row(*bytes, kTimesKey));
-    ByteReader reader(body);
-    auto& row = times->row_;
-    row.known = OpSeq(reader.u64());
-    row.rotated_at = OpSeq(reader.u64());
-    row.removed = reader.u8();
-    if (!reader.ok() || !reader.at_end() || row.removed > 1) return corrupt_times_row(kTimesKey);
+    QD_ASSIGN(times->row_, decode_row(*bytes, kTimesKey, row_fields));
     return times;
 }
 
@@ -141,7 +126,7 @@ Result<std::optional<WriteTime>> WriteTimes::of_removal(const model::PointId& id
         if (!bytes) continue;
         ByteReader reader(*bytes);
         const WriteTime time(reader.u64());
-        if (!reader.ok() || !reader.at_end()) return corrupt_times_row(kRemovedPrefix);
+        if (!reader.ok() || !reader.at_end()) return corrupt_row(kRemovedPrefix);
         return std::optional(time);
     }
     return std::optional<WriteTime>();
@@ -190,7 +175,7 @@ Status WriteTimes::change(const Row& row, storage::WriteBatch& batch) {
     const auto rows = store_.iterate(kMetaFamily, block_key(OpSeq(0)), block_key(next(row.known)));
     if (rows->valid())
         batch.erase_range(kMetaFamily, block_key(OpSeq(0)), block_key(next(row.known)));
-    batch.put(kMetaFamily, kTimesKey, encode(row));
+    batch.put(kMetaFamily, kTimesKey, encode_row(row, row_fields));
     QD_TRY(store_.write(batch, storage::Sync::kNoSync));
     const std::lock_guard lock(mutex_);
     row_ = row;

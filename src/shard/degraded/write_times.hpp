@@ -17,6 +17,7 @@
 #include <optional>
 #include <vector>
 
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/model/point/point_id.hpp>
 #include <qdrantd/storage/kv_store.hpp>
 
@@ -64,7 +65,7 @@ class WriteTimes {
     [[nodiscard]] Row row() const;
     Status change(const Row& row, storage::WriteBatch& batch);
     Status downsample(OpSeq seq, storage::WriteBatch& batch) const;
-    [[nodiscard]] static std::string encode(const Row& row);
+    [[nodiscard]] static void row_fields(WireCodec& codec, Row& row);
     [[nodiscard]] static std::string encode(const Block& block, bool coarse);
     [[nodiscard]] static Result<Block> decode_block(std::string_view bytes);
 
