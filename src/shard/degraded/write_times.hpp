@@ -65,7 +65,7 @@ class WriteTimes {
     [[nodiscard]] Row row() const;
     Status change(const Row& row, storage::WriteBatch& batch);
     Status downsample(OpSeq seq, storage::WriteBatch& batch) const;
-    [[nodiscard]] static void row_fields(WireCodec& codec, Row& row);
+    static void row_fields(WireCodec& codec, Row& row);
     [[nodiscard]] static std::string encode(const Block& block, bool coarse);
     [[nodiscard]] static Result<Block> decode_block(std::string_view bytes);
 
