@@ -735,6 +735,7 @@ class ShardedCollection final : public Collection,
         auto shard = options_.shard;
         shard.directory = fmt::format("{}/{}", options_.directory, id.value);
         shard.id = id;
+        shard.collection = options_.name;
         shard.registry = registry_;
         shard.must_exist = shard.must_exist || must_exist;
         shard.config = *config();

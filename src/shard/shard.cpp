@@ -429,12 +429,8 @@ bool Shard::can_close_idle() const {
     // Closing a shard whose files were deleted would discard what is left of it.
     if (!idle || data->find_missing_file()) return false;
     // Reopening needs disk space, because RocksDB writes files when it opens.
-    if (const auto& reserve = storage::write_reserve_of(data->shared());
-        reserve && reserve->is_released())
-        return false;
-    auto space = SpaceGuard::of(data->directory(), shard_->options().config.wal);
-    space.poll();
-    return space.admit(0).ok();
+    return data->shared().disk_budget().has_space(
+        data->directory(), free_space_floor(shard_->options().config.wal) / 2);
 }
 
 std::size_t Shard::open_files() const {

@@ -4,7 +4,6 @@
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
 
-#include "shard/maintenance/with_write_reserve.hpp"
 #include "shard/shard_meta.hpp"
 
 namespace qdrantd::shard {
@@ -135,8 +134,8 @@ void Checkpointer::run(bool is_idle) {
     Status status;
     if (const auto data = shard_.data()) {
         status = catch_out_of_memory([&]() -> Status {
-            QD_TRY(with_write_reserve(
-                *data, [&] { return make_checkpoint(*data, options_.log_tail_bytes, false); }));
+            QD_TRY(data->shared().disk_budget().run_with_reserve(
+                [&] { return make_checkpoint(*data, options_.log_tail_bytes, false); }));
             if (!is_idle) return {};
             auto& store = data->store();
             if (store.unflushed_bytes() >= kIdleFlushBytesMin) QD_TRY(store.flush());

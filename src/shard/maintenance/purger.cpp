@@ -2,13 +2,11 @@
 #include "shard/maintenance/purger.hpp"
 
 #include <algorithm>
-#include <filesystem>
 
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/storage/write_reserve.hpp>
 
 #include "shard/maintenance/checkpoint.hpp"
 #include "shard/shard_meta.hpp"
@@ -37,15 +35,6 @@ bool has_old_segment(const ShardData& data) {
     const auto numbers = data.segment_numbers();
     return !numbers.ok() || std::any_of(numbers->begin(), numbers->end(),
                                         [&](std::uint32_t number) { return number < current; });
-}
-
-bool has_space_to_rewrite(const ShardData& data) {
-    const auto& reserve = storage::write_reserve_of(data.shared());
-    if (reserve && reserve->is_released()) return false;
-    std::error_code error;
-    const auto space = std::filesystem::space(data.directory(), error);
-    // If the file system does not say, the rewrite itself reports a lack of space.
-    return error || space.available > data.store().disk_bytes();
 }
 
 }  // namespace
@@ -135,7 +124,7 @@ bool Purger::must_wait(const ShardData& data, OpSeq copied) const {
         if (replica_is_behind_ && now - waiting_since_ < kAbsentReplicaWait) return true;
     }
     return std::min(data.log_pin(), data.log_retained_from()) < copied || has_old_segment(data) ||
-           !has_space_to_rewrite(data);
+           !data.shared().disk_budget().has_space(data.directory(), data.store().disk_bytes());
 }
 
 Result<bool> Purger::purge(ShardData& data) {

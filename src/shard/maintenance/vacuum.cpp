@@ -9,7 +9,6 @@
 #include <qdrantd/storage/file.hpp>
 
 #include "shard/maintenance/purger.hpp"
-#include "shard/maintenance/with_write_reserve.hpp"
 #include "shard/reply_guard.hpp"
 #include "shard/shard_meta.hpp"
 
@@ -31,20 +30,17 @@ Error cancelled() { return {ErrorCode::kCancelled, "the shard is stopping"}; }
 /// Returns whether the live data fits into half of the write reserve. Deletions need the other
 /// half.
 bool fits_reserve(const ShardData& data) {
-    const auto& reserve = storage::write_reserve_of(data.shared());
-    if (!reserve) return true;
     const auto segment = data.segment();
     const auto payloads =
         static_cast<double>(data.store().estimated_bytes(segment::kPayloadFamily));
     // Payloads count twice, because they are also in the WAL until the next flush.
     const auto needed = static_cast<double>(segment->info().vector_bytes) +
                         2 * (1 - segment->deleted_ratio()) * payloads;
-    return needed <= static_cast<double>(reserve->bytes()) / 2;
+    return needed <= static_cast<double>(data.shared().disk_budget().spendable_bytes());
 }
 
 bool is_reserve_released(const ShardData& data) {
-    const auto& reserve = storage::write_reserve_of(data.shared());
-    return reserve && reserve->is_released();
+    return data.shared().disk_budget().is_released();
 }
 
 }  // namespace
@@ -198,8 +194,9 @@ void Vacuum::run_and_report() {
     if (const auto data = shard_.data()) {
         const auto started = log_.now();
         status = catch_out_of_memory([&] {
-            return fits_reserve(*data) ? with_write_reserve(*data, [&] { return run(data); })
-                                       : run(data);
+            return fits_reserve(*data)
+                       ? data->shared().disk_budget().run_with_reserve([&] { return run(data); })
+                       : run(data);
         });
         const auto after = shard_.data();
         log_.add(model::Optimization::Kind::kVacuum, started, status,
