@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 qd_module(index
   SOURCES
+    file_handle.cpp
     payload/element_rows.cpp
     quantization/quantization_options.cpp
     field/bool_index.cpp

@@ -2,10 +2,7 @@
 qd_module(segment
   SOURCES
     segment.cpp
-    segment_maintenance.cpp
-    segment_memory.cpp
-    segment_rename_vectors.cpp
-    segment_vectors.cpp
+    segment_stats.cpp
     columns/dense_column.cpp
     columns/graph_manager.cpp
     columns/inner_vectors.cpp
@@ -13,30 +10,35 @@ qd_module(segment
     columns/record_storage.cpp
     columns/sparse_vector_column.cpp
     columns/unconfigured_column.cpp
-    columns/variable_length_column.cpp columns/vector_graph.cpp
+    columns/variable_length_column.cpp
+    columns/vector_column.cpp
+    columns/vector_columns.cpp
+    columns/vector_graph.cpp
     persist/block_file.cpp
+    persist/checkpointer.cpp
+    persist/chunk_files.cpp
+    persist/closed_segment.cpp
     persist/mapped_chunks.cpp
     persist/points_file.cpp
     persist/quantized_files.cpp
+    persist/segment_loader.cpp
     persist/segment_manifest.cpp
-    persist/segment_open.cpp
-    persist/startup_chunks.cpp
     persist/store_keys.cpp
+    points/filter_cache.cpp
     points/id_order.cpp
     points/id_table.cpp
     points/id_tracker.cpp
+    points/indexed_payloads.cpp
     points/payload_index_load.cpp
     points/payload_storage.cpp
+    points/point_table.cpp
     points/read_view.cpp
     query/cheap_query.cpp
-    query/filter_cache.cpp
     query/payload_ranking.cpp
     query/point_filter.cpp
+    query/point_reads.cpp
     query/query_plan.cpp
-    query/segment_facet.cpp
-    query/segment_query.cpp
-    query/segment_read.cpp
-    query/slot_selection.cpp
+    query/ranked_query.cpp
     search/dense_search.cpp
     search/example_search.cpp
     search/idf_weights.cpp
@@ -44,9 +46,10 @@ qd_module(segment
     search/pruned_scan.cpp
     search/query_vector.cpp
     search/ranking_score.cpp
+    search/search_settings.cpp
     search/sparse_search.cpp
     write/mutation.cpp
-    write/segment_write.cpp
+    write/segment_writer.cpp
     write/vector_encoding.cpp
   TESTS
     segment_concurrency_test.cpp
@@ -61,9 +64,10 @@ qd_module(segment
     persist/quantized_files_test.cpp
     persist/segment_reopen_test.cpp
     persist/vector_chunks_test.cpp
-    points/id_tracker_test.cpp points/payload_index_load_test.cpp
+    points/filter_cache_test.cpp
+    points/id_tracker_test.cpp
+    points/payload_index_load_test.cpp
     query/cheap_query_test.cpp
-    query/filter_cache_test.cpp
     query/payload_ranking_test.cpp
     query/query_plan_test.cpp
     query/segment_facet_test.cpp query/segment_ranking_test.cpp

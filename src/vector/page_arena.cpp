@@ -25,10 +25,6 @@ constexpr std::size_t kAlignment = 64;
 // Linux 6.1 has MADV_COLLAPSE; the C library's headers may be older.
 constexpr int kMadviseCollapse = 25;
 
-constexpr std::size_t round_up(std::size_t value, std::size_t unit) {
-    return (value + unit - 1) / unit * unit;
-}
-
 /// Maps `size` bytes (a multiple of 2 MiB) at an address that is a multiple of 2 MiB.
 std::byte* map_aligned(std::size_t size) {
     const std::size_t mapped = size + kHugePage;

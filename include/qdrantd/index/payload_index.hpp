@@ -75,8 +75,8 @@ struct TextSearchRequest {
     float k = 1.2F, b = 0.75F;
     std::optional<float> above;  // Only scores above this threshold are returned.
     std::size_t limit = 10;
-    SlotSelection corpus;  // The slots from which term statistics are computed.
-    SlotSelection wanted;
+    SlotSelection corpus;    // The slots from which term statistics are computed.
+    SlotSelection eligible;  // The slots that may be returned.
     // If set, replaces the statistics of `corpus`.
     const model::TermStatistics* statistics = nullptr;
     // Polled periodically; returning false ends the search. Must not be empty.

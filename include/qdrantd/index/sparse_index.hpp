@@ -188,6 +188,7 @@ class DimensionCounts {
   public:
     void add(const SparseVectorView& row) { change(row, 1); }
     void remove(const SparseVectorView& row) { change(row, -1); }
+    void change(const SparseVectorView& row, int by);
     [[nodiscard]] std::uint32_t of(std::uint32_t dimension) const noexcept;
     /// Returns an index below places() that is unique for each counted dimension. It is valid until
     /// the next change.
@@ -201,7 +202,6 @@ class DimensionCounts {
         std::uint32_t count = 0;
         bool used = false;
     };
-    void change(const SparseVectorView& row, int by);
     Cell& cell_of(std::uint32_t dimension);
     void grow();
 

@@ -211,11 +211,10 @@ class Segment {
     /// REQUIRES: the writer is paused, and everything that it wrote is published.
     [[nodiscard]] LivePoints live_points() const;
 
-    struct Impl;  // shared by the sources of this module
-
   private:
-    explicit Segment(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
+    struct Components;
+    explicit Segment(SegmentOptions options);
+    const std::unique_ptr<Components> components_;
 };
 
 /// The live points of a segment as of one mutation; later mutations are not visible.
@@ -229,7 +228,7 @@ class LivePoints {
     using Sink = std::function<Status(OpSeq, model::Point)>;
     /// Calls `sink` with each version and point in slot order, and stops at its first error. Call
     /// it only once. For a point that was changed later, the version is inexact but at most seq().
-    Status for_each(const Sink& sink);
+    Status for_each(const Sink& sink) { return emit({}, sink); }
     /// The same in the order that is best for storage (PayloadIndex::storage_order()).
     Status for_each_in_storage_order(const Sink& sink);
 
@@ -237,7 +236,8 @@ class LivePoints {
     friend class Segment;
     struct State;
     explicit LivePoints(std::unique_ptr<State> state);
-    Status emit_point(Slot slot, const Sink& sink);
+    /// `order` is a permutation of all slots, or empty for slot order.
+    Status emit(const std::vector<Slot>& order, const Sink& sink);
     std::unique_ptr<State> state_;
 };
 

@@ -27,6 +27,10 @@
 
 namespace qdrantd::vec {
 
+constexpr std::size_t round_up(std::size_t value, std::size_t unit) {
+    return (value + unit - 1) / unit * unit;
+}
+
 class PageArena {
   public:
     /// With kHuge, a first allocation of at least 2 MiB gets huge pages too. Use it if the whole

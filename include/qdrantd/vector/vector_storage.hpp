@@ -57,6 +57,7 @@ class VectorStorage {
     VectorStorage& operator=(const VectorStorage&) = delete;
 
     [[nodiscard]] const VectorCodec& codec() const { return codec_; }
+    [[nodiscard]] ChunkSource& source() { return *source_; }
     [[nodiscard]] std::uint32_t dimension() const { return codec_.dimension(); }
     /// The distance between rows in floats. REQUIRES: float32, like every method that returns
     /// floats.

@@ -149,17 +149,17 @@ class TextSearch {
         }
         deleted_ = documents_of(excluded_slots(request.corpus));
         query_.deleted = &deleted_;
-        if (request.wanted.among) {
-            wanted_ = documents_of(*request.wanted.among);
-            query_.among = &wanted_;
+        if (request.eligible.among) {
+            eligible_ = documents_of(*request.eligible.among);
+            query_.among = &eligible_;
         } else {
-            wanted_ = documents_of(excluded_slots(request.wanted));
+            eligible_ = documents_of(excluded_slots(request.eligible));
         }
         query_.search.has_threshold = request.above.has_value();
         query_.search.above = request.above.value_or(0);
         query_.search.should_continue = request.should_continue;
         query_.search.wanted = [this](Document document) {
-            return wanted_.contains(document) == request_.wanted.among.has_value();
+            return eligible_.contains(document) == request_.eligible.among.has_value();
         };
     }
 
@@ -211,7 +211,8 @@ class TextSearch {
     const TextSearchRequest& request_;
     TextIndex::RankQuery query_;
     Roaring corpus_, deleted_;
-    Roaring wanted_;  // The eligible documents if `among` is set, and otherwise the excluded ones.
+    Roaring
+        eligible_;  // The eligible documents if `among` is set, and otherwise the excluded ones.
 };
 
 }  // namespace

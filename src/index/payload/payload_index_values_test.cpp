@@ -41,7 +41,7 @@ class IndexedValues : public ::testing::Test {
     TextSearchRequest request_for(std::string_view text) {
         TextSearchRequest request;
         request.text = text;
-        request.corpus = request.wanted = all();
+        request.corpus = request.eligible = all();
         request.should_continue = [] { return true; };
         return request;
     }
@@ -92,7 +92,7 @@ TEST_F(IndexedValues, ScoreTextsByBm25) {
     request.b = 1;
     expect_scores(request, {{3, 0.87645525F}, {1, 0.5759563F}, {8, 0.5759563F}});
     request = request_for("cat");
-    request.wanted.deferred = Roaring::bitmapOf(1, 3);
+    request.eligible.deferred = Roaring::bitmapOf(1, 3);
     expect_scores(request, {{1, 0.56624913F}, {8, 0.56624913F}});
     request = request_for("cat");
     request.corpus.among = Roaring::bitmapOf(3, 1, 2, 3);
@@ -106,7 +106,7 @@ TEST_F(IndexedValues, ScoreTextsByBm25) {
     // A deferred slot does not affect the scores, as if it had been removed.
     index.put(9, R"({"t":"cat cat and more of it"})");
     request = request_for("cat");
-    request.corpus.deferred = request.wanted.deferred = Roaring::bitmapOf(1, 9);
+    request.corpus.deferred = request.eligible.deferred = Roaring::bitmapOf(1, 9);
     expect_scores(request, {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});
     index.remove(9, R"({"t":"cat cat and more of it"})");
     expect_scores(request_for("cat"), {{3, 0.86889964F}, {1, 0.56624913F}, {8, 0.56624913F}});

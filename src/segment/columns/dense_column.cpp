@@ -9,7 +9,6 @@
 #include <utility>
 
 #include <qdrantd/base/assert.hpp>
-#include <qdrantd/model/config/vector_generations.hpp>
 
 #include "segment/persist/block_file.hpp"
 
@@ -20,38 +19,18 @@ namespace {
 /// power loss can affect. Two checkpoints rarely write more.
 constexpr std::uint64_t kVerifiedOnOpenBytes = std::uint64_t{64} << 20;
 
-std::string chunk_prefix(const DenseColumn::Options& options) {
-    return options.directory + "/vec-" + std::to_string(options.number) + "-";
-}
-
 }  // namespace
 
-DenseColumn::DenseColumn(const Options& options, const Tuning& tuning)
-    : DenseColumn(options, tuning,
-                  stays_on_disk(options.params)
-                      ? std::make_unique<MappedChunks>(chunk_prefix(options))
-                      : nullptr) {}
-
-DenseColumn::DenseColumn(Options options, const Tuning& tuning,
-                         std::unique_ptr<MappedChunks> mapped)
-    : VectorColumn(options.name, options.number),
-      options_(std::move(options)),
-      mapped_(mapped.get()),
-      storage_({options_.params.size, options_.params.distance,
-                options_.params.datatype.value_or(model::Datatype::kFloat32)},
-               mapped != nullptr ? std::unique_ptr<vec::ChunkSource>(std::move(mapped))
-                                 : vec::make_anonymous_chunks()),
+DenseColumn::DenseColumn(const ColumnOptions& options, const model::VectorParams& params,
+                         const GraphManager::Tuning& tuning)
+    : VectorColumn(options, Kind::kDense, &params),
+      storage_({params.size, params.distance, manifest_entry().datatype},
+               std::make_unique<ChunkFiles>(options.directory,
+                                            "vec-" + std::to_string(options.number) + "-",
+                                            stays_on_disk(params))),
+      files_(static_cast<ChunkFiles&>(storage_.source())),
       vectors_per_chunk_(vec::VectorStorage::vectors_per_chunk(storage_.codec())),
-      graphs_({options_.number, options_.directory, stays_on_disk(options_.params)}, storage_,
-              tuning) {
-    manifest_entry_.name = options_.name;
-    manifest_entry_.dimension = options_.params.size;
-    manifest_entry_.file_number = options_.number;
-    manifest_entry_.first = options_.first;
-    manifest_entry_.datatype = options_.params.datatype.value_or(model::Datatype::kFloat32);
-    if (model::configured_name(options_.name) != options_.name)
-        manifest_entry_.distance = distance();
-}
+      graphs_({options.number, options.directory, files_.on_disk()}, storage_, tuning) {}
 
 bool DenseColumn::fits(const model::VectorValue& value) const {
     const auto* dense = std::get_if<model::DenseVector>(&value);
@@ -80,10 +59,6 @@ Status DenseColumn::put(Slot slot, const model::VectorValue* value) {
     return {};
 }
 
-std::string DenseColumn::chunk_name(std::size_t chunk) const {
-    return "vec-" + std::to_string(options_.number) + "-" + std::to_string(chunk);
-}
-
 std::span<std::byte> DenseColumn::chunk_bytes(std::size_t chunk, Slot slots) {
     const auto first = chunk * vectors_per_chunk_;
     const auto rows = std::min<std::size_t>(vectors_per_chunk_, slots - first);
@@ -91,22 +66,14 @@ std::span<std::byte> DenseColumn::chunk_bytes(std::size_t chunk, Slot slots) {
     return {begin, rows * storage_.codec().encoded_bytes()};
 }
 
-Status DenseColumn::load(const SegmentManifest& manifest) {
-    if (manifest.slots > 0) reserve_presence(manifest.slots - 1);
-    const auto* saved = manifest.find_vector(name());
-    if (saved == nullptr) return {};
-    if (saved->kind != SegmentManifest::Kind::kDense || saved->dimension != dimension() ||
-        saved->datatype != manifest_entry_.datatype) {
-        return Error{
-            ErrorCode::kFormat,
-            "vector '" + name() + "' was stored with a different kind, dimension or datatype"};
-    }
+Result<std::vector<const SegmentManifest::File*>> DenseColumn::load_chunks(
+    const SegmentManifest& manifest) {
     std::unordered_map<std::string_view, const SegmentManifest::File*> files;
     for (const auto& file : manifest.files)
         files.emplace(file.name, &file);
     std::vector<const SegmentManifest::File*> mapped;
     for (auto chunk = first_chunk(); chunk_has_vectors(chunk, manifest.slots); ++chunk) {
-        const auto name = chunk_name(chunk);
+        const auto name = files_.prefix() + std::to_string(chunk);
         const auto found = files.find(name);
         const auto first = static_cast<Slot>(chunk * vectors_per_chunk_);
         const auto rows = std::min<std::size_t>(vectors_per_chunk_, manifest.slots - first);
@@ -114,21 +81,25 @@ Status DenseColumn::load(const SegmentManifest& manifest) {
             return Error{ErrorCode::kChecksum, "the manifest does not cover " + name};
         const auto& file = *found->second;
         // Check before mapping, because mapping extends the file to its full length.
-        QD_TRY(check_length(options_.directory, file));
+        QD_TRY(check_length(files_.directory(), file));
         std::span<const std::byte> saved_vectors;
-        if (rows == vectors_per_chunk_ && mapped_ == nullptr) {
-            saved_vectors = startup_chunks_.map(options_.directory, file, first);
-            if (!saved_vectors.empty()) storage_.set_chunk(first, saved_vectors);
-        }
+        if (rows == vectors_per_chunk_) saved_vectors = files_.preload(file, first);
+        if (!saved_vectors.empty()) storage_.set_chunk(first, saved_vectors);
         QD_TRY(reserve(first, static_cast<Slot>(first + rows - 1)));
-        if (mapped_ != nullptr || !saved_vectors.empty()) {
+        if (files_.on_disk() || !saved_vectors.empty()) {
             mapped.push_back(&file);
         } else {
-            QD_TRY(read_verified(options_.directory + "/" + file.name, file,
-                                 chunk_bytes(chunk, manifest.slots)));
+            QD_TRY(read_verified(files_.directory(), file, chunk_bytes(chunk, manifest.slots)));
         }
         chunk_files_.push_back(file);
     }
+    return mapped;
+}
+
+Status DenseColumn::load(const SegmentManifest& manifest) {
+    QD_ASSIGN(const auto* saved, begin_load(manifest));
+    if (saved == nullptr) return {};
+    QD_ASSIGN(const auto mapped, load_chunks(manifest));
     auto deferred_count = mapped.size();
     for (std::uint64_t bytes = 0; deferred_count > 0; --deferred_count) {
         bytes += mapped[deferred_count - 1]->bytes;
@@ -141,7 +112,7 @@ Status DenseColumn::load(const SegmentManifest& manifest) {
     const auto verify = [&, this]() -> Status {
         // Verify with read() rather than through the mapping, which reports I/O errors.
         for (auto i = next++; i < mapped.size(); i = next++)
-            QD_TRY(verify_file(options_.directory, *mapped[i]));
+            QD_TRY(verify_file(files_.directory(), *mapped[i]));
         return {};
     };
     // Verify in parallel with loading the graph. This thread joins in afterwards, and does all the
@@ -155,28 +126,28 @@ Status DenseColumn::load(const SegmentManifest& manifest) {
 }
 
 bool DenseColumn::offloads_to_disk() const {
-    if (mapped_ != nullptr) return false;
-    if (tuning().quantization) return true;
-    const auto graph = this->graph();
+    if (files_.on_disk()) return false;
+    if (graphs_.tuning().quantization) return true;
+    const auto graph = graphs_.serving();
     return graph != nullptr && graph->index().uses_quantization();
 }
 
 Result<bool> DenseColumn::load_some() {
-    const auto* chunk = offloads_to_disk() ? nullptr : startup_chunks_.next();
+    const auto* chunk = offloads_to_disk() ? nullptr : files_.next_preloaded();
     if (chunk == nullptr) return verify_some();
     if (loading_.empty()) {
         QD_ASSIGN(loading_, storage_.new_chunk(chunk->first));
     }
-    QD_TRY(read_verified(options_.directory + "/" + chunk->file.name, chunk->file, loading_));
+    QD_TRY(read_verified(files_.directory(), chunk->file, loading_));
     storage_.set_chunk(chunk->first, std::exchange(loading_, {}));
     if (!unverified_.empty() && unverified_.front().name == chunk->file.name) count_verified();
-    startup_chunks_.done();
+    files_.release_preloaded();
     return true;
 }
 
 Result<bool> DenseColumn::verify_some() {
     if (unverified_.empty()) return false;
-    QD_TRY(verify_file(options_.directory, unverified_.front()));
+    QD_TRY(verify_file(files_.directory(), unverified_.front()));
     count_verified();
     return true;
 }
@@ -190,31 +161,22 @@ Status DenseColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
     const bool offloads_to_disk = this->offloads_to_disk();
     for (auto chunk = first_chunk(); chunk_has_vectors(chunk, slots); ++chunk) {
         const auto file_index = chunk - first_chunk();
-        if (file_index == chunk_files_.size()) chunk_files_.push_back({chunk_name(chunk), 0, {}});
+        if (file_index == chunk_files_.size()) chunk_files_.emplace_back();
         auto& file = chunk_files_[file_index];
-        const std::span<const std::byte> content = chunk_bytes(chunk, slots);
-        if (content.size() > file.bytes) {
-            if (mapped_ != nullptr) {
-                QD_TRY(mapped_->sync(chunk, content, file.bytes));
-            } else {
-                QD_TRY(write_durably(options_.directory + "/" + file.name, file.bytes,
-                                     content.subspan(file.bytes)));
-            }
-            extend_checksums(file, content);
-        }
+        const auto content = chunk_bytes(chunk, slots);
+        QD_TRY(files_.save(chunk, content, file));
         const auto first = static_cast<Slot>(chunk * vectors_per_chunk_);
         if (offloads_to_disk && content.size() == storage_.chunk_bytes() &&
-            !offloaded_.has(chunk) && !startup_chunks_.holds(first, content.data()))
-            offloaded_.remap_to_file(chunk, options_.directory, file, chunk_bytes(chunk, slots));
+            !files_.is_preloaded(first, content.data()))
+            files_.offload(chunk, file, content);
         manifest.files.push_back(file);
     }
-    graphs_.list(manifest_entry_, manifest);
-    manifest.vectors.push_back(manifest_entry_);
+    graphs_.list(manifest.vectors.emplace_back(manifest_entry()), manifest);
     return {};
 }
 
 void DenseColumn::configure(const model::CollectionConfig& config) {
-    graphs_.set_tuning(Tuning::of(config, std::string(model::configured_name(name()))));
+    graphs_.set_tuning(GraphManager::Tuning::of(config, configured_name()));
 }
 
 std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
@@ -224,17 +186,35 @@ std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
 }
 
 Slot DenseColumn::indexed_until() const {
-    const auto graph = this->graph();
-    if (graph == nullptr || !tuning().defers(vector_bytes())) return kNoSlot;
-    return tuning().indexed_until(graph->indexed_end(), dimension() * sizeof(float));
+    const auto graph = graphs_.serving();
+    const auto tuning = graphs_.tuning();
+    if (graph == nullptr || !tuning.defers(vector_bytes())) return kNoSlot;
+    return tuning.indexed_until(graph->indexed_end(), dimension() * sizeof(float));
 }
 
 std::size_t DenseColumn::bytes() const {
     // File-backed pages can be evicted at any time, so they do not count.
-    const auto in_files = offloaded_.bytes() + startup_chunks_.bytes();
+    const auto in_files = files_.mapped_bytes();
     const auto rows =
-        mapped_ != nullptr ? 0 : storage_.bytes() - std::min(storage_.bytes(), in_files);
+        files_.on_disk() ? 0 : storage_.bytes() - std::min(storage_.bytes(), in_files);
     return rows + graphs_.bytes();
+}
+
+model::VectorMemory DenseColumn::memory(Slot end) const {
+    model::VectorMemory usage;
+    if (!files_.on_disk()) {
+        // Only the used part of the last chunk is resident.
+        const auto first = static_cast<Slot>(first_chunk() * vectors_per_chunk_);
+        const auto rows =
+            std::min<std::uint64_t>(storage_.bytes(), std::uint64_t{std::max(end, first) - first} *
+                                                          storage_.codec().encoded_bytes());
+        const std::uint64_t in_files = files_.mapped_bytes();
+        usage.storage.ram_bytes = rows - std::min(rows, in_files);
+        // Offloaded vectors need not be cached, because searches read the quantized ones.
+        usage.storage.expected_cache_bytes = offloads_to_disk() ? 0 : std::min(rows, in_files);
+    }
+    graphs_.add_memory(usage);
+    return usage;
 }
 
 }  // namespace qdrantd::segment

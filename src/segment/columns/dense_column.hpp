@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The column of one dense vector name: the vectors by slot, their HNSW graph and their files
-// (docs/formats/vector-chunks.md). VectorColumn describes the life cycle.
-//
-// Thread safety: one writer; readers of published slots; index_pending() and one checkpoint at a
-// time on background threads.
-// Ownership: owns the vectors, the graph and the files.
-// Errors: kIo, kInsufficientStorage. load() and load_some() return kChecksum for corrupt vectors. A
-// corrupt graph is discarded and rebuilt.
+// (docs/formats/vector-chunks.md).
+// load_some() returns kChecksum for corrupt vectors. A corrupt graph is discarded and rebuilt.
 #pragma once
 
 #include <atomic>
@@ -15,30 +10,20 @@
 #include <span>
 #include <string>
 
-#include <qdrantd/segment/segment.hpp>
-
 #include "segment/columns/graph_manager.hpp"
 #include "segment/columns/vector_column.hpp"
-#include "segment/persist/mapped_chunks.hpp"
-#include "segment/persist/startup_chunks.hpp"
+#include "segment/persist/chunk_files.hpp"
+#include "segment/search/raw_similarity.hpp"
 
 namespace qdrantd::segment {
 
 class DenseColumn final : public VectorColumn {
   public:
-    struct Options {
-        std::string name;  // the stored name
-        std::uint32_t number = 0;
-        std::string directory;
-        model::VectorParams params;
-        Slot first = 0;  // no lower slot has this vector, in memory or in a file
-    };
-    using Tuning = GraphManager::Tuning;
+    DenseColumn(const ColumnOptions& options, const model::VectorParams& params,
+                const GraphManager::Tuning& tuning);
 
-    DenseColumn(const Options& options, const Tuning& tuning);
-
-    [[nodiscard]] std::uint32_t dimension() const { return options_.params.size; }
-    [[nodiscard]] model::Distance distance() const { return options_.params.distance; }
+    [[nodiscard]] std::uint32_t dimension() const { return storage_.dimension(); }
+    [[nodiscard]] model::Distance distance() const { return storage_.codec().distance(); }
     [[nodiscard]] const vec::VectorStorage& vectors() const { return storage_; }
     [[nodiscard]] bool fits(const model::VectorValue& value) const override;
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
@@ -53,13 +38,10 @@ class DenseColumn final : public VectorColumn {
         return is_verified_.load(std::memory_order_relaxed);
     }
     Status save_graph(bool always) override { return graphs_.save(always, is_verified()); }
-    /// Makes the vectors below `slots` durable and lists them and the graph in `manifest`.
     Status save_vectors(Slot slots, SegmentManifest& manifest) override;
 
     // --- graph ---
-    /// See GraphManager.
-    [[nodiscard]] std::shared_ptr<VectorGraph> graph() const { return graphs_.serving(); }
-    [[nodiscard]] Tuning tuning() const { return graphs_.tuning(); }
+    [[nodiscard]] const GraphManager& graphs() const { return graphs_; }
     void configure(const model::CollectionConfig& config) override;
     std::size_t index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& reachable) override;
@@ -72,44 +54,59 @@ class DenseColumn final : public VectorColumn {
     [[nodiscard]] model::VectorMemory memory(Slot end) const override;
     /// Whether the configuration keeps all vectors in RAM: neither on disk nor quantized.
     [[nodiscard]] bool is_resident() const {
-        return mapped_ == nullptr && !tuning().quantization.has_value();
+        return !files_.on_disk() && !graphs_.tuning().quantization.has_value();
     }
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return live() * dimension() * sizeof(float);
     }
 
   private:
-    DenseColumn(Options options, const Tuning& tuning, std::unique_ptr<MappedChunks> mapped);
-
     /// Whether searches read quantized vectors and need the originals only for rescoring. Full
     /// chunks are then left to the page cache.
     [[nodiscard]] bool offloads_to_disk() const;
-    [[nodiscard]] bool index_wanted() const { return tuning().wants_index(vector_bytes()); }
-    [[nodiscard]] std::size_t first_chunk() const { return options_.first / vectors_per_chunk_; }
+    [[nodiscard]] bool index_wanted() const { return graphs_.tuning().wants_index(vector_bytes()); }
+    [[nodiscard]] std::size_t first_chunk() const {
+        return manifest_entry().first / vectors_per_chunk_;
+    }
     /// `slots` is the number of slots in the segment.
     [[nodiscard]] bool chunk_has_vectors(std::size_t chunk, Slot slots) const {
-        return slots > options_.first && chunk * vectors_per_chunk_ < slots;
+        return slots > manifest_entry().first && chunk * vectors_per_chunk_ < slots;
     }
-    [[nodiscard]] std::string chunk_name(std::size_t chunk) const;
+    /// Returns the files of the chunks that were mapped instead of read, which are unverified.
+    Result<std::vector<const SegmentManifest::File*>> load_chunks(const SegmentManifest& manifest);
     Result<bool> verify_some();
     /// Records that the first file of unverified_ is intact.
     void count_verified();
     [[nodiscard]] std::span<std::byte> chunk_bytes(std::size_t chunk, Slot slots);
 
-    const Options options_;
-    MappedChunks* const mapped_;  // owned by storage_; null unless the vectors are on disk
     vec::VectorStorage storage_;
+    ChunkFiles& files_;  // owned by storage_
     const std::size_t vectors_per_chunk_;
     // Owned by the opening thread, then by load_some().
-    StartupChunks startup_chunks_;
-    std::span<std::byte> loading_;  // the destination of the next startup chunk
+    std::span<std::byte> loading_;  // the destination of the next preloaded chunk
     std::deque<SegmentManifest::File> unverified_;
     std::atomic<bool> is_verified_{true};
     GraphManager graphs_;
     // Owned by the checkpointer.
-    OffloadedChunks offloaded_;
-    std::vector<SegmentManifest::File> chunk_files_;  // starts with the chunk of options_.first
-    SegmentManifest::Vector manifest_entry_;
+    std::vector<SegmentManifest::File> chunk_files_;  // starts with first_chunk()
+};
+
+/// The similarity of one query to the vectors of a dense column.
+class DenseSimilarity final : public RawSimilarity {
+  public:
+    /// REQUIRES: `query` has the column's dimension.
+    DenseSimilarity(const model::DenseVector& query, const DenseColumn& column)
+        : storage_(column.vectors()), scorer_(storage_.codec()) {
+        QD_ASSERT(query.size() == column.dimension());
+        scorer_.set_vector(query.data());
+    }
+    [[nodiscard]] float of(Slot slot) const noexcept override {
+        return scorer_.raw(storage_.encoded(slot));
+    }
+
+  private:
+    const vec::VectorStorage& storage_;
+    vec::VectorScorer scorer_;
 };
 
 }  // namespace qdrantd::segment

@@ -115,6 +115,23 @@ std::size_t GraphManager::bytes() const {
     return sum;
 }
 
+void GraphManager::add_memory(model::VectorMemory& usage) const {
+    const bool uses_quantization = tuning().quantization.has_value();
+    const auto graphs = graphs_.read();
+    for (const auto& graph : {graphs->serving, graphs->building}) {
+        if (graph == nullptr) continue;
+        const auto memory = graph->index().memory();
+        // Quantized vectors that the user did not configure exist to speed up the graph, so they
+        // count as part of the index.
+        auto& quantized_usage = uses_quantization ? usage.quantized : usage.index;
+        usage.index.ram_bytes += memory.edges;
+        quantized_usage.ram_bytes += memory.codes;
+        quantized_usage.disk_bytes += memory.mapped_quantized;
+        quantized_usage.cached_bytes += memory.cached_quantized;
+        quantized_usage.expected_cache_bytes += memory.mapped_quantized;
+    }
+}
+
 void GraphManager::start_rebuild() {
     const std::uint64_t available = options_.free_memory();
     std::uint64_t needed = 0;
@@ -143,11 +160,7 @@ std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
     if (serving_graph != nullptr && serving_graph->quantize_some(limit) > 0) return limit;
     if (!grows) return 0;
     if (graphs_.read()->awaits_rebuild()) start_rebuild();
-    std::shared_ptr<VectorGraph> graph;
-    {
-        const auto graphs = graphs_.read();
-        graph = graphs->building != nullptr ? graphs->building : graphs->serving;
-    }
+    const auto graph = graphs_.read()->newest();
     if (graph == nullptr) return 0;
     if (graph != serving_graph && graph->quantize_some(limit) > 0) return limit;
     const auto done = graph->index_pending(limit, end, wanted);
@@ -160,8 +173,7 @@ std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
 }
 
 Slot GraphManager::next() const {
-    const auto graphs = graphs_.read();
-    const auto& graph = graphs->building != nullptr ? graphs->building : graphs->serving;
+    const auto graph = graphs_.read()->newest();
     return graph == nullptr ? 0 : graph->indexed_end();
 }
 
@@ -169,7 +181,7 @@ std::size_t GraphManager::pending(Slot end, bool grows) const {
     const auto graphs = graphs_.read();
     const std::size_t unquantized =
         graphs->serving == nullptr ? 0 : graphs->serving->quantize_some(0);
-    const auto& graph = graphs->building != nullptr ? graphs->building : graphs->serving;
+    const auto graph = graphs->newest();
     if (graph == nullptr || !grows) return unquantized;
     const auto indexed_end = graphs->awaits_rebuild() ? 0 : graph->indexed_end();
     return unquantized + (indexed_end < end ? end - indexed_end : 0);
@@ -224,11 +236,8 @@ Status GraphManager::save_edges(const std::shared_ptr<VectorGraph>& graph, bool 
 
     const VectorGraph::Pause pause(*graph);
     const auto covers = graph->indexed_end();
-    // Never reuse a name, because the current durable manifest may still refer to it.
-    std::string name;
-    do {
-        name = "graph-" + std::to_string(options_.number) + "-" + std::to_string(++graph_number_);
-    } while (storage::file_exists(options_.directory + "/" + name));
+    const auto name = unused_file_name(
+        options_.directory, "graph-" + std::to_string(options_.number) + "-", graph_number_);
     const auto path = options_.directory + "/" + name;
     if (fault_point("engine.graph.save")) {
         return Error{ErrorCode::kInsufficientStorage, "fault: engine.graph.save"};

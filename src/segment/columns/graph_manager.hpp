@@ -95,6 +95,9 @@ class GraphManager {
         std::shared_ptr<VectorGraph> serving;
         std::shared_ptr<VectorGraph> building;  // replaces `serving` when it has caught up
         bool rebuild_skipped = false;           // memory was too low; the next load() checks again
+        [[nodiscard]] std::shared_ptr<VectorGraph> newest() const {
+            return building ? building : serving;
+        }
         [[nodiscard]] bool awaits_rebuild() const {
             return !rebuild_skipped && building == nullptr && serving != nullptr &&
                    serving->index().has_outdated_edges();

@@ -5,7 +5,6 @@
 #include <array>
 #include <cfloat>
 
-#include <qdrantd/model/config/vector_generations.hpp>
 #include <qdrantd/vector/distance.hpp>
 
 namespace qdrantd::segment {
@@ -13,27 +12,15 @@ namespace {
 
 constexpr std::size_t kCacheLine = 64;
 
-SegmentManifest::Vector multi_vector(const MultiVectorColumn::Options& options) {
-    SegmentManifest::Vector entry;
-    entry.name = options.name;
-    entry.file_number = options.number;
-    entry.kind = SegmentManifest::Kind::kMulti;
-    entry.dimension = options.params.size;
-    entry.datatype = options.params.datatype.value_or(model::Datatype::kFloat32);
-    if (model::configured_name(options.name) != options.name)
-        entry.distance = options.params.distance;
-    return entry;
-}
-
 }  // namespace
 
-MultiVectorColumn::MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning)
-    : VariableLengthColumn(multi_vector(options), {options.directory, options.number, kCacheLine,
-                                                   stays_on_disk(options.params)}),
-      codec_(options.params.size, options.params.distance,
-             options.params.datatype.value_or(model::Datatype::kFloat32)),
+MultiVectorColumn::MultiVectorColumn(const ColumnOptions& options,
+                                     const model::VectorParams& params,
+                                     const GraphManager::Tuning& tuning)
+    : VariableLengthColumn(options, Kind::kMulti, &params, kCacheLine, stays_on_disk(params)),
+      codec_(params.size, params.distance, manifest_entry().datatype),
       inner_(codec_, [this](Slot slot) { return rows(slot); }),
-      graphs_({options.number, options.directory, stays_on_disk(options.params)}, inner_.vectors(),
+      graphs_({options.number, options.directory, stays_on_disk(params)}, inner_.vectors(),
               tuning) {}
 
 bool MultiVectorColumn::fits(const model::VectorValue& value) const {
@@ -67,8 +54,7 @@ void MultiVectorColumn::encode(const model::VectorValue& value, std::span<std::b
 }
 
 void MultiVectorColumn::configure(const model::CollectionConfig& config) {
-    graphs_.set_tuning(
-        GraphManager::Tuning::of(config, std::string(model::configured_name(name()))));
+    graphs_.set_tuning(GraphManager::Tuning::of(config, configured_name()));
 }
 
 std::size_t MultiVectorColumn::index_pending(std::size_t limit, Slot end,
@@ -89,10 +75,11 @@ std::size_t MultiVectorColumn::pending(Slot end) const {
 
 Slot MultiVectorColumn::indexed_until() const {
     constexpr std::uint64_t kAssumedVectorsPerPoint = 16;  // as in Qdrant
-    const auto graph = this->graph();
-    if (graph == nullptr || !tuning().defers(float_bytes())) return kNoSlot;
-    return tuning().indexed_until(indexed_end_of(*graph),
-                                  codec_.dimension() * sizeof(float) * kAssumedVectorsPerPoint);
+    const auto graph = graphs_.serving();
+    const auto tuning = graphs_.tuning();
+    if (graph == nullptr || !tuning.defers(float_bytes())) return kNoSlot;
+    return tuning.indexed_until(indexed_end_of(*graph),
+                                codec_.dimension() * sizeof(float) * kAssumedVectorsPerPoint);
 }
 
 std::uint64_t MultiVectorColumn::indexed() const {
@@ -120,6 +107,19 @@ Status MultiVectorColumn::load(const SegmentManifest& manifest) {
     inner_.number(manifest.slots, saved->graph_covers);
     graphs_.load(manifest, *saved, inner_.count());
     return {};
+}
+
+Status MultiVectorColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
+    QD_TRY(VariableLengthColumn::save_vectors(slots, manifest));
+    graphs_.list(manifest.vectors.back(), manifest);
+    return {};
+}
+
+model::VectorMemory MultiVectorColumn::memory(Slot end) const {
+    auto usage = VariableLengthColumn::memory(end);
+    usage.index.ram_bytes = inner_.bytes();
+    graphs_.add_memory(usage);
+    return usage;
 }
 
 MaxSim::MaxSim(const model::MultiVector& query, const MultiVectorColumn& column) : column_(column) {

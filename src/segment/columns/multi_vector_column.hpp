@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The column of one multivector name. A point has any number of inner vectors, encoded in the
 // column's datatype, and each inner vector is a node of the graph (decision 0024).
-// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include <qdrantd/vector/vector_codec.hpp>
@@ -18,13 +16,8 @@ namespace qdrantd::segment {
 
 class MultiVectorColumn final : public VariableLengthColumn {
   public:
-    struct Options {
-        std::string name;  // the stored name
-        std::uint32_t number = 0;
-        std::string directory;
-        model::VectorParams params;
-    };
-    MultiVectorColumn(const Options& options, const GraphManager::Tuning& tuning);
+    MultiVectorColumn(const ColumnOptions& options, const model::VectorParams& params,
+                      const GraphManager::Tuning& tuning);
 
     [[nodiscard]] const vec::VectorCodec& codec() const { return codec_; }
     /// The slot's encoded inner vectors, which are contiguous.
@@ -33,9 +26,8 @@ class MultiVectorColumn final : public VariableLengthColumn {
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
 
     // --- index ---
-    /// See GraphManager. The nodes are inner vector numbers.
-    [[nodiscard]] std::shared_ptr<VectorGraph> graph() const { return graphs_.serving(); }
-    [[nodiscard]] GraphManager::Tuning tuning() const { return graphs_.tuning(); }
+    /// The nodes are inner vector numbers.
+    [[nodiscard]] const GraphManager& graphs() const { return graphs_; }
     [[nodiscard]] const InnerVectors& inner() const { return inner_; }
     /// The size of the live vectors, counted as float32.
     [[nodiscard]] std::uint64_t float_bytes() const {
@@ -58,6 +50,7 @@ class MultiVectorColumn final : public VariableLengthColumn {
 
     // --- files ---
     Status load(const SegmentManifest& manifest) override;
+    Status save_vectors(Slot slots, SegmentManifest& manifest) override;
     Status save_graph(bool always) override { return graphs_.save(always, true); }
 
   protected:
@@ -66,12 +59,9 @@ class MultiVectorColumn final : public VariableLengthColumn {
     [[nodiscard]] bool offloads_to_disk() const override {
         return graphs_.tuning().quantization.has_value();
     }
-    void list_graph(SegmentManifest::Vector& entry, SegmentManifest& manifest) const override {
-        graphs_.list(entry, manifest);
-    }
 
   private:
-    [[nodiscard]] bool index_wanted() const { return tuning().wants_index(float_bytes()); }
+    [[nodiscard]] bool index_wanted() const { return graphs_.tuning().wants_index(float_bytes()); }
 
     const vec::VectorCodec codec_;
     InnerVectors inner_;

@@ -21,12 +21,6 @@ constexpr std::size_t kPageBytes = 4096;
 /// A record holds one vector from one request, so this limit is generous.
 constexpr std::size_t kRecordBytesMax = std::size_t{1} << 30;
 
-std::string record_prefix(std::uint32_t number) { return "rec-" + std::to_string(number) + "-"; }
-
-std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
-    return (bytes + unit - 1) / unit * unit;
-}
-
 Error corrupt_records(const std::string& problem) {
     return {ErrorCode::kChecksum, "vector records are corrupt: " + problem};
 }
@@ -39,19 +33,8 @@ Footer footer_at(const std::byte* end) {
 
 }  // namespace
 
-RecordStorage::RecordStorage(Options options) : options_(std::move(options)) {
-    if (options_.on_disk) {
-        auto mapped = std::make_unique<MappedChunks>(options_.directory + "/" +
-                                                     record_prefix(options_.number));
-        mapped_ = mapped.get();
-        source_ = std::move(mapped);
-    } else {
-        source_ = vec::make_anonymous_chunks();
-    }
-}
-
 std::size_t RecordStorage::aligned_size(std::size_t bytes) const {
-    return rounded_up(bytes + sizeof(Footer), options_.alignment);
+    return vec::round_up(bytes + sizeof(Footer), alignment_);
 }
 
 std::span<const std::byte> RecordStorage::at(Slot slot) const noexcept {
@@ -67,12 +50,17 @@ Status RecordStorage::add_chunk(std::size_t bytes) {
     const auto chunk = chunks_.size();
     const auto default_size = chunk < 6 ? kFirstChunkBytes << chunk : kChunkBytesMax;
     QD_ASSIGN(const auto memory,
-              source_->chunk(chunk, std::max(default_size, rounded_up(bytes, kPageBytes))));
-    bases_.reserve(static_cast<Slot>(chunk));
-    used_.reserve(static_cast<Slot>(chunk));
-    bases_.store(static_cast<Slot>(chunk), memory.data());
-    chunks_.push_back({memory.data(), memory.size()});
+              chunk_files_.chunk(chunk, std::max(default_size, vec::round_up(bytes, kPageBytes))));
+    append_chunk(memory);
     return {};
+}
+
+void RecordStorage::append_chunk(std::span<std::byte> memory) {
+    const auto chunk = static_cast<Slot>(chunks_.size());
+    bases_.reserve(chunk);
+    used_.reserve(chunk);
+    bases_.store(chunk, memory.data());
+    chunks_.push_back(memory);
 }
 
 Result<std::span<std::byte>> RecordStorage::add(Slot slot, std::size_t bytes) {
@@ -82,11 +70,11 @@ Result<std::span<std::byte>> RecordStorage::add(Slot slot, std::size_t bytes) {
     auto position = before(slot);
     while (true) {
         if (position.chunk == chunks_.size()) QD_TRY(add_chunk(size));
-        if (position.end + size <= chunks_[position.chunk].capacity) break;
+        if (position.end + size <= chunks_[position.chunk].size()) break;
         used_.store(position.chunk, position.end);
         position = {position.chunk + 1, 0};
     }
-    auto* begin = chunks_[position.chunk].base + position.end;
+    auto* begin = chunks_[position.chunk].data() + position.end;
     position.end += static_cast<std::uint32_t>(size);
     std::memset(begin + bytes, 0, size - bytes - sizeof(Footer));
     const Footer footer{slot, static_cast<std::uint32_t>(bytes)};
@@ -107,27 +95,20 @@ void RecordStorage::count_bytes(RecordEnd last) {
 }
 
 Status RecordStorage::load_chunk(const SegmentManifest::File& file, bool is_last) {
-    if (mapped_ == nullptr && !is_last) {
-        // Nothing is appended to a full chunk, so it can be read from its file.
-        const auto memory = startup_chunks_.map(options_.directory, file, 0);
-        if (!memory.empty()) {
-            const auto chunk = static_cast<Slot>(chunks_.size());
-            bases_.reserve(chunk);
-            used_.reserve(chunk);
-            bases_.store(chunk, const_cast<std::byte*>(memory.data()));
-            chunks_.push_back({const_cast<std::byte*>(memory.data()), memory.size()});
-            return verify_file(options_.directory, file);
-        }
+    // Nothing is appended to a full chunk, so it can be read from its file.
+    const auto mapped = is_last ? std::span<const std::byte>() : chunk_files_.preload(file, 0);
+    if (mapped.empty()) {
+        QD_TRY(add_chunk(file.bytes));
+    } else {
+        append_chunk({const_cast<std::byte*>(mapped.data()), mapped.size()});
     }
-    QD_TRY(add_chunk(file.bytes));
-    const std::span content(chunks_.back().base, file.bytes);
     // Verify with read() rather than through the mapping, which reports I/O errors.
-    if (mapped_ != nullptr) return verify_file(options_.directory, file);
-    return read_verified(options_.directory + "/" + file.name, file, content);
+    if (on_disk() || !mapped.empty()) return verify_file(chunk_files_.directory(), file);
+    return read_verified(chunk_files_.directory(), file, chunks_.back().first(file.bytes));
 }
 
 Status RecordStorage::find_records(std::uint32_t chunk, std::size_t bytes, Slot slots, Slot& next) {
-    const auto* base = chunks_[chunk].base;
+    const auto* base = chunks_[chunk].data();
     struct Located {
         Slot slot;
         std::uint32_t end;
@@ -155,7 +136,7 @@ Status RecordStorage::find_records(std::uint32_t chunk, std::size_t bytes, Slot 
 Status RecordStorage::load(const SegmentManifest& manifest) {
     if (manifest.slots == 0) return {};
     reserve(manifest.slots - 1);
-    const auto prefix = record_prefix(options_.number);
+    const auto& prefix = chunk_files_.prefix();
     for (const auto& file : manifest.files) {
         if (!file.name.starts_with(prefix)) continue;
         std::uint32_t chunk = 0;
@@ -181,14 +162,6 @@ Status RecordStorage::load(const SegmentManifest& manifest) {
     return {};
 }
 
-std::size_t RecordStorage::mapped_bytes() const {
-    return std::min(bytes(), offloaded_.bytes() + startup_chunks_.bytes());
-}
-
-std::size_t RecordStorage::resident_bytes() const {
-    return mapped_ != nullptr ? 0 : bytes() - mapped_bytes();
-}
-
 Status RecordStorage::save(Slot slots, SegmentManifest& manifest, bool offloads_to_disk) {
     if (slots == 0) return {};
     const auto last = ends_[slots - 1];
@@ -196,25 +169,10 @@ Status RecordStorage::save(Slot slots, SegmentManifest& manifest, bool offloads_
         const auto bytes = chunk == last.chunk ? last.end : used_.load(chunk);
         if (bytes == 0) continue;
         auto& file = files_[chunk];
-        if (file.name.empty()) {
-            file.name = record_prefix(options_.number) + std::to_string(chunk);
-        }
-        if (bytes > file.bytes) {
-            const std::span<const std::byte> content(bases_.load(chunk), bytes);
-            if (mapped_ != nullptr) {
-                QD_TRY(mapped_->sync(chunk, content, file.bytes));
-            } else {
-                QD_TRY(write_durably(options_.directory + "/" + file.name, file.bytes,
-                                     content.subspan(file.bytes)));
-            }
-            extend_checksums(file, content);
-        }
-        if (offloads_to_disk && mapped_ == nullptr && chunk < last.chunk &&
-            chunk >= loaded_chunks_ && !offloaded_.has(chunk)) {
-            auto* begin = bases_.load(chunk);
-            offloaded_.remap_to_file(chunk, options_.directory, file,
-                                     {begin, rounded_up(bytes, kPageBytes)});
-        }
+        auto* begin = bases_.load(chunk);
+        QD_TRY(chunk_files_.save(chunk, {begin, bytes}, file));
+        if (offloads_to_disk && chunk < last.chunk && chunk >= loaded_chunks_)
+            chunk_files_.offload(chunk, file, {begin, vec::round_up(bytes, kPageBytes)});
         manifest.files.push_back(file);
     }
     return {};

@@ -11,42 +11,41 @@
 // Errors: kIo, kInsufficientStorage. load() returns kChecksum for corrupt files.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <map>
-#include <memory>
 #include <span>
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/result.hpp>
-#include <qdrantd/segment/segment_manifest.hpp>
-
-#include "segment/persist/mapped_chunks.hpp"
-#include "segment/persist/startup_chunks.hpp"
+#include "segment/persist/chunk_files.hpp"
 #include "segment/points/chunked_column.hpp"
 
 namespace qdrantd::segment {
 
 class RecordStorage {
   public:
-    struct Options {
-        std::string directory;
-        std::uint32_t number = 0;   // appears in file names
-        std::size_t alignment = 4;  // applies in memory and in files; a power of two up to 64
-        bool on_disk = false;       // use mapped files rather than RAM
-    };
-    explicit RecordStorage(Options options);
+    /// `number` appears in file names. `alignment` applies in memory and in files, and is a power
+    /// of two up to 64.
+    RecordStorage(const std::string& directory, std::uint32_t number, std::size_t alignment,
+                  bool on_disk)
+        : alignment_(alignment),
+          chunk_files_(directory, "rec-" + std::to_string(number) + "-", on_disk) {}
 
     /// Returns an empty span both for a missing record and for an empty one.
     [[nodiscard]] std::span<const std::byte> at(Slot slot) const noexcept;
     [[nodiscard]] bool has_record(Slot slot) const noexcept { return ends_[slot] != before(slot); }
     /// The size of all records, including those of tombstoned slots.
     [[nodiscard]] std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
-    [[nodiscard]] bool on_disk() const { return options_.on_disk; }
+    [[nodiscard]] bool on_disk() const { return chunk_files_.on_disk(); }
     /// For storage that is not on_disk(), the parts of bytes() that are file-backed and anonymous.
-    [[nodiscard]] std::size_t mapped_bytes() const;
-    [[nodiscard]] std::size_t resident_bytes() const;
+    [[nodiscard]] std::size_t mapped_bytes() const {
+        return std::min(bytes(), chunk_files_.mapped_bytes());
+    }
+    [[nodiscard]] std::size_t resident_bytes() const {
+        return on_disk() ? 0 : bytes() - mapped_bytes();
+    }
 
     void reserve(Slot last) { ends_.reserve(last); }
     /// Allocates the record of `slot`, which the caller must fill immediately.
@@ -56,7 +55,7 @@ class RecordStorage {
     /// Loads the records of the slots below manifest.slots.
     Status load(const SegmentManifest& manifest);
     /// With `offloads_to_disk`, full chunks are read from their files from now on.
-    Status save(Slot slots, SegmentManifest& manifest, bool offloads_to_disk = false);
+    Status save(Slot slots, SegmentManifest& manifest, bool offloads_to_disk);
 
   private:
     /// The end of a slot's record. The record starts at the end of the previous slot's record, or
@@ -66,10 +65,6 @@ class RecordStorage {
         std::uint32_t end = 0;
         bool operator==(const RecordEnd&) const = default;
     };
-    struct Chunk {
-        std::byte* base = nullptr;
-        std::size_t capacity = 0;
-    };
     [[nodiscard]] RecordEnd before(Slot slot) const noexcept {
         return slot == 0 ? RecordEnd() : ends_[slot - 1];
     }
@@ -77,25 +72,23 @@ class RecordStorage {
     [[nodiscard]] std::size_t aligned_size(std::size_t bytes) const;
     /// Appends a chunk with a capacity of at least `bytes`.
     Status add_chunk(std::size_t bytes);
+    void append_chunk(std::span<std::byte> memory);
     void count_bytes(RecordEnd last);
     Status load_chunk(const SegmentManifest::File& file, bool is_last);
     /// Locates the records of a loaded chunk. `next` is the first slot that is not located yet.
     Status find_records(std::uint32_t chunk, std::size_t bytes, Slot slots, Slot& next);
 
-    const Options options_;
-    MappedChunks* mapped_ = nullptr;  // aliases source_ if the records are on disk
-    std::unique_ptr<vec::ChunkSource> source_;
-    StartupChunks startup_chunks_;
+    const std::size_t alignment_;
+    ChunkFiles chunk_files_;
     ChunkedColumn<RecordEnd> ends_;
-    ChunkedColumn<std::byte*> bases_;    // by chunk
-    ChunkedColumn<std::uint32_t> used_;  // bytes used in each chunk except the last
-    std::vector<Chunk> chunks_;          // owned by the writer
-    std::size_t full_bytes_ = 0;         // total of the chunks before counted_.chunk
+    ChunkedColumn<std::byte*> bases_;           // by chunk
+    ChunkedColumn<std::uint32_t> used_;         // bytes used in each chunk except the last
+    std::vector<std::span<std::byte>> chunks_;  // owned by the writer
+    std::size_t full_bytes_ = 0;                // total of the chunks before counted_.chunk
     RecordEnd counted_;
     std::atomic<std::size_t> bytes_{0};
     // Owned by the checkpointer.
     std::map<std::uint32_t, SegmentManifest::File> files_;
-    OffloadedChunks offloaded_;
     std::uint32_t loaded_chunks_ = 0;  // chunks loaded at start-up are never offloaded
 };
 

@@ -5,7 +5,6 @@
 #include <cstring>
 
 #include <qdrantd/base/memory/low_memory.hpp>
-#include <qdrantd/model/config/vector_generations.hpp>
 
 namespace qdrantd::segment {
 namespace {
@@ -14,14 +13,6 @@ namespace {
 constexpr Slot kPostingRangeMin = 128;
 /// This many ranges of one size merge into one, which balances rebuild work and range count.
 constexpr Slot kMergeFactor = 4;
-
-SegmentManifest::Vector sparse_vector(const SparseVectorColumn::Options& options) {
-    SegmentManifest::Vector entry;
-    entry.name = options.name;
-    entry.file_number = options.number;
-    entry.kind = SegmentManifest::Kind::kSparse;
-    return entry;
-}
 
 bool stays_on_disk(const model::SparseVectorParams& params) {
     if (is_low_memory_mode(LowMemoryMode::kNoPopulate)) return true;
@@ -37,15 +28,15 @@ model::Datatype list_datatype(const model::SparseVectorParams& params) {
 
 }  // namespace
 
-SparseVectorColumn::SparseVectorColumn(const Options& options)
-    : VariableLengthColumn(sparse_vector(options), {options.directory, options.number,
-                                                    sizeof(float), stays_on_disk(options.params)}),
-      datatype_(list_datatype(options.params)),
+SparseVectorColumn::SparseVectorColumn(const ColumnOptions& options,
+                                       const model::SparseVectorParams& params)
+    : VariableLengthColumn(options, Kind::kSparse, nullptr, sizeof(float), stays_on_disk(params)),
+      datatype_(list_datatype(params)),
       // Pruning by bounds rescores some points from their vectors, which is slow on disk.
-      bounds_(stays_on_disk(options.params) ? index::SparsePostings::Bounds::kNever
-                                            : index::SparsePostings::Bounds::kAuto),
+      bounds_(stays_on_disk(params) ? index::SparsePostings::Bounds::kNever
+                                    : index::SparsePostings::Bounds::kAuto),
       lists_(std::make_shared<const Lists>()) {
-    if (options.params.uses_idf()) set_counting(true);
+    if (params.uses_idf()) start_counting({});
 }
 
 index::SparseVectorView SparseVectorColumn::row(Slot slot) const noexcept {
@@ -89,20 +80,10 @@ std::size_t SparseVectorColumn::bytes() const {
     return sum;
 }
 
-void SparseVectorColumn::count_dimensions(Slot slot) {
+void SparseVectorColumn::count_point(Slot slot, int sign) {
+    VariableLengthColumn::count_point(slot, sign);
     if (!uses_idf()) return;
-    if (auto counts = counts_.lock(); counts->has_value()) (*counts)->add(row(slot));
-}
-
-void SparseVectorColumn::on_point_added(Slot slot) {
-    VariableLengthColumn::on_point_added(slot);
-    count_dimensions(slot);
-}
-
-void SparseVectorColumn::on_point_removed(Slot slot) {
-    VariableLengthColumn::on_point_removed(slot);
-    if (!uses_idf()) return;
-    if (auto counts = counts_.lock(); counts->has_value()) (*counts)->remove(row(slot));
+    if (auto counts = counts_.lock(); counts->has_value()) (*counts)->change(row(slot), sign);
 }
 
 std::uint32_t SparseVectorColumn::count(std::uint32_t dimension) const {
@@ -110,15 +91,16 @@ std::uint32_t SparseVectorColumn::count(std::uint32_t dimension) const {
     return counts->has_value() ? (*counts)->of(dimension) : 0;
 }
 
-void SparseVectorColumn::set_counting(bool wanted) {
-    auto counts = counts_.lock();
-    counts->reset();
-    if (wanted) counts->emplace();
+void SparseVectorColumn::start_counting(std::span<const Slot> live) {
+    index::DimensionCounts counts;
+    for (const auto slot : live) {
+        if (has(slot)) counts.add(row(slot));
+    }
+    *counts_.lock() = std::move(counts);
 }
 
 void SparseVectorColumn::configure(const model::CollectionConfig& config) {
-    const std::string configured_as(model::configured_name(name()));
-    datatype_.store(list_datatype(config.params.sparse_vectors.at(configured_as)));
+    datatype_.store(list_datatype(config.params.sparse_vectors.at(configured_name())));
 }
 
 std::size_t SparseVectorColumn::pending(Slot end) const {

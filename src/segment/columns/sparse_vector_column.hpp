@@ -4,7 +4,6 @@
 // range are scanned. New ranges are built in the background and merged with their predecessors, so
 // that there are few ranges and all but the last ones have the maximum size. Postings store weights
 // in the index's datatype and are rebuilt when it changes. They are never persisted.
-// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
 #include <atomic>
@@ -25,24 +24,14 @@ class SparseVectorColumn final : public VariableLengthColumn {
   public:
     using Lists = std::vector<std::shared_ptr<const index::SparsePostings>>;
 
-    struct Options {
-        std::string name;  // the stored name
-        std::uint32_t number = 0;
-        std::string directory;
-        model::SparseVectorParams params;
-    };
-    explicit SparseVectorColumn(const Options& options);
+    SparseVectorColumn(const ColumnOptions& options, const model::SparseVectorParams& params);
 
     [[nodiscard]] index::SparseVectorView row(Slot slot) const noexcept;
     [[nodiscard]] bool fits(const model::VectorValue& value) const override;
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
-    void on_point_added(Slot slot) override;
-    void on_point_removed(Slot slot) override;
-
-    /// Applies the index's datatype. The segment switches IDF counting, as it knows the live
-    /// points.
+    /// Applies the index's datatype, but not the IDF modifier; see start_counting().
     void configure(const model::CollectionConfig& config) override;
     std::size_t index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& reachable) override;
@@ -56,14 +45,14 @@ class SparseVectorColumn final : public VariableLengthColumn {
     [[nodiscard]] bool uses_idf() const { return counts_.read()->has_value(); }
     /// The number of live points that have the dimension; 0 without IDF.
     [[nodiscard]] std::uint32_t count(std::uint32_t dimension) const;
-    /// Starts counting from zero, or stops counting. REQUIRES: the writer is paused.
-    void set_counting(bool wanted);
-    /// Counts a live point that on_point_added() did not count.
-    void count_dimensions(Slot slot);
+    /// Switches IDF on or off. `live` lists the live slots. REQUIRES: the writer is paused.
+    void start_counting(std::span<const Slot> live);
+    void stop_counting() { counts_.lock()->reset(); }
 
   protected:
     [[nodiscard]] std::size_t record_bytes(const model::VectorValue& value) const override;
     void encode(const model::VectorValue& value, std::span<std::byte> record) const override;
+    void count_point(Slot slot, int sign) override;
 
   private:
     /// Rebuilds one range whose datatype is outdated, and returns its number of slots.

@@ -6,21 +6,6 @@
 #include "segment/write/vector_encoding.hpp"
 
 namespace qdrantd::segment {
-namespace {
-
-SegmentManifest::Vector unconfigured_vector(const std::string& name, std::uint32_t number) {
-    SegmentManifest::Vector entry;
-    entry.name = name;
-    entry.file_number = number;
-    entry.kind = SegmentManifest::Kind::kUnconfigured;
-    return entry;
-}
-
-}  // namespace
-
-UnconfiguredColumn::UnconfiguredColumn(const std::string& name, std::uint32_t number,
-                                       const std::string& directory)
-    : VariableLengthColumn(unconfigured_vector(name, number), {directory, number}) {}
 
 model::VectorValue UnconfiguredColumn::value(Slot slot) const {
     const auto bytes = record(slot);

@@ -2,10 +2,7 @@
 // Holds the vectors of a name that is not in this peer's configuration yet, which happens because
 // the configuration does not travel through the shard's log. The values are stored as received, are
 // invisible to readers, and move to a regular column once the configuration arrives.
-// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
-
-#include <string>
 
 #include "segment/columns/variable_length_column.hpp"
 
@@ -13,12 +10,11 @@ namespace qdrantd::segment {
 
 class UnconfiguredColumn final : public VariableLengthColumn {
   public:
-    UnconfiguredColumn(const std::string& name, std::uint32_t number, const std::string& directory);
+    explicit UnconfiguredColumn(const ColumnOptions& options)
+        : VariableLengthColumn(options, Kind::kUnconfigured, nullptr, 4, false) {}
 
     [[nodiscard]] bool fits(const model::VectorValue& /*value*/) const override { return true; }
     [[nodiscard]] model::VectorValue value(Slot slot) const override;
-    void configure(const model::CollectionConfig& /*config*/) override {}
-    [[nodiscard]] std::uint64_t indexed() const override { return 0; }
 
   protected:
     [[nodiscard]] std::size_t record_bytes(const model::VectorValue& value) const override;

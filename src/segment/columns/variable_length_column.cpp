@@ -15,23 +15,26 @@ Status VariableLengthColumn::put(Slot slot, const model::VectorValue* value) {
 }
 
 Status VariableLengthColumn::load(const SegmentManifest& manifest) {
-    if (manifest.slots > 0) reserve_presence(manifest.slots - 1);
-    const auto* saved = manifest.find_vector(name());
-    if (saved == nullptr) return {};
-    if (saved->kind != manifest_entry_.kind || saved->dimension != manifest_entry_.dimension ||
-        saved->datatype != manifest_entry_.datatype) {
-        return Error{
-            ErrorCode::kFormat,
-            "vector '" + name() + "' was stored with a different kind, dimension or datatype"};
-    }
-    return storage_.load(manifest);
+    QD_ASSIGN(const auto* saved, begin_load(manifest));
+    return saved == nullptr ? Status() : storage_.load(manifest);
 }
 
 Status VariableLengthColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
     QD_TRY(storage_.save(slots, manifest, offloads_to_disk()));
-    manifest.vectors.push_back(manifest_entry_);
-    list_graph(manifest.vectors.back(), manifest);
+    manifest.vectors.push_back(manifest_entry());
     return {};
+}
+
+model::VectorMemory VariableLengthColumn::memory(Slot /*end*/) const {
+    model::VectorMemory usage;
+    const std::uint64_t resident = storage_.resident_bytes();
+    usage.storage.ram_bytes = resident;
+    if (!storage_.on_disk() && !offloads_to_disk())
+        usage.storage.expected_cache_bytes = storage_.mapped_bytes();
+    // Whatever a subclass holds in addition to its records counts as its index.
+    const std::uint64_t total_bytes = bytes();
+    usage.index.ram_bytes = total_bytes - std::min(total_bytes, resident);
+    return usage;
 }
 
 }  // namespace qdrantd::segment

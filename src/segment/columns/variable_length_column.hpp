@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Base class for vectors whose length differs between points. Each value is one record
 // (record_storage.hpp), and subclasses define its encoding.
-// Thread safety, ownership and errors: see vector_column.hpp.
 #pragma once
 
 #include <span>
-#include <utility>
 
 #include "segment/columns/record_storage.hpp"
 #include "segment/columns/vector_column.hpp"
@@ -14,19 +12,17 @@ namespace qdrantd::segment {
 
 class VariableLengthColumn : public VectorColumn {
   public:
-    /// `entry` describes the column in manifests.
-    VariableLengthColumn(SegmentManifest::Vector entry, RecordStorage::Options rows)
-        : VectorColumn(entry.name, entry.file_number),
-          manifest_entry_(std::move(entry)),
-          storage_(std::move(rows)) {}
+    /// `alignment` and `on_disk` apply to the records.
+    VariableLengthColumn(const ColumnOptions& options, Kind kind, const model::VectorParams* params,
+                         std::size_t alignment, bool on_disk)
+        : VectorColumn(options, kind, params),
+          storage_(options.directory, options.number, alignment, on_disk) {}
 
     [[nodiscard]] std::size_t bytes() const override { return storage_.resident_bytes(); }
     [[nodiscard]] model::VectorMemory memory(Slot end) const override;
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return static_cast<std::uint64_t>(std::max<std::int64_t>(live_bytes_.load(), 0));
     }
-    void on_point_added(Slot slot) override { count_bytes(slot, 1); }
-    void on_point_removed(Slot slot) override { count_bytes(slot, -1); }
     /// Also reserves record positions, because a checkpoint reads them even if no record exists.
     void reserve_presence(Slot last) override {
         VectorColumn::reserve_presence(last);
@@ -50,17 +46,11 @@ class VariableLengthColumn : public VectorColumn {
     virtual void encode(const model::VectorValue& value, std::span<std::byte> record) const = 0;
     /// Whether searches use an in-memory substitute, so that records can be left to their files.
     [[nodiscard]] virtual bool offloads_to_disk() const { return false; }
-    /// Adds the index file to the manifest, if there is one.
-    virtual void list_graph(SegmentManifest::Vector& /*self*/,
-                            SegmentManifest& /*manifest*/) const {}
-
-  private:
-    void count_bytes(Slot slot, std::int64_t sign) {
-        live_bytes_.fetch_add(sign * static_cast<std::int64_t>(record(slot).size()),
-                              std::memory_order_relaxed);
+    void count_point(Slot slot, int sign) override {
+        live_bytes_.fetch_add(sign * std::ssize(record(slot)), std::memory_order_relaxed);
     }
 
-    const SegmentManifest::Vector manifest_entry_;
+  private:
     RecordStorage storage_;
     std::atomic<std::int64_t> live_bytes_{0};
 };

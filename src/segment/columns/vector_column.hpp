@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <span>
 #include <string>
 
 #include <qdrantd/base/result.hpp>
@@ -26,17 +27,28 @@
 
 namespace qdrantd::segment {
 
+/// Identifies a column and its files.
+struct ColumnOptions {
+    std::string name;          // the stored name (model/vector_generations.hpp)
+    std::uint32_t number = 0;  // appears in file names
+    std::string directory;
+    Slot first = 0;  // no lower slot has this vector, in memory or in a file
+};
+
 class VectorColumn {
   public:
-    /// `name` is the stored name (model/vector_generations.hpp); `number` appears in file names.
-    VectorColumn(std::string name, std::uint32_t number)
-        : name_(std::move(name)), number_(number) {}
+    using Kind = SegmentManifest::Kind;
+
+    /// `params` is null for the kinds that have no dimension.
+    VectorColumn(const ColumnOptions& options, Kind kind, const model::VectorParams* params);
     VectorColumn(const VectorColumn&) = delete;
     VectorColumn& operator=(const VectorColumn&) = delete;
     virtual ~VectorColumn() = default;
 
-    [[nodiscard]] const std::string& name() const { return name_; }
-    [[nodiscard]] std::uint32_t number() const { return number_; }
+    [[nodiscard]] const std::string& name() const { return entry_.name; }
+    /// The name that clients use.
+    [[nodiscard]] std::string configured_name() const;
+    [[nodiscard]] std::uint32_t number() const { return entry_.file_number; }
     [[nodiscard]] bool has(Slot slot) const { return present_[slot] != 0; }
     /// The number of live points that have this vector.
     [[nodiscard]] std::uint64_t live() const {
@@ -63,10 +75,8 @@ class VectorColumn {
     virtual Status put(Slot slot, const model::VectorValue* value) = 0;
     /// For slots whose values were already loaded or replayed.
     void set_present(Slot slot, bool present) { present_[slot] = present ? 1 : 0; }
-    void count_live(std::int64_t change) { live_.fetch_add(change, std::memory_order_relaxed); }
-    /// Called when a point with this vector is published or tombstoned, to maintain statistics.
-    virtual void on_point_added(Slot /*slot*/) {}
-    virtual void on_point_removed(Slot /*slot*/) {}
+    /// Updates live() and the column's statistics for points that were published or tombstoned.
+    void count_points(std::span<const Slot> added, std::span<const Slot> removed);
 
     // --- files ---
     virtual Status load(const SegmentManifest& manifest) = 0;
@@ -80,7 +90,7 @@ class VectorColumn {
 
     // --- index ---
     /// Applies the settings that can change during the life of a collection.
-    virtual void configure(const model::CollectionConfig& config) = 0;
+    virtual void configure(const model::CollectionConfig& /*config*/) {}
     /// See Segment::index_some. `end` is the number of published slots. Returns the number of slots
     /// processed.
     virtual std::size_t index_pending(std::size_t /*limit*/, Slot /*end*/,
@@ -93,12 +103,19 @@ class VectorColumn {
     /// unindexed ones as the indexing threshold allows. kNoSlot if the column defers nothing.
     [[nodiscard]] virtual Slot indexed_until() const { return kNoSlot; }
     /// The number of vectors that are indexed, and that are waiting to be indexed.
-    [[nodiscard]] virtual std::uint64_t indexed() const = 0;
+    [[nodiscard]] virtual std::uint64_t indexed() const { return 0; }
     [[nodiscard]] virtual std::uint64_t unindexed(Slot end) const { return pending(end); }
 
+  protected:
+    /// Describes the column in manifests, apart from its graph.
+    [[nodiscard]] const SegmentManifest::Vector& manifest_entry() const { return entry_; }
+    /// Starts load(). Returns the column's entry, or null if the manifest predates the column.
+    Result<const SegmentManifest::Vector*> begin_load(const SegmentManifest& manifest);
+    /// Counts one point that has this vector. `sign` is 1 or -1.
+    virtual void count_point(Slot /*slot*/, int /*sign*/) {}
+
   private:
-    const std::string name_;
-    const std::uint32_t number_;
+    SegmentManifest::Vector entry_;
     ChunkedColumn<std::uint8_t> present_;
     std::atomic<std::int64_t> live_{0};
 };

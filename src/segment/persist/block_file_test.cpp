@@ -38,7 +38,7 @@ class BlockFileTest : public ::testing::Test {
     }
     [[nodiscard]] Status read(const SegmentManifest::File& file) const {
         std::vector<std::byte> target(file.bytes);
-        auto status = read_verified(path(), file, target);
+        auto status = read_verified(directory_, file, target);
         if (status.ok()) {
             EXPECT_TRUE(std::equal(target.begin(), target.end(), content_.begin()));
         }
@@ -92,6 +92,19 @@ TEST_F(BlockFileTest, DetectsCorruption) {
     EXPECT_EQ(read(file).error().code, ErrorCode::kChecksum);
 }
 
+TEST_F(BlockFileTest, AppendsBlocksUnderAnUnusedName) {
+    ASSERT_TRUE(write_durably(path() + "1", 0, content(1)).ok());
+    std::uint64_t last_number = 0;
+    SegmentManifest::File file{unused_file_name(directory_, "f", last_number), 0, {}};
+    EXPECT_EQ(file.name, "f2");
+    ASSERT_TRUE(append_blocks(directory_, file, content(kBlockBytes)).ok());
+    ASSERT_TRUE(append_blocks(directory_, file, std::span(content_).subspan(kBlockBytes)).ok());
+    EXPECT_EQ(checksum_file(directory_, file.name).value(), file);
+    std::vector<std::byte> last(777);
+    ASSERT_TRUE(read_verified(directory_, file, last, 2).ok());
+    EXPECT_TRUE(std::equal(last.rbegin(), last.rend(), content_.rbegin()));
+}
+
 class FailSync final : public storage::FileObserver {
   public:
     int before(storage::FileStep step, const std::string&) override {
@@ -100,6 +113,15 @@ class FailSync final : public storage::FileObserver {
     void after(storage::FileStep, const std::string&) override {}
     bool fail = true;
 };
+
+TEST_F(BlockFileTest, FailedAppendRemovesTheFile) {
+    SegmentManifest::File file{"f", 0, {}};
+    FailSync observer;
+    storage::install_file_observer(&observer);
+    EXPECT_FALSE(append_blocks(directory_, file, content(100)).ok());
+    storage::install_file_observer(nullptr);
+    EXPECT_FALSE(storage::file_exists(path()));
+}
 
 TEST_F(BlockFileTest, MappedChunkPersistsAndSyncFailureIsSticky) {
     {

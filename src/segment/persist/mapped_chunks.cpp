@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
@@ -11,9 +10,8 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/index/file_handle.hpp>
 #include <qdrantd/storage/file.hpp>
-
-#include "segment/persist/block_file.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -61,16 +59,11 @@ Result<std::span<std::byte>> MappedChunks::chunk(std::size_t index, std::size_t 
     if (index < chunks_.size() && !chunks_[index].memory.empty()) return chunks_[index].memory;
     const auto path = prefix_ + std::to_string(index);
     QD_TRY(check_mappings(path));
-    const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-    if (fd < 0) return storage::file_error(errno, "cannot open", path);
-    if (const int code = ::posix_fallocate(fd, 0, static_cast<off_t>(size)); code != 0) {
-        ::close(fd);
+    QD_ASSIGN(const auto file, index::FileHandle::open(path, O_RDWR | O_CREAT));
+    if (const int code = ::posix_fallocate(file.descriptor(), 0, static_cast<off_t>(size)))
         return storage::file_error(code, "cannot allocate space for", path);
-    }
-    auto* memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    const int code = errno;
-    ::close(fd);
-    if (memory == MAP_FAILED) return storage::file_error(code, "cannot map", path);
+    auto* memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED, file.descriptor(), 0);
+    if (memory == MAP_FAILED) return storage::file_error(errno, "cannot map", path);
     chunks_mapped.fetch_add(1);
     if (index >= chunks_.size()) chunks_.resize(index + 1);
     const std::span bytes(static_cast<std::byte*>(memory), size);
@@ -83,16 +76,9 @@ Status MappedChunks::sync(std::size_t index, std::span<const std::byte> content,
     const auto path = prefix_ + std::to_string(index);
     if (sync_failed_)
         return Error{ErrorCode::kIo, "cannot sync " + path + ": an earlier sync failed"};
-    const int fd = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
-    if (fd < 0) return storage::file_error(errno, "cannot open", path);
-    if (is_detached(content)) {
-        if (auto written = write_at(fd, path, durable, content.subspan(durable)); !written.ok()) {
-            ::close(fd);
-            return written;
-        }
-    }
-    auto synced = storage::sync_file(fd, path);
-    ::close(fd);
+    QD_ASSIGN(const auto file, index::FileHandle::open(path, O_RDWR));
+    if (is_detached(content)) QD_TRY(file.write_at(durable, content.subspan(durable)));
+    auto synced = storage::sync_file(file.descriptor(), path);
     // After a failed fsync, the kernel may have dropped the dirty pages and marked them clean.
     sync_failed_ = !synced.ok();
     return synced;

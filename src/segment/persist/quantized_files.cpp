@@ -7,7 +7,6 @@
 
 #include <qdrantd/base/checksum.hpp>
 #include <qdrantd/base/log.hpp>
-#include <qdrantd/storage/file.hpp>
 
 #include "segment/persist/block_file.hpp"
 
@@ -30,8 +29,7 @@ class QuantizedFiles::Saved final : public index::SavedQuantizedPages {
     [[nodiscard]] std::size_t count() const override { return files_.size() * kPagesPerFile; }
     [[nodiscard]] bool read(std::size_t number, std::span<std::byte> page) const override {
         const auto& file = files_[number / kPagesPerFile];
-        const auto read =
-            read_verified_block(directory_ + "/" + file.name, file, number % kPagesPerFile, page);
+        const auto read = read_verified(directory_, file, page, number % kPagesPerFile);
         if (!read.ok() && !corrupt_.exchange(true)) {
             log_warn("engine", "quantized_vectors_discarded",
                      "file={}/{} reason=\"{}\"; the vectors will be quantized again", directory_,
@@ -62,21 +60,11 @@ std::shared_ptr<const index::SavedQuantizedPages> QuantizedFiles::load(
 
 Result<SegmentManifest::File> QuantizedFiles::write(const QuantizedPages& pages,
                                                     std::size_t first) {
-    SegmentManifest::File file;
-    // Never reuse a name, because the current durable manifest may still refer to it.
-    do {
-        file.name = prefix_ + std::to_string(++last_number_);
-    } while (storage::file_exists(directory_ + "/" + file.name));
-    const auto path = directory_ + "/" + file.name;
+    SegmentManifest::File file{unused_file_name(directory_, prefix_, last_number_), 0, {}};
     std::vector<std::byte> page(QuantizedPages::kBytes);
     for (std::size_t i = 0; i < kPagesPerFile; ++i) {
         pages.write(first + i, page);
-        if (auto written = write_durably(path, file.bytes, page); !written.ok()) {
-            ignore_result(storage::remove_file(path), "the write error is reported instead");
-            return std::move(written).error();
-        }
-        file.bytes += page.size();
-        file.checksums.push_back(checksum64(page));
+        QD_TRY(append_blocks(directory_, file, page));
     }
     return file;
 }

@@ -11,7 +11,7 @@ ReadView::~ReadView() {
     if (tracker_ != nullptr) tracker_->release(state_.seq);
 }
 
-ReadView ViewTracker::hold(PublishedState state) {
+ReadView ViewTracker::hold(PublishedState state) const {
     const auto seq = state.seq.value;
     auto at = in_use_.end();
     while (at != in_use_.begin() && std::prev(at)->seq >= seq)
@@ -21,12 +21,12 @@ ReadView ViewTracker::hold(PublishedState state) {
     return {this, state};
 }
 
-ReadView ViewTracker::take() {
+ReadView ViewTracker::take() const {
     const std::lock_guard lock(mutex_);
     return hold(visible_);
 }
 
-ReadView ViewTracker::take_latest() {
+ReadView ViewTracker::take_latest() const {
     const std::lock_guard lock(mutex_);
     return hold(current_);
 }
@@ -94,7 +94,7 @@ OpSeq ViewTracker::oldest() const {
     return std::min(visible_.seq, OpSeq(in_use_.front().seq));
 }
 
-void ViewTracker::release(OpSeq seq) {
+void ViewTracker::release(OpSeq seq) const {
     const std::lock_guard lock(mutex_);
     const auto at = std::lower_bound(in_use_.begin(), in_use_.end(), seq.value,
                                      [](const Count& c, std::uint64_t s) { return c.seq < s; });

@@ -44,24 +44,22 @@ class ReadView {
     [[nodiscard]] bool is_visible(const SlotColumns& columns, Slot slot) const noexcept {
         if (slot >= state_.slots) return false;
         // Fast path that saves a memory access per slot until a point is replaced or deleted.
-        if (state_.live == state_.slots) return true;
-        const auto tombstoned = columns.tombstoned.load(slot);
-        return tombstoned == 0 || tombstoned > state_.seq.value;
+        return state_.live == state_.slots || columns.is_reachable(slot, state_.seq);
     }
 
   private:
     friend class ViewTracker;
-    ReadView(ViewTracker* tracker, PublishedState state) : tracker_(tracker), state_(state) {}
-    ViewTracker* tracker_;
+    ReadView(const ViewTracker* tracker, PublishedState state) : tracker_(tracker), state_(state) {}
+    const ViewTracker* tracker_;
     PublishedState state_;
 };
 
 class ViewTracker {
   public:
     /// Returns a view of the visible state.
-    [[nodiscard]] ReadView take();
+    [[nodiscard]] ReadView take() const;
     /// Returns a view of the latest published state, including deferred points.
-    [[nodiscard]] ReadView take_latest();
+    [[nodiscard]] ReadView take_latest() const;
     void publish(PublishedState state);
     [[nodiscard]] PublishedState current() const;
     [[nodiscard]] PublishedState visible() const;
@@ -78,9 +76,9 @@ class ViewTracker {
 
   private:
     friend class ReadView;
-    void release(OpSeq seq);
+    void release(OpSeq seq) const;
     /// REQUIRES: the lock is held.
-    [[nodiscard]] ReadView hold(PublishedState state);
+    [[nodiscard]] ReadView hold(PublishedState state) const;
 
     /// Beyond this many deferred states, new ones are merged and become visible together.
     static constexpr std::size_t kDeferredStatesMax = 4096;
@@ -94,7 +92,7 @@ class ViewTracker {
     PublishedState visible_;
     std::deque<PublishedState> deferred_;  // ordered; the last one is current_
     Slot limit_ = kNoSlot;
-    std::deque<Count> in_use_;  // ascending
+    mutable std::deque<Count> in_use_;  // ascending
 };
 
 }  // namespace qdrantd::segment

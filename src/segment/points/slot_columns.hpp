@@ -7,6 +7,8 @@
 // only once, from 0 to a sequence number.
 #pragma once
 
+#include <vector>
+
 #include <qdrantd/base/ids.hpp>
 #include <qdrantd/model/point/point_id.hpp>
 
@@ -29,8 +31,31 @@ struct SlotColumns {
         tombstoned.reserve(slot);
         previous.reserve(slot);
     }
+    /// Whether a view at `oldest` or later can see the slot.
+    [[nodiscard]] bool is_reachable(Slot slot, OpSeq oldest) const noexcept {
+        const auto end = tombstoned.load(slot);
+        return end == 0 || end > oldest.value;
+    }
+    /// The slots below `end` that are not tombstoned.
+    [[nodiscard]] std::vector<Slot> live_slots(Slot end) const {
+        std::vector<Slot> slots;
+        for (Slot slot = 0; slot < end; ++slot) {
+            if (tombstoned.load(slot) == 0) slots.push_back(slot);
+        }
+        return slots;
+    }
     static constexpr std::size_t kBytesPerSlot =
         sizeof(model::PointId) + 2 * sizeof(std::uint64_t) + sizeof(Slot);
 };
+
+/// Returns the `slot` member of each entry.
+template <typename Entry>
+std::vector<Slot> slots_of(const std::vector<Entry>& entries) {
+    std::vector<Slot> slots;
+    slots.reserve(entries.size());
+    for (const auto& entry : entries)
+        slots.push_back(entry.slot);
+    return slots;
+}
 
 }  // namespace qdrantd::segment

@@ -7,9 +7,9 @@
 
 #include "segment/columns/dense_column.hpp"
 #include "segment/columns/sparse_vector_column.hpp"
-#include "segment/columns/vector_graph.hpp"
 #include "segment/query/query_plan.hpp"
-#include "segment/segment_impl.hpp"
+#include "segment/query/reads.hpp"
+#include "segment/search/search_settings.hpp"
 
 namespace qdrantd::segment {
 namespace {
@@ -49,11 +49,9 @@ double response_cost(const model::QueryRequest& request, std::uint32_t dimension
 
 }  // namespace
 
-bool Segment::is_cheap(const model::QueryRequest& request) const {
-    if (!request.nearest) return false;
-    const auto vectors = impl_->vectors();
-    const auto* column = vectors->find(request.using_vector);
-    const auto visible = impl_->views.visible();
+bool is_cheap_search(const model::QueryRequest& request, const VectorColumnSet& vectors,
+                     PublishedState visible, const index::PayloadIndex& payload_index) {
+    const auto* column = vectors.find(request.using_vector);
     if (const auto* sparse = dynamic_cast<const SparseVectorColumn*>(column)) {
         const bool filtered =
             (request.filter && !request.filter->empty()) || request.params.idf_corpus;
@@ -70,22 +68,21 @@ bool Segment::is_cheap(const model::QueryRequest& request) const {
         const bool is_joined = conditions > 1;
         if (conditions > kCheapConditionsMax || (is_joined && visible.live > kCheapJoinPointsMax))
             return false;
-        const auto matching = impl_->payload_index.try_estimate(*request.filter, visible.live);
+        const auto matching = payload_index.try_estimate(*request.filter, visible.live);
         if (!matching) return false;
         // Candidates that the index cannot decide need a payload read.
         const bool is_exact = !is_joined && matching->min == matching->max;
         const double check = is_exact ? 0 : kPayloadNanos * static_cast<double>(matching->max);
         return response + check + scan_cost(matching->max, dimension, true) <= kCheapQueryNanos;
     }
-    const auto graph = field->graph();
+    const auto graph = field->graphs().serving();
     const auto indexed = graph == nullptr || !graph->options().linked
                              ? 0
                              : std::min(graph->indexed_end(), visible.slots);
     double search = scan_cost(indexed, dimension, false);
     if (!request.params.exact && (graph == nullptr || !graph->index().may_scan())) {
-        const auto ef = request.params.hnsw_ef.value_or(field->tuning().ef_construct);
-        const auto search_ef = effective_ef(std::max<std::uint64_t>(ef, request.limit), indexed);
-        search = std::min(search, graph_cost(search_ef, dimension, 1));
+        const auto ef = search_ef(request.params, field->graphs().tuning(), request.limit, indexed);
+        search = std::min(search, graph_cost(ef, dimension, 1));
     }
     // Slots that are not indexed yet are scanned.
     search += scan_cost(visible.slots - indexed, dimension, false);

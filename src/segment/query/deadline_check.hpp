@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks a deadline periodically inside long loops, and carries the operation's ReadReport.
-// Thread safety: not thread-safe; create one per operation.
-// Ownership: borrows the report.
 // Errors: kTimeout `Operation 'x' timed out after Ns`, where N counts from construction.
 #pragma once
 

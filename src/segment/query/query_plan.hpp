@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cost-based planner for dense vector search.
-// Thread safety: pure functions.
 // Units: costs are nanoseconds on one core, calibrated from measured kernel and memory speeds. They
 // only need to be accurate within a factor of about two.
 #pragma once

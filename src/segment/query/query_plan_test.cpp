@@ -95,9 +95,9 @@ TEST(TopK, KeepsTheBestAndBreaksTiesById) {
     const auto best = [&](model::Distance distance, std::size_t k) {
         TopK top(k, HitComparator(columns, distance));
         for (Slot slot = 0; slot < 10; ++slot)
-            top.push({slot, slot % 2 == 0 ? 1.0F : 2.0F});
+            top.insert({slot, slot % 2 == 0 ? 1.0F : 2.0F});
         std::vector<std::uint64_t> ids;
-        for (const auto& hit : top.take())
+        for (const auto& hit : top.release())
             ids.push_back(columns.id[hit.slot].number());
         return ids;
     };

@@ -1,33 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plans and runs one nearest-neighbour search over dense vectors. Call run() once. It returns
 // `limit` hits whenever that many points match, because a graph search that finds fewer falls back
-// to a scan.
-//
-// Thread safety: not thread-safe.
-// Ownership: borrows the segment, the view and the request.
-// Errors: kTimeout; those of the store.
+// to a scan. The search borrows all constructor arguments.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-#include <vector>
-
-#include "segment/query/deadline_check.hpp"
-#include "segment/query/point_filter.hpp"
+#include "segment/columns/dense_column.hpp"
 #include "segment/query/query_plan.hpp"
-#include "segment/search/dense_query.hpp"
+#include "segment/search/filtered_top_k.hpp"
 #include "segment/search/pruned_scan.hpp"
-#include "segment/search/top_k.hpp"
+#include "segment/search/search_settings.hpp"
 
 namespace qdrantd::segment {
 
 class DenseSearch {
   public:
-    DenseSearch(const Segment::Impl& segment, const ReadView& view,
-                const model::QueryRequest& request, const DenseColumn& column,
-                const model::DenseVector& query, Deadline deadline,
-                model::ReadReport* report = nullptr);
+    DenseSearch(ReadContext& read, const model::QueryRequest& request, const DenseColumn& column,
+                const model::DenseVector& query);
 
     /// Returns at most request.limit hits that pass the score threshold, best first.
     Result<std::vector<Hit>> run();
@@ -40,36 +28,35 @@ class DenseSearch {
 
   private:
     [[nodiscard]] SearchPlan make_plan() const;
+    [[nodiscard]] TopK top(std::size_t k) const {
+        return TopK(k, HitComparator(read_.columns(), settings_.distance));
+    }
     /// Whether the search may return the slot, disregarding the filter.
     [[nodiscard]] bool usable(Slot slot) const noexcept {
-        return slot < end_ && column_.has(slot) && view_.is_visible(segment_.columns, slot);
+        return slot < end_ && column_.has(slot) && read_.is_visible(slot);
     }
-    [[nodiscard]] bool passes_threshold(float raw) const noexcept;
     /// Scores the quantized vector if the current pass uses quantization, and else the original.
     [[nodiscard]] float raw(Slot slot) {
         ++cost_.scored;
-        if (scorer_ && (is_quantized_pass_ || !rescores_) && slot < indexed_end_)
+        if (scorer_ && (is_quantized_pass_ || !settings_.rescores) && slot < indexed_end_)
             return scorer_->raw(slot);
         ++cost_.rows;
-        return query_.raw(slot);
+        return similarity_.of(slot);
     }
-    /// Adds the accumulated cost to the report.
-    void report_cost();
-    /// Runs `score` on the quantized vectors, if configured, and rescores the best hits.
-    Result<std::vector<Hit>> best_of(const std::function<Status(TopK&)>& score);
-    /// Like best_of(), but with exactly the result of scoring the original vectors.
-    Result<std::vector<Hit>> exact_best_of(const std::function<Status(TopK&)>& score);
-    /// Scores a slot, or passes it to the pruned scan of exact_best_of().
+    /// Scores a slot, or passes it to the pruned scan of run_exact_scan().
     void consider(Slot slot, TopK& best) {
         if (pruned_scan_ && slot < indexed_end_) {
             pruned_scan_->add(slot);
             ++cost_.scored;
         } else {
-            best.push({slot, raw(slot)});
+            best.insert({slot, raw(slot)});
         }
     }
-
-    Status scan(Slot from, TopK& best);
+    /// Considers the filter's candidates from slot `from` on, or all slots if it has none.
+    Status scan(Slot from, TopK& best) {
+        return filter_.candidates() ? scan_candidates(from, best) : scan_all(from, best);
+    }
+    Status scan_all(Slot from, TopK& best);
     Status scan_candidates(Slot from, TopK& best);
     /// Returns up to `k` hits from the graph, restricted to `among` unless that is null. Returns no
     /// hits if scanning `among` would be cheaper or have better recall. A `guide` replaces the
@@ -78,37 +65,31 @@ class DenseSearch {
                                                         const FilterCandidates* among,
                                                         const index::CustomScorer* guide = nullptr);
 
+    /// Scans the quantized vectors, if configured, and rescores the best hits.
     Result<std::vector<Hit>> run_scan();
+    /// Has exactly the result of scoring the original vectors.
+    Result<std::vector<Hit>> run_exact_scan();
     Result<std::vector<Hit>> run_graph();
-    Result<std::vector<Hit>> run_scan_candidates();
-    Result<std::vector<Hit>> run_graph_candidates();
     Result<std::vector<Hit>> run_scan_then_check();
     Result<std::vector<Hit>> run_graph_then_check();
-    /// Checks the payloads of `hits`, a heap with the best hit first, until `limit_` match or the
-    /// threshold is reached. Sets `unfinished` if it stops because `budget` payloads were read.
-    Status check_best_first(std::vector<Hit>& hits, std::size_t budget, std::vector<Hit>& matching,
-                            bool& unfinished);
+    void drop_below_threshold(std::vector<Hit>& hits) const;
+    /// Adds the accumulated cost to the report.
+    void report_cost();
 
-    const Segment::Impl& segment_;
-    const ReadView& view_;
+    ReadContext& read_;
     const DenseColumn& column_;
-    const DenseColumn::Tuning tuning_;
+    const SearchSettings settings_;
     const std::shared_ptr<VectorGraph> graph_;
-    const DenseQuery query_;
+    const model::DenseVector& query_;
+    const DenseSimilarity similarity_;
+    PointFilter filter_;
     index::ScoringOptions scoring_;
     std::optional<index::QuantizedScorer> scorer_;  // set if quantized vectors are read
-    std::optional<PrunedScan> pruned_scan_;         // set while exact_best_of() runs
-    bool rescores_ = true;
+    std::optional<PrunedScan> pruned_scan_;         // set while run_exact_scan() runs
     bool is_quantized_pass_ = false;
-    const HitComparator better_;
-    const bool exact_;
-    const std::optional<float> threshold_;
-    DeadlineCheck deadline_;
     index::SearchCost cost_;
-    std::optional<PointFilter> filter_;
     Slot indexed_end_ = 0;  // lower slots are in the graph, and the rest is scanned
     Slot end_ = 0;          // slots from here on are excluded
-    std::size_t limit_ = 0;
     std::size_t ef_ = 0;
     SearchPlan plan_ = SearchPlan::kScan;
     bool scanned_ = false;  // by plan, or as the fallback of a graph search

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Recall and exactness against brute force, for every metric and at every selectivity.
-#include "segment/search/dense_search.hpp"
-
 #include <algorithm>
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/model/validate.hpp>
 
 #include "segment/testing/segment_fixture.hpp"

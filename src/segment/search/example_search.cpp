@@ -6,7 +6,6 @@
 #include <unordered_map>
 
 #include "segment/search/dense_search.hpp"
-#include "segment/search/filtered_top_k.hpp"
 #include "segment/search/query_vector.hpp"
 
 namespace qdrantd::segment {
@@ -32,18 +31,15 @@ std::vector<const model::VectorValue*> anchors_of(const model::Ranking& ranking)
 
 class ExampleSearch {
   public:
-    using Found = Result<std::optional<std::vector<RankedSlot>>>;
+    using Found = Result<std::optional<std::vector<Hit>>>;
 
-    ExampleSearch(const Segment::Impl& segment, const ReadView& view,
-                  const model::QueryRequest& request, const DenseColumn& column,
-                  const RankingScore& score, std::size_t limit, DeadlineCheck& deadline)
-        : segment_(segment),
-          view_(view),
+    ExampleSearch(ReadContext& read, const model::QueryRequest& request, const DenseColumn& column,
+                  const RankingScore& score)
+        : read_(read),
           column_(column),
           score_(score),
-          limit_(limit),
-          threshold_(request.score_threshold),
-          deadline_(deadline) {
+          limit_(read.clamp_limit(request.limit)),
+          threshold_(request.score_threshold) {
         nearest_.filter = request.filter;
         nearest_.params = request.params;
         // The bound on farther points needs exact similarities.
@@ -58,23 +54,22 @@ class ExampleSearch {
         QD_ASSIGN(auto from_neighbours, best_above(*bound));
         if (from_neighbours) return from_neighbours;
 
-        auto guide = make_guide(score_, deadline_);
+        auto guide = make_guide(score_, read_);
         for (const auto& entry : scores_)
             guide.seeds.push_back(entry.first);
         nearest_.limit = std::max(4 * limit_, kGuidedPointsMin);
         QD_ASSIGN(const auto hits, search_near(anchors.front()).run_guided(guide));
-        QD_TRY(deadline_.check_now());
+        QD_TRY(read_.check_now());
         if (hits.empty()) return scan_instead();
         QD_TRY(add_points(hits));
         return best_above(score_.upper_bound(hits.back().raw));
     }
 
   private:
-    static Found scan_instead() { return std::optional<std::vector<RankedSlot>>(); }
+    static Found scan_instead() { return std::optional<std::vector<Hit>>(); }
 
     DenseSearch search_near(const model::DenseVector& anchor) const {
-        return {segment_,           view_, nearest_, column_, anchor, deadline_.deadline(),
-                &deadline_.report()};
+        return {read_, nearest_, column_, anchor};
     }
 
     /// Returns an upper bound on the score of all other points, or nullopt if the graph is
@@ -91,7 +86,7 @@ class ExampleSearch {
                 return std::optional<float>();
             QD_ASSIGN(const auto hits, search.run());
             // A filter that made one search scan would do so for each anchor.
-            const auto strategy = deadline_.report().strategy;
+            const auto strategy = read_.report().strategy;
             if (hits.size() < width || strategy == model::ReadStrategy::kScan ||
                 strategy == model::ReadStrategy::kFilteredScan)
                 return std::optional<float>();
@@ -106,35 +101,28 @@ class ExampleSearch {
             const auto [entry, is_new] = scores_.try_emplace(hit.slot);
             if (!is_new) continue;
             entry->second = score_.of(hit.slot);
-            ++deadline_.report().points_scored;
-            QD_TRY(deadline_.step(score_.cost()));
+            ++read_.report().points_scored;
+            QD_TRY(read_.step(score_.cost()));
         }
         return {};
     }
 
     /// The best points so far, or nothing if a point that scores `bound` would be among them.
     Found best_above(float bound) const {
-        FilteredTopK<float> best(segment_, view_, nullptr, limit_, deadline_);
+        TopK best(limit_, HitComparator(read_.columns()));
         for (const auto& [slot, point_score] : scores_) {
-            if (!threshold_ || point_score > *threshold_) best.offer(slot, point_score);
+            if (!threshold_ || point_score > *threshold_) best.insert({slot, point_score});
         }
-        QD_ASSIGN(const auto entries, best.take());
-        std::vector<RankedSlot> ranked;
-        ranked.reserve(entries.size());
-        for (const auto& entry : entries)
-            ranked.push_back({entry.slot, entry.key});
-        const bool is_full = ranked.size() == limit_ && ranked.back().score >= bound;
+        const bool is_full = best.full() && best.worst().raw >= bound;
         if (!is_full && !(threshold_ && *threshold_ >= bound)) return scan_instead();
-        return std::optional(std::move(ranked));
+        return std::optional(best.release());
     }
 
-    const Segment::Impl& segment_;
-    const ReadView& view_;
+    ReadContext& read_;
     const DenseColumn& column_;
     const RankingScore& score_;
     const std::size_t limit_;
     const std::optional<float> threshold_;
-    DeadlineCheck& deadline_;
     model::QueryRequest nearest_;
     std::unordered_map<Slot, float> scores_;
 };
@@ -150,19 +138,19 @@ index::CustomScorer make_guide(const RankingScore& score, DeadlineCheck& deadlin
     return {score_slot, {}, cost};
 }
 
-Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
-    const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
-    const DenseColumn& column, const RankingScore& score, std::size_t limit,
-    DeadlineCheck& deadline) {
+Result<std::optional<std::vector<Hit>>> search_by_examples(ReadContext& read,
+                                                           const model::QueryRequest& request,
+                                                           const DenseColumn& column,
+                                                           const RankingScore& score) {
     const auto anchor_values = anchors_of(request.ranking);
-    if (anchor_values.empty() || limit == 0 || request.params.exact)
-        return std::optional<std::vector<RankedSlot>>();
+    if (anchor_values.empty() || read.clamp_limit(request.limit) == 0 || request.params.exact)
+        return std::optional<std::vector<Hit>>();
     std::vector<model::DenseVector> anchors;
     for (const auto* value : anchor_values) {
         QD_ASSIGN(auto anchor, to_dense_query(*value, column.dimension()));
         anchors.push_back(std::move(anchor));
     }
-    return ExampleSearch(segment, view, request, column, score, limit, deadline).run(anchors);
+    return ExampleSearch(read, request, column, score).run(anchors);
 }
 
 }  // namespace qdrantd::segment

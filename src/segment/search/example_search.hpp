@@ -5,20 +5,12 @@
 // the positive side of the negative examples. The nearest neighbours of the anchors are therefore
 // scored first, and they decide the query if no farther point could score higher. Otherwise the
 // graph is searched by RankingScore::guide(), starting from those neighbours.
-//
-// Thread safety: not thread-safe; one call per query.
-// Errors: those of DenseSearch.
 #pragma once
 
-#include <optional>
-#include <vector>
-
-#include <qdrantd/index/hnsw_index.hpp>
-
-#include "segment/query/deadline_check.hpp"
-#include "segment/query/ranked_slot.hpp"
+#include "segment/columns/dense_column.hpp"
+#include "segment/query/read_context.hpp"
 #include "segment/search/ranking_score.hpp"
-#include "segment/segment_impl.hpp"
+#include "segment/search/top_k.hpp"
 
 namespace qdrantd::segment {
 
@@ -27,12 +19,12 @@ namespace qdrantd::segment {
 /// the deadline before it uses the hits. The result borrows both arguments.
 index::CustomScorer make_guide(const RankingScore& score, DeadlineCheck& deadline);
 
-/// Returns up to `limit` points above the request's threshold, best first. Returns nullopt if the
+/// Returns the best points above the request's threshold. Returns nullopt if the
 /// caller must scan: for other rankings, exact search, few points, selective filters, or too few
 /// points on the positive side. `score` must be the score of request.ranking.
-Result<std::optional<std::vector<RankedSlot>>> search_by_examples(
-    const Segment::Impl& segment, const ReadView& view, const model::QueryRequest& request,
-    const DenseColumn& column, const RankingScore& score, std::size_t limit,
-    DeadlineCheck& deadline);
+Result<std::optional<std::vector<Hit>>> search_by_examples(ReadContext& read,
+                                                           const model::QueryRequest& request,
+                                                           const DenseColumn& column,
+                                                           const RankingScore& score);
 
 }  // namespace qdrantd::segment

@@ -6,9 +6,8 @@
 
 namespace qdrantd::segment {
 
-Result<IdfWeights> IdfWeights::of(const Segment::Impl& segment, const ReadView& view,
-                                  const SparseVectorColumn& column,
-                                  const model::QueryRequest& request, DeadlineCheck& deadline) {
+Result<IdfWeights> IdfWeights::of(ReadContext& read, const SparseVectorColumn& column,
+                                  const model::QueryRequest& request) {
     IdfWeights weights(column);
     if (request.statistics) {
         weights.request_statistics_ = &*request.statistics;
@@ -19,8 +18,8 @@ Result<IdfWeights> IdfWeights::of(const Segment::Impl& segment, const ReadView& 
     if (!corpus || !column.uses_idf()) return weights;
     weights.points_ = 0;
     auto& counts = weights.corpus_.emplace();
-    PointFilter filter(segment, view, *corpus, deadline);
-    QD_TRY(filter.each_match(view.slots(), [&](Slot slot) {
+    PointFilter filter(read, &*corpus);
+    QD_TRY(filter.each_match([&](Slot slot) {
         if (!column.has(slot)) return;
         ++weights.points_;
         counts.add(column.row(slot));

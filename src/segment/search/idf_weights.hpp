@@ -2,10 +2,7 @@
 // Weights the dimensions of a sparse query by inverse document frequency. Create one object per
 // request, over all points that have the vector or over those that match the IDF corpus filter,
 // then call weigh() for every query vector.
-//
-// Thread safety: const methods are thread-safe.
 // Ownership: borrows the column.
-// Errors: kTimeout; those of the store.
 #pragma once
 
 #include <optional>
@@ -19,9 +16,8 @@ namespace qdrantd::segment {
 class IdfWeights {
   public:
     /// Uses the statistics of `request` if it has any, and then borrows them.
-    static Result<IdfWeights> of(const Segment::Impl& segment, const ReadView& view,
-                                 const SparseVectorColumn& column,
-                                 const model::QueryRequest& request, DeadlineCheck& deadline);
+    static Result<IdfWeights> of(ReadContext& read, const SparseVectorColumn& column,
+                                 const model::QueryRequest& request);
     /// Returns the query unchanged if the vector has no `idf` modifier.
     [[nodiscard]] model::SparseVector weigh(model::SparseVector query) const;
     /// Returns the statistics from which the weights of these dimensions are computed.

@@ -6,17 +6,12 @@
 // Otherwise all points that match the filter are scanned. Quantization works as for single vectors.
 //
 // Call run() once. It returns `limit` hits whenever that many points match.
-// Thread safety: not thread-safe.
 // Ownership: borrows all constructor arguments.
-// Errors: kTimeout; those of the store.
 #pragma once
-
-#include <memory>
-#include <optional>
-#include <vector>
 
 #include "segment/columns/multi_vector_column.hpp"
 #include "segment/search/filtered_top_k.hpp"
+#include "segment/search/search_settings.hpp"
 
 namespace qdrantd::segment {
 
@@ -38,14 +33,10 @@ class QuantizedMaxSim {
 
 class MultiVectorSearch {
   public:
-    using Best = FilteredTopK<float>;
-    using Found = Result<std::vector<Best::Entry>>;
+    using Found = Result<std::vector<Hit>>;
 
-    /// `filter` may be null.
-    MultiVectorSearch(const Segment::Impl& segment, const ReadView& view,
-                      const model::QueryRequest& request, const MultiVectorColumn& column,
-                      const model::MultiVector& query, PointFilter* filter, std::size_t limit,
-                      DeadlineCheck& deadline);
+    MultiVectorSearch(ReadContext& read, const model::QueryRequest& request,
+                      const MultiVectorColumn& column, const model::MultiVector& query);
 
     /// Returns the raw similarities that pass the score threshold, best first.
     Found run();
@@ -54,15 +45,13 @@ class MultiVectorSearch {
     /// The combined result of the graph searches for all query vectors.
     struct GraphCandidates {
         /// Each point's advantage over a point that no search returned, in descending order.
-        std::vector<Best::Entry> points;
+        std::vector<Hit> points;
         /// An upper bound on the similarity of a point that no search returned.
         float bound = 0;
         /// The filter is too selective for the graph, so scanning its candidates is better.
         bool abandoned_graph = false;
     };
     [[nodiscard]] bool prefers_graph() const;
-    [[nodiscard]] bool passes_threshold(float raw) const noexcept;
-    [[nodiscard]] Best best(PointFilter* filter, std::size_t limit) const;
     /// Scores the quantized vectors if the current pass uses quantization, and else the originals.
     [[nodiscard]] float raw(Slot slot) const noexcept;
     /// Runs `offer` on the quantized vectors, if there are any, and rescores the best hits.
@@ -76,25 +65,17 @@ class MultiVectorSearch {
     /// Returns the scored points that the graph nominated.
     Found candidates();
 
-    const Segment::Impl& segment_;
-    const ReadView& view_;
+    ReadContext& read_;
     const MultiVectorColumn& column_;
     const model::MultiVector& query_;
-    PointFilter* const filter_;
-    const std::size_t limit_;
-    DeadlineCheck& deadline_;
-    const GraphManager::Tuning tuning_;
+    PointFilter filter_;
+    const SearchSettings settings_;
     const std::shared_ptr<VectorGraph> graph_;
-    const std::optional<float> threshold_;
-    const bool exact_;
-    const bool ignore_quantization_;
-    const std::optional<double> oversampling_;
     const MaxSim similarity_;
     const std::uint64_t point_bytes_;  // the average size of one multivector
     Slot indexed_end_ = 0;             // lower slots are in the graph, and the rest is scanned
     Slot end_ = 0;                     // slots from here on are excluded
     std::optional<QuantizedMaxSim> quantized_;  // valid for slots below indexed_end_
-    bool rescores_ = true;
     bool is_quantized_pass_ = false;
     std::size_t ef_ = 0;
     bool uses_graph_ = false;

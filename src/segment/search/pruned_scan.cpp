@@ -2,7 +2,6 @@
 #include "segment/search/pruned_scan.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 namespace qdrantd::segment {
@@ -19,7 +18,7 @@ void PrunedScan::prune() {
     const std::size_t count = std::min(added_, kBatchSize);
     const std::size_t upcoming = added_ - count;
     std::size_t remaining = count;
-    if (lower_bounds_.size() == wanted_) {
+    if (lower_bounds_.full()) {
         const Codes codes = fine_batches_left_ > 0 ? Codes::kFine : Codes::kCoarse;
         remaining = scorer_.prune(codes, threshold_, slots_.data(), count, upcoming);
         if (fine_batches_left_ > 0) {
@@ -47,13 +46,8 @@ void PrunedScan::estimate_survivors() {
         candidates_.push_back({raw + margin, survivors_[i]});
         const float lower_bound = raw - margin;
         if (!(lower_bound > threshold_)) continue;
-        if (lower_bounds_.size() == wanted_) {
-            std::pop_heap(lower_bounds_.begin(), lower_bounds_.end(), std::greater<>{});
-            lower_bounds_.pop_back();
-        }
-        lower_bounds_.push_back(lower_bound);
-        std::push_heap(lower_bounds_.begin(), lower_bounds_.end(), std::greater<>{});
-        if (lower_bounds_.size() == wanted_) threshold_ = lower_bounds_.front();
+        lower_bounds_.insert(lower_bound);
+        if (lower_bounds_.full()) threshold_ = lower_bounds_.worst();
     }
     if (candidates_.size() >= compact_at_) drop_below_threshold();
 }
@@ -65,7 +59,7 @@ void PrunedScan::drop_below_threshold() {
     compact_at_ = std::max<std::size_t>(4096, candidates_.size() * 2);
 }
 
-std::vector<PrunedScan::Candidate> PrunedScan::take() {
+std::vector<PrunedScan::Candidate> PrunedScan::finish() {
     while (added_ > 0)
         prune();
     if (survivor_count_ > 0) estimate_survivors();

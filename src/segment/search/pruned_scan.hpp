@@ -2,9 +2,7 @@
 // Speeds up an exact scan by pruning with quantized vectors that have error bounds. Typically a few
 // dozen of many thousands of slots survive, so the exact result needs a fraction of the memory
 // traffic. Coarse codes, if available, eliminate nearly all slots, and fine codes are read for the
-// rest. Call add() for each quantized slot, then rescore the result of take().
-//
-// Thread safety: not thread-safe.
+// rest. Call add() for each quantized slot, then rescore the result of finish().
 // Ownership: borrows the scorer.
 #pragma once
 
@@ -13,6 +11,7 @@
 #include <limits>
 #include <vector>
 
+#include <qdrantd/index/bounded_heap.hpp>
 #include <qdrantd/index/hnsw_index.hpp>
 
 namespace qdrantd::segment {
@@ -24,16 +23,16 @@ class PrunedScan {
         Slot slot = kNoSlot;
     };
 
-    /// REQUIRES: scorer.has_error_bounds(); wanted > 0.
-    PrunedScan(const index::QuantizedScorer& scorer, std::size_t wanted)
-        : scorer_(scorer), wanted_(wanted) {}
+    /// REQUIRES: scorer.has_error_bounds(); count > 0.
+    PrunedScan(const index::QuantizedScorer& scorer, std::size_t count)
+        : scorer_(scorer), lower_bounds_(count) {}
 
     void add(Slot slot) {
         slots_[added_++] = slot;
         if (added_ == slots_.size()) prune();
     }
-    /// Returns all slots that may be among the `wanted` best, including ties, most promising first.
-    std::vector<Candidate> take();
+    /// Returns all slots that may be among the `count` best, including ties, most promising first.
+    std::vector<Candidate> finish();
 
   private:
     using Codes = index::QuantizedScorer::Codes;
@@ -47,15 +46,14 @@ class PrunedScan {
     void drop_below_threshold();
 
     const index::QuantizedScorer& scorer_;
-    const std::size_t wanted_;
     std::array<Slot, kBatchSize + index::QuantizedScorer::kPrefetchDistance> slots_;
     std::size_t added_ = 0;
     std::size_t fine_batches_left_ = 0;  // until coarse codes are tried again
     std::array<Slot, kSurvivorBatchSize> survivors_;
     std::size_t survivor_count_ = 0;
-    /// A min-heap of the `wanted_` largest lower bounds.
-    std::vector<float> lower_bounds_;
-    float threshold_ = -std::numeric_limits<float>::infinity();  // `wanted_` slots reach this
+    /// The largest lower bounds.
+    index::BoundedHeap<float, std::greater<>> lower_bounds_;
+    float threshold_ = -std::numeric_limits<float>::infinity();  // enough slots reach this
     std::vector<Candidate> candidates_;
     std::size_t compact_at_ = 4096;  // the candidate count that triggers compaction
 };

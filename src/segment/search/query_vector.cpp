@@ -3,38 +3,8 @@
 
 #include <utility>
 
-#include <qdrantd/vector/distance.hpp>
-
-#include "segment/search/dense_query.hpp"
-
 namespace qdrantd::segment {
 namespace {
-
-class DenseSimilarity final : public RawSimilarity {
-  public:
-    DenseSimilarity(const model::DenseVector& input, const DenseColumn& column)
-        : row_(input, column.vectors()) {}
-    [[nodiscard]] float of(Slot slot) const noexcept override { return row_.raw(slot); }
-
-  private:
-    const DenseQuery row_;
-};
-
-class SparseSimilarity final : public RawSimilarity {
-  public:
-    SparseSimilarity(model::SparseVector input, const SparseVectorColumn& column)
-        : input_(std::move(input)), query_({input_.indices, input_.values}), column_(column) {}
-    [[nodiscard]] float of(Slot slot) const noexcept override {
-        float product = 0;
-        query_.dot(column_.row(slot), product);
-        return vec::clamp_similarity(product);
-    }
-
-  private:
-    const model::SparseVector input_;
-    const index::SparseQuery query_;
-    const SparseVectorColumn& column_;
-};
 
 Error no_conversion(const char* kind) {
     return {ErrorCode::kBadInput,
@@ -84,16 +54,6 @@ Result<model::SparseVector> to_sparse_query(const model::VectorValue& input) {
     if (sparse != nullptr) return *sparse;
     if (std::holds_alternative<model::PendingVector>(input)) return unresolved_inference();
     return no_conversion("sparse");
-}
-
-std::unique_ptr<RawSimilarity> dense_similarity(const model::DenseVector& input,
-                                                const DenseColumn& column) {
-    return std::make_unique<DenseSimilarity>(input, column);
-}
-
-std::unique_ptr<RawSimilarity> sparse_similarity(model::SparseVector weighted,
-                                                 const SparseVectorColumn& column) {
-    return std::make_unique<SparseSimilarity>(std::move(weighted), column);
 }
 
 }  // namespace qdrantd::segment

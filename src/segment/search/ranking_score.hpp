@@ -2,7 +2,6 @@
 // Scores points against several example vectors: `best_score` and `sum_scores` recommendations,
 // discovery, context search and relevance feedback. The formulas are Qdrant's, in float32, and
 // larger is better for every metric.
-// Thread safety: one thread.
 // Ownership: owns the examples and borrows the stored vectors.
 #pragma once
 

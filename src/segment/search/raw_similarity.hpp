@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares one query vector of any kind with the stored vectors of a column. Results are raw
 // similarities, where larger is closer, and are always finite.
-// Thread safety: one thread.
 // Ownership: owns the query vector and borrows the stored vectors.
 #pragma once
 

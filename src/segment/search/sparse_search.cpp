@@ -20,7 +20,7 @@ constexpr std::size_t kPruningCostFactorMax = 2;
 /// Offers the points of the inverted index to a top-k, one slot range at a time.
 class ListSearch {
   public:
-    using Best = FilteredTopK<float>;
+    using Best = FilteredTopK<>;
     using QueryLists = index::SparsePostings::QueryLists;
     ListSearch(const SparseVectorColumn& column, const index::SparseQuery& query,
                std::optional<float> threshold, Best& best)
@@ -118,15 +118,16 @@ class ListSearch {
 
 }  // namespace
 
-Result<std::vector<FilteredTopK<float>::Entry>> search_sparse(
-    const Segment::Impl& segment, const ReadView& view, const SparseVectorColumn& column,
-    const model::SparseVector& query, PointFilter* filter, std::size_t limit,
-    std::optional<float> threshold, DeadlineCheck& deadline) {
-    FilteredTopK<float> best(segment, view, filter, limit, deadline);
-    if (query.indices.empty() || limit == 0) return best.take();
+Result<std::vector<Hit>> search_sparse(ReadContext& read, const model::QueryRequest& request,
+                                       const SparseVectorColumn& column,
+                                       const model::SparseVector& query) {
+    PointFilter filter(read, request.filter);
+    FilteredTopK<> best(read, filter, read.clamp_limit(request.limit));
+    if (query.indices.empty() || best.limit() == 0) return best.finish();
+    const auto threshold = request.score_threshold;
     const index::SparseVectorView row{query.indices, query.values};
     const index::SparseQuery sparse_query(row);
-    auto& report = deadline.report();
+    auto& report = read.report();
     const auto encoded_bytes = (sizeof(std::uint32_t) + sizeof(float)) * query.indices.size();
     const auto count_scored = [&](std::size_t points) {
         report.points_scored += points;
@@ -145,27 +146,27 @@ Result<std::vector<FilteredTopK<float>::Entry>> search_sparse(
     for (const auto& postings : *lists) {
         range_queries.push_back(postings->query_lists(row));
         entries += range_queries.back().entries;
-        QD_TRY(deadline.step(query.indices.size()));
+        QD_TRY(read.step(query.indices.size()));
     }
     const bool scans_candidates =
-        filter != nullptr && filter->candidates() &&
-        filter->candidates()->slots.cardinality() * kEntriesPerPoint < entries;
+        filter.candidates() && filter.candidate_count() * kEntriesPerPoint < entries;
     report.strategy =
         scans_candidates ? model::ReadStrategy::kFilteredScan : model::ReadStrategy::kInvertedIndex;
     if (scans_candidates) {
         QD_TRY(best.scan(product_of, 1));
-        return best.take();
+        return best.finish();
     }
     ListSearch search(column, sparse_query, threshold, best);
     for (std::size_t i = 0; i < range_queries.size(); ++i) {
         count_scored(search.search(*(*lists)[i], range_queries[i]));
-        QD_TRY(deadline.step(1 + range_queries[i].entries / kEntriesPerStep));
+        QD_TRY(read.step(1 + range_queries[i].entries / kEntriesPerStep));
     }
-    for (auto slot = lists->empty() ? Slot{0} : lists->back()->end(); slot < view.slots(); ++slot) {
+    for (auto slot = lists->empty() ? Slot{0} : lists->back()->end(); slot < read.view().slots();
+         ++slot) {
         if (const auto product = product_of(slot)) best.offer(slot, *product);
-        QD_TRY(deadline.step());
+        QD_TRY(read.step());
     }
-    return best.take();
+    return best.finish();
 }
 
 }  // namespace qdrantd::segment

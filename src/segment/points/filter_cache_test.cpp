@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A repeated filter must reflect the writes since its previous evaluation.
-#include "segment/query/filter_cache.hpp"
+#include "segment/points/filter_cache.hpp"
 
 #include <gtest/gtest.h>
 

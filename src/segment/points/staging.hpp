@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The changes that are staged but not yet published, which only the writer sees.
-// Thread safety: owned by the writer.
-// Invariants: publish() and discard() clear it.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +15,7 @@ namespace qdrantd::segment {
 struct Staging {
     struct Place {
         Slot slot = kNoSlot;   // the latest slot, staged or published
-        bool removed = false;  // by a staged mutation
+        bool removed = false;  // the point does not exist
     };
     struct PayloadChange {
         bool new_slot = false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "segment/query/filter_cache.hpp"
+#include "segment/points/filter_cache.hpp"
 
 #include <algorithm>
 #include <array>
