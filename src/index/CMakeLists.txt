@@ -4,9 +4,6 @@ qd_module(index
     file_handle.cpp
     payload/element_rows.cpp
     quantization/quantization_options.cpp
-    field/bool_index.cpp
-    field/datetime_index.cpp
-    field/geo_index.cpp
     field/keyword_index.cpp
     field/number_index.cpp
     field/presence_index.cpp
@@ -53,6 +50,8 @@ qd_module(index
     sparse/sparse_scores.cpp
     hnsw/vector_norms.cpp
   TESTS
+    bounded_heap_test.cpp
+    file_handle_test.cpp
     payload/element_rows_test.cpp
     geo/geo_cells_test.cpp
     hnsw/bulk/bulk_build_test.cpp

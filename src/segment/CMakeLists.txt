@@ -61,12 +61,14 @@ qd_module(segment
     segment_vector_types_test.cpp
     columns/graph_manager_test.cpp columns/vector_graph_test.cpp
     persist/block_file_test.cpp
+    persist/chunk_files_test.cpp
     persist/quantized_files_test.cpp
     persist/segment_reopen_test.cpp
     persist/vector_chunks_test.cpp
     points/filter_cache_test.cpp
     points/id_tracker_test.cpp
     points/payload_index_load_test.cpp
+    points/point_table_test.cpp
     query/cheap_query_test.cpp
     query/payload_ranking_test.cpp
     query/query_plan_test.cpp

@@ -44,19 +44,6 @@ float score_from_raw(model::Distance distance, float raw) noexcept {
     return raw;
 }
 
-float raw_from_score(model::Distance distance, float score) noexcept {
-    switch (distance) {
-        case model::Distance::kCosine:
-        case model::Distance::kDot:
-            return score;
-        case model::Distance::kEuclid:
-            return score < 0 ? score * score : -score * score;
-        case model::Distance::kManhattan:
-            return -score;
-    }
-    return score;
-}
-
 bool larger_is_better(model::Distance distance) noexcept {
     return distance == model::Distance::kCosine || distance == model::Distance::kDot;
 }

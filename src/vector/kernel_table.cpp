@@ -121,47 +121,27 @@ const KernelTable& select_kernels() {
     return *best;
 }
 
+/// Chooses among the kernels of the three metrics. Cosine is a dot product.
+template <typename Kernel>
+Kernel for_metric(model::Distance distance, Kernel dot, Kernel euclid, Kernel manhattan) {
+    if (distance == model::Distance::kEuclid) return euclid;
+    return distance == model::Distance::kManhattan ? manhattan : dot;
+}
+
 }  // namespace
 
 KernelTable::Similarity KernelTable::similarity(model::Distance distance) const noexcept {
-    switch (distance) {
-        case model::Distance::kCosine:
-        case model::Distance::kDot:
-            return dot;
-        case model::Distance::kEuclid:
-            return negative_squared_euclid;
-        case model::Distance::kManhattan:
-            return negative_manhattan;
-    }
-    return dot;
+    return for_metric(distance, dot, negative_squared_euclid, negative_manhattan);
 }
 
 KernelTable::SimilarityMany KernelTable::similarity_many(model::Distance distance) const noexcept {
-    switch (distance) {
-        case model::Distance::kCosine:
-        case model::Distance::kDot:
-            return dot_many;
-        case model::Distance::kEuclid:
-            return negative_squared_euclid_many;
-        case model::Distance::kManhattan:
-            return negative_manhattan_many;
-    }
-    return dot_many;
+    return for_metric(distance, dot_many, negative_squared_euclid_many, negative_manhattan_many);
 }
 
 KernelTable::PackedMany KernelTable::packed_many(Packing packing,
                                                  model::Distance distance) const noexcept {
     const auto& metrics = packed[static_cast<std::size_t>(packing)];
-    switch (distance) {
-        case model::Distance::kCosine:
-        case model::Distance::kDot:
-            return metrics[0];
-        case model::Distance::kEuclid:
-            return metrics[1];
-        case model::Distance::kManhattan:
-            return metrics[2];
-    }
-    return metrics[0];
+    return for_metric(distance, metrics[0], metrics[1], metrics[2]);
 }
 
 const KernelTable& kernels() {

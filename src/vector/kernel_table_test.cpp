@@ -527,14 +527,9 @@ TEST(Distance, ScoresConvertBothWays) {
     EXPECT_FLOAT_EQ(score_from_raw(model::Distance::kEuclid, -9.0F), 3.0F);
     EXPECT_FLOAT_EQ(score_from_raw(model::Distance::kManhattan, -4.5F), 4.5F);
     EXPECT_FLOAT_EQ(score_from_raw(model::Distance::kCosine, 0.25F), 0.25F);
-    EXPECT_FLOAT_EQ(raw_from_score(model::Distance::kEuclid, 3.0F), -9.0F);
-    EXPECT_FLOAT_EQ(raw_from_score(model::Distance::kManhattan, 4.5F), -4.5F);
-    EXPECT_FLOAT_EQ(raw_from_score(model::Distance::kDot, -7.0F), -7.0F);
     EXPECT_FLOAT_EQ(score_from_raw(model::Distance::kEuclid, 0.0F), 0.0F);
     EXPECT_TRUE(larger_is_better(model::Distance::kDot));
     EXPECT_FALSE(larger_is_better(model::Distance::kManhattan));
-    // A negative Euclid threshold rejects everything: it is above every raw similarity.
-    EXPECT_GT(raw_from_score(model::Distance::kEuclid, -1.0F), 0.0F);
 }
 
 }  // namespace

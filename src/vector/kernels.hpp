@@ -10,14 +10,6 @@
 
 #include <qdrantd/vector/code_block.hpp>
 
-#define QD_DECLARE_PACKED_KERNEL(name)                                                            \
-    void name(const float* query, const std::byte* const* rows, std::size_t count, std::size_t n, \
-              float* out) noexcept;
-
-#define QD_DECLARE_CODE_KERNEL(name)                                                        \
-    void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
-              std::size_t bytes, std::int32_t* out) noexcept;
-
 /// Defines a KernelTable::CodeDotMany kernel that forwards to the given function.
 #define QD_DEFINE_CODE_KERNEL(name, ...)                                                    \
     void name(const std::int8_t* query, const std::uint8_t* const* rows, std::size_t count, \
@@ -28,10 +20,7 @@
 /// The integer kernels. Some levels define only these and inherit the rest.
 #define QD_DECLARE_PRODUCT_KERNELS(level)                                                    \
     namespace level {                                                                        \
-    QD_DECLARE_CODE_KERNEL(dot_small_u8_many)                                                \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u4_many)                                                   \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u2_many)                                                   \
-    QD_DECLARE_CODE_KERNEL(dot_s8_u1_many)                                                   \
+    CodeKernel dot_small_u8_many, dot_s8_u4_many, dot_s8_u2_many, dot_s8_u1_many;            \
     void compare_block(const CodeBlock& rows, std::size_t first, const CodeBlock& others,    \
                        float* out) noexcept;                                                 \
     void find_nearest_in_block(const CodeBlock& block, std::size_t compared, float* scratch, \
@@ -57,30 +46,24 @@
     double dot_f32_i16(const float* numbers, const std::int16_t* values, std::size_t n) noexcept; \
     }
 
-#define QD_DECLARE_KERNELS(level)                                                                 \
-    QD_DECLARE_PRODUCT_KERNELS(level)                                                             \
-    namespace level {                                                                             \
-    float dot(const float* a, const float* b, std::size_t n) noexcept;                            \
-    float negative_squared_euclid(const float* a, const float* b, std::size_t n) noexcept;        \
-    float negative_manhattan(const float* a, const float* b, std::size_t n) noexcept;             \
-    void dot_many(const float* query, const float* const* rows, std::size_t count, std::size_t n, \
-                  float* out) noexcept;                                                           \
-    void negative_squared_euclid_many(const float* query, const float* const* rows,               \
-                                      std::size_t count, std::size_t n, float* out) noexcept;     \
-    void negative_manhattan_many(const float* query, const float* const* rows, std::size_t count, \
-                                 std::size_t n, float* out) noexcept;                             \
-    QD_DECLARE_PACKED_KERNEL(dot_half_many)                                                       \
-    QD_DECLARE_PACKED_KERNEL(negative_squared_euclid_half_many)                                   \
-    QD_DECLARE_PACKED_KERNEL(negative_manhattan_half_many)                                        \
-    QD_DECLARE_PACKED_KERNEL(dot_byte_many)                                                       \
-    QD_DECLARE_PACKED_KERNEL(negative_squared_euclid_byte_many)                                   \
-    QD_DECLARE_PACKED_KERNEL(negative_manhattan_byte_many)                                        \
-    QD_DECLARE_PACKED_KERNEL(dot_code4_many)                                                      \
-    QD_DECLARE_PACKED_KERNEL(dot_code8_many)                                                      \
-    QD_DECLARE_PACKED_KERNEL(dot_code16_many)                                                     \
+#define QD_DECLARE_KERNELS(level)                                                       \
+    QD_DECLARE_PRODUCT_KERNELS(level)                                                   \
+    namespace level {                                                                   \
+    PairKernel dot, negative_squared_euclid, negative_manhattan;                        \
+    RowsKernel<float> dot_many, negative_squared_euclid_many, negative_manhattan_many;  \
+    RowsKernel<std::byte> dot_half_many, negative_squared_euclid_half_many,             \
+        negative_manhattan_half_many, dot_byte_many, negative_squared_euclid_byte_many, \
+        negative_manhattan_byte_many, dot_code4_many, dot_code8_many, dot_code16_many;  \
     }
 
 namespace qdrantd::vec {
+
+using PairKernel = float(const float* a, const float* b, std::size_t n) noexcept;
+template <typename Row>
+using RowsKernel = void(const float* query, const Row* const* rows, std::size_t count,
+                        std::size_t n, float* out) noexcept;
+using CodeKernel = void(const std::int8_t* query, const std::uint8_t* const* rows,
+                        std::size_t count, std::size_t bytes, std::int32_t* out) noexcept;
 
 /// The values of the 4-bit codes: the Lloyd-Max quantizer of the normal distribution (Max, 1960),
 /// in units of 2.733 / 127.
@@ -100,7 +83,7 @@ QD_DECLARE_PRODUCT_KERNELS(avx512bw)
 QD_DECLARE_PRODUCT_KERNELS(emulated)  // defined by the tests
 
 namespace avx2 {
-QD_DECLARE_CODE_KERNEL(dot_s8_u8_many)
+CodeKernel dot_s8_u8_many;
 void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* tables,
                        std::size_t bytes, std::uint8_t* sums) noexcept;
 }  // namespace avx2
@@ -110,5 +93,3 @@ void add_table_lookups(const std::uint8_t* const* columns, const std::uint8_t* t
 #undef QD_DECLARE_KERNELS
 #undef QD_DECLARE_QUANTIZATION_KERNELS
 #undef QD_DECLARE_PRODUCT_KERNELS
-#undef QD_DECLARE_PACKED_KERNEL
-#undef QD_DECLARE_CODE_KERNEL

@@ -12,6 +12,7 @@
 #include <qdrantd/model/validate.hpp>
 #include <qdrantd/vector/distance.hpp>
 #include <qdrantd/vector/half.hpp>
+#include <qdrantd/vector/page_arena.hpp>
 
 #include "vector/kernels.hpp"
 
@@ -24,10 +25,6 @@ using model::Distance;
 constexpr std::size_t kFloatUnit = 16;
 constexpr std::size_t kRotatedUnit = 32;
 constexpr float kCode4Step = 2.733F / 127;
-
-std::size_t round_up_to(std::size_t value, std::size_t unit) {
-    return (value + unit - 1) / unit * unit;
-}
 
 bool rotates(Datatype datatype) {
     return datatype == Datatype::kTurbo4 || datatype == Datatype::kTurbo8 ||
@@ -142,7 +139,7 @@ VectorCodec::VectorCodec(std::uint32_t dimension, Distance distance, Datatype da
     : dimension_(dimension),
       distance_(distance),
       datatype_(datatype),
-      padded_dimension_(round_up_to(dimension, rotates(datatype) ? kRotatedUnit : kFloatUnit)),
+      padded_dimension_(round_up(dimension, rotates(datatype) ? kRotatedUnit : kFloatUnit)),
       trailer_offset_(component_bytes(datatype, padded_dimension_)),
       encoded_bytes_(trailer_offset_) {
     QD_ASSERT(dimension > 0);
@@ -276,7 +273,7 @@ void VectorCodec::decode(const std::byte* row, float* vector) const {
 
 VectorScorer::Floats VectorScorer::floats(std::size_t count) {
     constexpr std::size_t kCacheLineBytes = 64;
-    const std::size_t bytes = round_up_to(count * sizeof(float), kCacheLineBytes);
+    const std::size_t bytes = round_up(count * sizeof(float), kCacheLineBytes);
     Floats memory(static_cast<float*>(std::aligned_alloc(kCacheLineBytes, bytes)));
     QD_ASSERT(memory != nullptr);
     std::memset(memory.get(), 0, bytes);

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <new>
 #include <utility>
 
 #include <fmt/format.h>
@@ -23,7 +22,7 @@ class AnonymousChunks final : public ChunkSource {
   public:
     Result<std::span<std::byte>> chunk(std::size_t /*index*/, std::size_t size) override {
         // Allocate whole pages, so that a mapping of the chunk's file can replace them.
-        QD_ASSIGN(const auto memory, arena_.allocate((size + kPage - 1) / kPage * kPage));
+        QD_ASSIGN(const auto memory, arena_.allocate(round_up(size, kPage)));
         return memory.first(size);
     }
 
@@ -55,12 +54,8 @@ VectorStorage::VectorStorage(VectorCodec codec, std::unique_ptr<ChunkSource> sou
       shift_(static_cast<std::uint32_t>(
           std::countr_zero(indirect ? kPointersPerChunk : vectors_per_chunk(codec_)))),
       mask_((1U << shift_) - 1),
-      source_(std::move(source)) {
-    auto table = table_memory_.allocate(kMaxChunks * sizeof(std::atomic<std::byte*>));
-    if (!table.ok()) throw std::bad_alloc();
-    // Zero bytes are null pointers; the memory is zero and stays untouched until it is used.
-    chunks_ = reinterpret_cast<std::atomic<std::byte*>*>(table->data());
-}
+      source_(std::move(source)),
+      chunks_(table_memory_.allocate_array<std::atomic<std::byte*>>(kMaxChunks)) {}
 
 VectorStorage::~VectorStorage() = default;
 

@@ -29,8 +29,6 @@ inline float clamp_similarity(float raw) noexcept {
 
 /// Converts a raw similarity to the score that clients see: a distance for Euclid and Manhattan.
 float score_from_raw(model::Distance distance, float raw) noexcept;
-/// Inverse of score_from_raw.
-float raw_from_score(model::Distance distance, float score) noexcept;
 /// True for Cosine and Dot, false for Euclid and Manhattan.
 bool larger_is_better(model::Distance distance) noexcept;
 

@@ -17,6 +17,7 @@
 #include <atomic>
 #include <cstddef>
 #include <mutex>
+#include <new>
 #include <span>
 #include <string>
 #include <utility>
@@ -45,6 +46,21 @@ class PageArena {
     PageArena& operator=(const PageArena&) = delete;
 
     Result<std::span<std::byte>> allocate(std::size_t size);
+    /// Allocates `count` zeroed values, which for pointers are null. Throws std::bad_alloc.
+    template <typename T>
+    T* allocate_array(std::size_t count) {
+        const auto memory = allocate(count * sizeof(T));
+        if (!memory.ok()) throw std::bad_alloc();
+        return reinterpret_cast<T*>(memory->data());
+    }
+    /// Points an entry of a block table at a new array, unless it is set already.
+    template <typename T>
+    void allocate_once(std::atomic<T*>& entry, std::size_t count) {
+        if (entry.load(std::memory_order_acquire) != nullptr) return;
+        const std::lock_guard lock(once_mutex_);
+        if (entry.load(std::memory_order_relaxed) == nullptr)
+            entry.store(allocate_array<T>(count), std::memory_order_release);
+    }
     /// Bytes allocated. Untouched pages are not resident yet.
     [[nodiscard]] std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
     /// For a file-backed arena, the bytes that are in the page cache.
@@ -62,6 +78,7 @@ class PageArena {
 
     const std::string directory_;
     const Pages pages_ = Pages::kSmallThenHuge;
+    std::mutex once_mutex_;     // locked before mutex_
     mutable std::mutex mutex_;  // guards regions_ and used_
     std::vector<Region> regions_;
     std::size_t used_ = 0;  // bytes allocated from the last region

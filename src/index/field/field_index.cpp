@@ -13,13 +13,6 @@
 
 namespace qdrantd::index {
 
-CardinalityEstimate estimate_of(const MatchBounds& bounds, std::uint64_t total) {
-    const auto lower = bounds.certain().cardinality();
-    if (bounds.is_exact()) return {lower, lower, lower};
-    const auto upper = bounds.is_open() ? std::max(total, lower) : bounds.possible().cardinality();
-    return {lower, (lower + upper) / 2, upper};
-}
-
 Result<std::shared_ptr<FieldIndex>> FieldIndex::make(const model::FieldSchema& schema) {
     using IndexPointer = std::shared_ptr<FieldIndex>;
     switch (schema.type) {
@@ -80,44 +73,23 @@ void FieldIndex::remove(Slot slot, const ExtractedField& extracted) {
     uncounted_.remove(slot);
 }
 
-MatchBounds FieldIndex::find(const model::Range& /*range*/) const {
-    return other_types_may_match();
-}
-MatchBounds FieldIndex::find(const model::ExactRange& /*range*/) const {
-    return other_types_may_match();
-}
-MatchBounds FieldIndex::find(const model::DatetimeRange& /*range*/) const {
-    return other_types_may_match();
-}
-MatchBounds FieldIndex::find(const GeoArea& /*area*/) const { return other_types_may_match(); }
-
-CardinalityEstimate FieldIndex::estimate(const model::Match& match) const {
-    return estimate_by_finding(match);
-}
-CardinalityEstimate FieldIndex::estimate(const model::Range& range) const {
-    return estimate_by_finding(range);
-}
-CardinalityEstimate FieldIndex::estimate(const model::ExactRange& range) const {
-    return estimate_by_finding(range);
-}
-CardinalityEstimate FieldIndex::estimate(const model::DatetimeRange& range) const {
-    return estimate_by_finding(range);
-}
-CardinalityEstimate FieldIndex::estimate(const GeoArea& area) const {
-    return estimate_by_finding(area);
+CardinalityEstimate FieldIndex::estimate(const FieldClause& clause) const {
+    const auto bounds = find(clause);
+    const auto lower = bounds.certain().cardinality();
+    const auto upper = bounds.possible().cardinality();
+    return {lower, (lower + upper) / 2, upper};
 }
 
-MatchBounds FieldIndex::find_by_original_text(const model::Match& match) const {
-    bool by_text = std::holds_alternative<model::MatchText>(match);
-    if (const auto* value = std::get_if<model::MatchValue>(&match)) {
-        by_text = std::holds_alternative<std::string>(value->value);
-    } else if (const auto* any = std::get_if<model::MatchAny>(&match)) {
-        by_text = std::holds_alternative<std::vector<std::string>>(any->values);
-    } else if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
-        by_text = std::holds_alternative<std::vector<std::string>>(except->values);
-        if (!by_text) return except_no_own_values();
-    }
-    return by_text ? any_value_may_match() : other_types_may_match();
+MatchBounds FieldIndex::find_other_types(const FieldClause& clause) const {
+    // A value of the own type equals no operand, so it satisfies every `except` list.
+    if (match_of<model::MatchExcept>(clause))
+        return MatchBounds::between(own_type_, own_type_ | other_types_);
+    return MatchBounds::between({}, other_types_);
+}
+
+MatchBounds FieldIndex::find_by_original_text(const FieldClause& clause) const {
+    const bool by_text = match_of<model::MatchText>(clause) || ValueList<std::string>::of(clause);
+    return by_text ? any_value_may_match() : find_other_types(clause);
 }
 
 MatchBounds FieldIndex::except_values(const Roaring& in_list) const {

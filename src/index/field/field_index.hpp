@@ -9,8 +9,11 @@
 // Ownership: the index copies the strings that it stores.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 
 #include <roaring/roaring.hh>
@@ -18,7 +21,6 @@
 #include <qdrantd/index/payload_index.hpp>
 #include <qdrantd/model/point/payload_reader.hpp>
 
-#include "index/geo/geo_area.hpp"
 #include "index/payload/match_bounds.hpp"
 #include "index/postings/bulk_load.hpp"
 #include "index/postings/slot_list.hpp"
@@ -28,8 +30,33 @@ namespace qdrantd::index {
 
 class TextIndex;
 
-/// Converts match bounds over `total` slots into a cardinality estimate.
-CardinalityEstimate estimate_of(const MatchBounds& bounds, std::uint64_t total);
+using FieldClause = decltype(model::FieldCondition::clause);
+
+/// Returns the clause's match if it is of the given kind, and otherwise null.
+template <typename Kind>
+const Kind* match_of(const FieldClause& clause) {
+    return std::get_if<Kind>(std::get_if<model::Match>(&clause));
+}
+
+/// The values that a `value`, `any` or `except` match lists.
+template <typename Value>
+struct ValueList {
+    std::span<const Value> values;
+    bool is_except = false;
+
+    /// Returns nullopt for other clauses, and for values of another type.
+    static std::optional<ValueList> of(const FieldClause& clause) {
+        if (const auto* one = match_of<model::MatchValue>(clause)) {
+            const auto* value = std::get_if<Value>(&one->value);
+            return value ? std::optional(ValueList{{value, 1}}) : std::nullopt;
+        }
+        const auto* any = match_of<model::MatchAny>(clause);
+        const auto* except = match_of<model::MatchExcept>(clause);
+        if (any == nullptr && except == nullptr) return std::nullopt;
+        const auto* list = std::get_if<std::vector<Value>>(any ? &any->values : &except->values);
+        return list ? std::optional(ValueList{*list, except != nullptr}) : std::nullopt;
+    }
+};
 
 /// The values that a payload, or one array element, has for one index. Reused to avoid allocations.
 struct ExtractedField {
@@ -37,14 +64,8 @@ struct ExtractedField {
     TextDocument text;  // Used by text indexes only.
 };
 
-/// Receives the values of a field one by one, each with the slots that have it.
-class ValueSink {
-  public:
-    virtual ~ValueSink() = default;
-    /// Returns false to stop the iteration.
-    virtual bool take(const FieldValue& value, const SlotList& slots) = 0;
-    virtual bool take(const FieldValue& value, const Roaring& slots) = 0;
-};
+/// Receives the values of a field, each with the slots that have it. Returns false to stop.
+using ValueSink = std::function<bool(const FieldValue& value, const SlotList& slots)>;
 
 class FieldIndex {
   public:
@@ -63,23 +84,16 @@ class FieldIndex {
     virtual void begin_bulk_load() {}
     [[nodiscard]] virtual BulkLoads take_bulk_loads() { return {}; }
 
-    [[nodiscard]] virtual MatchBounds find(const model::Match& match) const = 0;
-    [[nodiscard]] virtual MatchBounds find(const model::Range& range) const;
-    [[nodiscard]] virtual MatchBounds find(const model::ExactRange& range) const;
-    [[nodiscard]] virtual MatchBounds find(const model::DatetimeRange& range) const;
-    [[nodiscard]] virtual MatchBounds find(const GeoArea& area) const;
+    /// The result is never open. REQUIRES: the clause is not one that PresenceIndex serves.
+    [[nodiscard]] virtual MatchBounds find(const FieldClause& clause) const = 0;
     /// Cheaper than find() if the sizes of the posting lists suffice.
-    [[nodiscard]] virtual CardinalityEstimate estimate(const model::Match& match) const;
-    [[nodiscard]] virtual CardinalityEstimate estimate(const model::Range& range) const;
-    [[nodiscard]] virtual CardinalityEstimate estimate(const model::ExactRange& range) const;
-    [[nodiscard]] virtual CardinalityEstimate estimate(const model::DatetimeRange& range) const;
-    [[nodiscard]] virtual CardinalityEstimate estimate(const GeoArea& area) const;
+    [[nodiscard]] virtual CardinalityEstimate estimate(const FieldClause& clause) const;
 
     /// Visits the values in any order. Returns false if the index cannot enumerate them.
-    [[nodiscard]] virtual bool each_value(ValueSink& /*sink*/) const { return false; }
+    [[nodiscard]] virtual bool each_value(const ValueSink& /*sink*/) const { return false; }
     /// Returns false if the values have no order.
     [[nodiscard]] virtual bool each_in_order(const ValueOrder& /*order*/,
-                                             ValueSink& /*sink*/) const {
+                                             const ValueSink& /*sink*/) const {
         return false;
     }
     /// Returns this index if it is a text index, and null otherwise.
@@ -107,33 +121,51 @@ class FieldIndex {
     virtual void add_text(Slot /*slot*/, const TextDocument& /*text*/) {}
     virtual void erase_text(Slot /*slot*/, const TextDocument& /*text*/) {}
 
-    /// The result for a clause that only values of other types can satisfy.
-    [[nodiscard]] MatchBounds other_types_may_match() const {
-        return MatchBounds::between({}, other_types_);
-    }
+    /// The result for a clause whose operands do not have the index's own type.
+    [[nodiscard]] MatchBounds find_other_types(const FieldClause& clause) const;
     /// The result for a clause that any value may satisfy.
     [[nodiscard]] MatchBounds any_value_may_match() const {
         return MatchBounds::between({}, own_type_ | other_types_);
     }
     /// The result for an index that does not store strings as they were written.
-    [[nodiscard]] MatchBounds find_by_original_text(const model::Match& match) const;
-    /// The result for an `except` list without values of the index's own type.
-    [[nodiscard]] MatchBounds except_no_own_values() const {
-        return MatchBounds::between(own_type_, own_type_ | other_types_);
+    [[nodiscard]] MatchBounds find_by_original_text(const FieldClause& clause) const;
+    /// Here and below, `postings_of(value)` returns a posting list, or null if there is none.
+    template <typename Value, typename PostingsOf>
+    [[nodiscard]] MatchBounds find_listed(const ValueList<Value>& list,
+                                          const PostingsOf& postings_of) const {
+        SlotUnionBuilder builder;
+        for (const auto& value : list.values) {
+            if (const auto* slots = postings_of(value)) builder.add(*slots);
+        }
+        return list.is_except ? except_values(builder.build())
+                              : MatchBounds::exactly(builder.build());
     }
-    /// The result for an `except` list, given the slots that have one of its values.
-    [[nodiscard]] MatchBounds except_values(const Roaring& in_list) const;
-    /// Estimates a union of posting lists that rarely overlap from their largest and total size.
-    [[nodiscard]] CardinalityEstimate estimate_from_counts(std::uint64_t largest,
-                                                           std::uint64_t sum) const;
+    /// Estimates the slots that have one of the values, assuming that few have several.
+    template <typename Values, typename PostingsOf>
+    [[nodiscard]] CardinalityEstimate estimate_any(const Values& values,
+                                                   const PostingsOf& postings_of) const {
+        std::uint64_t largest = 0;
+        std::uint64_t sum = 0;
+        for (const auto& value : values) {
+            const auto* slots = postings_of(value);
+            if (slots == nullptr) continue;
+            largest = std::max<std::uint64_t>(largest, slots->size());
+            sum += slots->size();
+        }
+        return estimate_from_counts(largest, sum);
+    }
+    /// Estimates the slots of a range that contains `pairs` pairs of value and slot.
+    [[nodiscard]] CardinalityEstimate estimate_range(std::uint64_t pairs) const {
+        return estimate_from_counts(has_multi_valued() ? 0 : pairs, pairs);
+    }
     [[nodiscard]] bool has_multi_valued() const { return !multi_valued_.isEmpty(); }
     [[nodiscard]] const Roaring& own_type_slots() const { return own_type_; }
 
   private:
-    template <typename Clause>
-    [[nodiscard]] CardinalityEstimate estimate_by_finding(const Clause& clause) const {
-        return estimate_of(find(clause), own_type_.cardinality() + other_types_.cardinality());
-    }
+    /// The result for an `except` list, given the slots that have one of its values.
+    [[nodiscard]] MatchBounds except_values(const Roaring& in_list) const;
+    [[nodiscard]] CardinalityEstimate estimate_from_counts(std::uint64_t largest,
+                                                           std::uint64_t sum) const;
 
     Roaring own_type_;      // Slots with a value of this index's own type.
     Roaring other_types_;   // Slots with a non-null value of another type.

@@ -2,11 +2,9 @@
 // The index of a keyword field: a posting list per distinct string. Substring, word, prefix and
 // datetime conditions scan the distinct strings, which is much cheaper than scanning the payloads.
 // If the strings are also kept sorted, a prefix condition reads only the strings that match.
-// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <set>
-#include <string>
 #include <string_view>
 
 #include "index/field/field_index.hpp"
@@ -19,13 +17,9 @@ class KeywordIndex final : public FieldIndex {
   public:
     explicit KeywordIndex(bool by_prefix) : by_prefix_(by_prefix) {}
 
-    using FieldIndex::estimate;
-    using FieldIndex::find;
-
-    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
-    [[nodiscard]] MatchBounds find(const model::DatetimeRange& range) const override;
-    [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
-    [[nodiscard]] bool each_value(ValueSink& sink) const override;
+    [[nodiscard]] MatchBounds find(const FieldClause& clause) const override;
+    [[nodiscard]] CardinalityEstimate estimate(const FieldClause& clause) const override;
+    [[nodiscard]] bool each_value(const ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
@@ -33,7 +27,12 @@ class KeywordIndex final : public FieldIndex {
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 
-    [[nodiscard]] Roaring with_any(const std::vector<std::string>& texts) const;
+    [[nodiscard]] auto lookup() const {
+        return [this](std::string_view text) {
+            const auto found = postings_.find(text);
+            return found == postings_.end() ? nullptr : &found->second;
+        };
+    }
     [[nodiscard]] MatchBounds with_prefix(std::string_view prefix) const;
     template <typename Predicate>
     [[nodiscard]] MatchBounds where(Predicate predicate) const;

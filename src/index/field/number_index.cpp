@@ -29,7 +29,7 @@ std::optional<Reported> reported_as(Number number) {
 
 /// Merges sorted lists, reporting numbers that convert to the same value once.
 template <typename Reported, typename... Cursors>
-void merge_values(bool descending, ValueSink& sink, Cursors... cursors) {
+void merge_values(bool descending, const ValueSink& sink, Cursors... cursors) {
     std::vector<const SlotList*> lists;
     for (bool more = true; more;) {
         std::optional<Reported> next;
@@ -48,13 +48,13 @@ void merge_values(bool descending, ValueSink& sink, Cursors... cursors) {
         };
         (collect(cursors), ...);
         if (lists.size() == 1) {
-            more = sink.take(*next, *lists.front());
+            more = sink(*next, *lists.front());
             continue;
         }
         SlotUnionBuilder merged;
         for (const auto* list : lists)
             merged.add(*list);
-        more = sink.take(*next, merged.build());
+        more = sink(*next, SlotList(merged.build()));
     }
 }
 
@@ -84,38 +84,6 @@ void NumberIndex::begin_bulk_load() {
     reals_.buffer_changes();
 }
 
-BulkLoads NumberIndex::take_bulk_loads() {
-    BulkLoads loads;
-    loads.push_back(std::make_unique<PostingsBulkLoad<std::int64_t>>(integers_));
-    loads.push_back(std::make_unique<PostingsBulkLoad<std::uint64_t>>(large_));
-    loads.push_back(std::make_unique<PostingsBulkLoad<double>>(reals_));
-    return loads;
-}
-
-Roaring NumberIndex::with_any(const std::vector<std::int64_t>& values) const {
-    SlotUnionBuilder builder;
-    for (const auto value : values) {
-        if (const auto* slots = integers_.find(value)) builder.add(*slots);
-    }
-    return builder.build();
-}
-
-MatchBounds NumberIndex::find(const model::Match& match) const {
-    if (const auto* value = std::get_if<model::MatchValue>(&match)) {
-        const auto* number = std::get_if<std::int64_t>(&value->value);
-        return number ? MatchBounds::exactly(with_any({*number})) : other_types_may_match();
-    }
-    if (const auto* any = std::get_if<model::MatchAny>(&match)) {
-        const auto* numbers = std::get_if<std::vector<std::int64_t>>(&any->values);
-        return numbers ? MatchBounds::exactly(with_any(*numbers)) : other_types_may_match();
-    }
-    if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
-        const auto* numbers = std::get_if<std::vector<std::int64_t>>(&except->values);
-        return numbers ? except_values(with_any(*numbers)) : except_no_own_values();
-    }
-    return other_types_may_match();
-}
-
 template <typename Bounds>
 MatchBounds NumberIndex::in_range(const Bounds& range) const {
     SlotUnionBuilder builder;
@@ -125,53 +93,30 @@ MatchBounds NumberIndex::in_range(const Bounds& range) const {
     return MatchBounds::exactly(builder.build());
 }
 
-MatchBounds NumberIndex::find(const model::Range& range) const { return in_range(range); }
-MatchBounds NumberIndex::find(const model::ExactRange& range) const { return in_range(range); }
+MatchBounds NumberIndex::find(const FieldClause& clause) const {
+    if (const auto* range = std::get_if<model::Range>(&clause)) return in_range(*range);
+    if (const auto* range = std::get_if<model::ExactRange>(&clause)) return in_range(*range);
+    const auto list = ValueList<std::int64_t>::of(clause);
+    if (!list) return find_other_types(clause);
+    return find_listed(*list, [this](std::int64_t value) { return integers_.find(value); });
+}
 
-CardinalityEstimate NumberIndex::estimate(const model::Match& match) const {
-    const auto count = [&](std::int64_t value) -> std::uint64_t {
-        const auto* slots = integers_.find(value);
-        return slots ? slots->size() : 0;
+CardinalityEstimate NumberIndex::estimate(const FieldClause& clause) const {
+    const auto of_range = [this](const auto& range) {
+        return estimate_range(integers_.count(range) + large_.count(range) + reals_.count(range));
     };
-    if (const auto* value = std::get_if<model::MatchValue>(&match)) {
-        if (const auto* number = std::get_if<std::int64_t>(&value->value)) {
-            const auto slots = count(*number);
-            return {slots, slots, slots};
-        }
-    }
-    if (const auto* any = std::get_if<model::MatchAny>(&match)) {
-        if (const auto* numbers = std::get_if<std::vector<std::int64_t>>(&any->values)) {
-            std::uint64_t largest = 0;
-            std::uint64_t sum = 0;
-            for (const auto number : *numbers) {
-                const auto slots = count(number);
-                largest = std::max(largest, slots);
-                sum += slots;
-            }
-            return estimate_from_counts(largest, sum);
-        }
-    }
-    return FieldIndex::estimate(match);
+    if (const auto* range = std::get_if<model::Range>(&clause)) return of_range(*range);
+    if (const auto* range = std::get_if<model::ExactRange>(&clause)) return of_range(*range);
+    const auto list = ValueList<std::int64_t>::of(clause);
+    if (!list || list->is_except) return FieldIndex::estimate(clause);
+    return estimate_any(list->values, [this](std::int64_t value) { return integers_.find(value); });
 }
 
-template <typename Bounds>
-CardinalityEstimate NumberIndex::estimate_range(const Bounds& range) const {
-    const auto sum = integers_.count(range) + large_.count(range) + reals_.count(range);
-    return estimate_from_counts(has_multi_valued() ? 0 : sum, sum);
-}
-
-CardinalityEstimate NumberIndex::estimate(const model::Range& range) const {
-    return estimate_range(range);
-}
-CardinalityEstimate NumberIndex::estimate(const model::ExactRange& range) const {
-    return estimate_range(range);
-}
-
-bool NumberIndex::each_value(ValueSink& sink) const {
+bool NumberIndex::each_value(const ValueSink& sink) const {
     return counted_ == Counted::kIntegers && each_in_order({}, sink);
 }
 
-bool NumberIndex::each_in_order(const ValueOrder& order, ValueSink& sink) const {
+bool NumberIndex::each_in_order(const ValueOrder& order, const ValueSink& sink) const {
     const auto from = [&](const auto& numbers) {
         return numbers.from(order.from, order.descending);
     };

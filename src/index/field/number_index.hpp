@@ -2,7 +2,6 @@
 // The index of an integer or float field. Signed, unsigned and floating-point values have separate
 // sorted posting lists, so that no value is rounded. As on the payload itself, ranges see all
 // numbers and matches see only integers.
-// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include "index/field/field_index.hpp"
@@ -16,20 +15,15 @@ class NumberIndex final : public FieldIndex {
     enum class Counted { kAll, kIntegers };
     explicit NumberIndex(Counted counted) : counted_(counted) {}
 
-    using FieldIndex::estimate;
-    using FieldIndex::find;
-
     void begin_bulk_load() override;
-    [[nodiscard]] BulkLoads take_bulk_loads() override;
+    [[nodiscard]] BulkLoads take_bulk_loads() override {
+        return bulk_loads_of(integers_, large_, reals_);
+    }
 
-    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
-    [[nodiscard]] MatchBounds find(const model::Range& range) const override;
-    [[nodiscard]] MatchBounds find(const model::ExactRange& range) const override;
-    [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
-    [[nodiscard]] CardinalityEstimate estimate(const model::Range& range) const override;
-    [[nodiscard]] CardinalityEstimate estimate(const model::ExactRange& range) const override;
-    [[nodiscard]] bool each_value(ValueSink& sink) const override;
-    [[nodiscard]] bool each_in_order(const ValueOrder& order, ValueSink& sink) const override;
+    [[nodiscard]] MatchBounds find(const FieldClause& clause) const override;
+    [[nodiscard]] CardinalityEstimate estimate(const FieldClause& clause) const override;
+    [[nodiscard]] bool each_value(const ValueSink& sink) const override;
+    [[nodiscard]] bool each_in_order(const ValueOrder& order, const ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
@@ -38,11 +32,8 @@ class NumberIndex final : public FieldIndex {
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 
-    [[nodiscard]] Roaring with_any(const std::vector<std::int64_t>& values) const;
     template <typename Bounds>
     [[nodiscard]] MatchBounds in_range(const Bounds& range) const;
-    template <typename Bounds>
-    [[nodiscard]] CardinalityEstimate estimate_range(const Bounds& range) const;
 
     const Counted counted_;
     SortedPostings<std::int64_t> integers_;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tracks how many values a field has in each slot and where it is null, for is_empty, is_null and
 // values_count conditions. Every indexed path has one.
-// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>

@@ -23,18 +23,13 @@ std::vector<std::string> unique(std::vector<std::string> words) {
     return words;
 }
 
-std::size_t heap_bytes(const std::string& text) {
-    constexpr std::size_t kWordInlineChars = 15;
-    return text.capacity() > kWordInlineChars ? text.capacity() + 1 : 0;
-}
-
 text::AnalysisMode analysis_mode_of(TextKind kind) {
     if (kind == TextKind::kPhrase) return text::AnalysisMode::kPhrase;
     return kind == TextKind::kText ? text::AnalysisMode::kFilter : text::AnalysisMode::kAnyWord;
 }
 
-const model::MatchText* tokenized_match(const model::Match& match) {
-    const auto* text = std::get_if<model::MatchText>(&match);
+const model::MatchText* tokenized_match(const FieldClause& clause) {
+    const auto* text = match_of<model::MatchText>(clause);
     const bool by_bytes =
         text == nullptr || text->kind == TextKind::kPrefix || text->kind == TextKind::kSubstring;
     return by_bytes ? nullptr : text;
@@ -176,35 +171,24 @@ bool TextIndex::has_sequence(std::string_view text, std::string_view sequence) {
     return false;
 }
 
-MatchBounds TextIndex::find(const model::DatetimeRange& /*range*/) const {
-    return any_value_may_match();
-}
-
-MatchBounds TextIndex::find(const model::Match& match) const {
-    const auto* text = tokenized_match(match);
-    if (text == nullptr) return find_by_original_text(match);
+MatchBounds TextIndex::find(const FieldClause& clause) const {
+    // Any text may be a datetime.
+    if (std::holds_alternative<model::DatetimeRange>(clause)) return any_value_may_match();
+    const auto* text = tokenized_match(clause);
+    if (text == nullptr) return find_by_original_text(clause);
     if (text->kind == TextKind::kPhrase) return MatchBounds::exactly(with_phrase(text->text));
     const auto words = unique(analyzer_->tokens(text->text, analysis_mode_of(text->kind)));
     return MatchBounds::exactly(text->kind == TextKind::kText ? with_all(words) : with_any(words));
 }
 
-CardinalityEstimate TextIndex::estimate(const model::Match& match) const {
-    const auto* text = tokenized_match(match);
-    if (text == nullptr) return FieldIndex::estimate(match);
+CardinalityEstimate TextIndex::estimate(const FieldClause& clause) const {
+    const auto* text = tokenized_match(clause);
+    if (text == nullptr) return FieldIndex::estimate(clause);
     const bool phrase = text->kind == TextKind::kPhrase;
     if (phrase && !features_.phrases) return {};
     const auto words = unique(analyzer_->tokens(text->text, analysis_mode_of(text->kind)));
-    if (text->kind == TextKind::kTextAny) {
-        std::uint64_t largest = 0;
-        std::uint64_t sum = 0;
-        for (const auto& word : words) {
-            const auto* postings = postings_of(word);
-            if (postings == nullptr) continue;
-            largest = std::max<std::uint64_t>(largest, postings->size());
-            sum += postings->size();
-        }
-        return estimate_from_counts(largest, sum);
-    }
+    if (text->kind == TextKind::kTextAny)
+        return estimate_any(words, [this](const auto& word) { return postings_of(word); });
     const auto lists = all_lists(words);
     if (lists.empty()) return {};
     const std::uint64_t shortest = lists.front()->size();
@@ -271,9 +255,7 @@ std::vector<ScoredDocument> TextIndex::rank(const RankQuery& query) const {
 }
 
 std::size_t TextIndex::bytes() const {
-    constexpr std::size_t kNode = sizeof(std::pair<const std::string, WordId>) + 24;
-    return FieldIndex::bytes() + words_.size() * kNode + words_.bucket_count() * sizeof(void*) +
-           postings_.capacity() * sizeof(PostingList) +
+    return FieldIndex::bytes() + table_bytes(words_) + postings_.capacity() * sizeof(PostingList) +
            sequences_.capacity() * sizeof(std::string) + lengths_.bytes() +
            documents_.getSizeInBytes(false) + text_bytes_ + list_bytes_;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The full-text index of a field: a posting list per word. With scoring it also stores term
 // frequencies and document lengths, and with phrase matching the word sequence of each document.
-// Thread safety: const methods may be called concurrently, and read() concurrently with any method.
 #pragma once
 
 #include <memory>
@@ -29,14 +28,9 @@ class TextIndex final : public FieldIndex {
     TextIndex(std::shared_ptr<const text::Analyzer> analyzer, Features features)
         : analyzer_(std::move(analyzer)), features_(features) {}
 
-    using FieldIndex::estimate;
-    using FieldIndex::find;
-
     void read(ExtractedField& extracted) const override;
-    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
-    /// Any text may be a datetime, so this cannot narrow the candidates.
-    [[nodiscard]] MatchBounds find(const model::DatetimeRange& range) const override;
-    [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
+    [[nodiscard]] MatchBounds find(const FieldClause& clause) const override;
+    [[nodiscard]] CardinalityEstimate estimate(const FieldClause& clause) const override;
     [[nodiscard]] const TextIndex* text() const override { return this; }
     [[nodiscard]] std::size_t bytes() const override;
 
@@ -52,7 +46,7 @@ class TextIndex final : public FieldIndex {
         const Roaring* corpus = nullptr;
         /// Documents to exclude from the statistics. Must not be null.
         const Roaring* deleted = nullptr;
-        /// The eligible documents, if known. If null, `search.wanted` decides.
+        /// The eligible documents, if known. If null, `search.is_eligible` decides.
         const Roaring* among = nullptr;
         /// If set, replaces the statistics of this index.
         const model::TermStatistics* statistics = nullptr;

@@ -3,7 +3,17 @@
 
 #include <algorithm>
 
+#include "index/text/term_map.hpp"
+
 namespace qdrantd::index {
+namespace {
+
+bool are_uuids(std::span<const std::string> texts) {
+    return std::all_of(texts.begin(), texts.end(),
+                       [](const auto& text) { return model::PointId::parse_uuid(text).ok(); });
+}
+
+}  // namespace
 
 bool UuidIndex::accepts_type(const model::ValueView& value) const {
     return value.kind == model::ValueView::Kind::kString &&
@@ -26,77 +36,38 @@ void UuidIndex::erase(Slot slot, const model::ValueView& value) {
     if (found->second.size() == 0) postings_.erase(found);
 }
 
-UuidIndex::Lookup UuidIndex::with_any(std::span<const std::string> texts) const {
-    Lookup lookup;
-    SlotUnionBuilder builder;
-    for (const auto& text : texts) {
-        const auto uuid = model::PointId::parse_uuid(text);
-        if (!uuid.ok()) {
-            lookup.all_uuids = false;
-            continue;
-        }
-        const auto found = postings_.find(*uuid);
-        if (found == postings_.end()) continue;
-        builder.add(found->second);
-        lookup.largest = std::max<std::uint64_t>(lookup.largest, found->second.size());
-        lookup.sum += found->second.size();
-    }
-    lookup.slots = builder.build();
-    return lookup;
+const SlotList* UuidIndex::postings_of(const std::string& text) const {
+    const auto uuid = model::PointId::parse_uuid(text);
+    const auto found = uuid.ok() ? postings_.find(*uuid) : postings_.end();
+    return found == postings_.end() ? nullptr : &found->second;
 }
 
-MatchBounds UuidIndex::find(const model::Match& match) const {
-    const auto bounds_for = [this](std::span<const std::string> texts) {
-        auto found = with_any(texts);
-        auto exact = MatchBounds::exactly(std::move(found.slots));
-        return found.all_uuids ? exact : MatchBounds::unite(exact, other_types_may_match());
-    };
-    if (const auto* value = std::get_if<model::MatchValue>(&match)) {
-        if (const auto* text = std::get_if<std::string>(&value->value))
-            return bounds_for({text, 1});
-    }
-    if (const auto* any = std::get_if<model::MatchAny>(&match)) {
-        if (const auto* texts = std::get_if<std::vector<std::string>>(&any->values)) {
-            return bounds_for(*texts);
-        }
-    }
-    if (const auto* except = std::get_if<model::MatchExcept>(&match)) {
-        if (const auto* texts = std::get_if<std::vector<std::string>>(&except->values)) {
-            auto found = with_any(*texts);
-            return found.all_uuids ? except_values(found.slots) : find_by_original_text(match);
-        }
-    }
-    return find_by_original_text(match);
+MatchBounds UuidIndex::find(const FieldClause& clause) const {
+    const auto list = ValueList<std::string>::of(clause);
+    if (!list) return find_by_original_text(clause);
+    auto found = find_listed(*list, [this](const auto& text) { return postings_of(text); });
+    if (are_uuids(list->values)) return found;
+    // Other strings count as values of another type, and may equal the operands that are no UUIDs.
+    return list->is_except ? any_value_may_match()
+                           : MatchBounds::unite(found, find_other_types(clause));
 }
 
-CardinalityEstimate UuidIndex::estimate(const model::Match& match) const {
-    if (const auto* value = std::get_if<model::MatchValue>(&match)) {
-        if (const auto* text = std::get_if<std::string>(&value->value)) {
-            const auto found = with_any({text, 1});
-            if (found.all_uuids) return {found.sum, found.sum, found.sum};
-        }
-    }
-    if (const auto* any = std::get_if<model::MatchAny>(&match)) {
-        if (const auto* texts = std::get_if<std::vector<std::string>>(&any->values)) {
-            const auto found = with_any(*texts);
-            if (found.all_uuids) return estimate_from_counts(found.largest, found.sum);
-        }
-    }
-    return FieldIndex::estimate(match);
+CardinalityEstimate UuidIndex::estimate(const FieldClause& clause) const {
+    const auto list = ValueList<std::string>::of(clause);
+    if (!list || list->is_except || !are_uuids(list->values)) return FieldIndex::estimate(clause);
+    return estimate_any(list->values, [this](const auto& text) { return postings_of(text); });
 }
 
-bool UuidIndex::each_value(ValueSink& sink) const {
+bool UuidIndex::each_value(const ValueSink& sink) const {
     for (const auto& [uuid, slots] : postings_) {
         const auto text = uuid.to_string();
-        if (!sink.take(std::string_view(text), slots)) break;
+        if (!sink(std::string_view(text), slots)) break;
     }
     return true;
 }
 
 std::size_t UuidIndex::bytes() const {
-    constexpr std::size_t kNode = sizeof(std::pair<const model::PointId, SlotList>) + 24;
-    return FieldIndex::bytes() + postings_.size() * kNode + list_bytes_ +
-           postings_.bucket_count() * sizeof(void*);
+    return FieldIndex::bytes() + table_bytes(postings_) + list_bytes_;
 }
 
 }  // namespace qdrantd::index

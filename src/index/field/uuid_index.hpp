@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The index of a UUID field. Values are compared as UUIDs, regardless of how they are written.
-// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <unordered_map>
@@ -13,22 +12,14 @@ namespace qdrantd::index {
 
 class UuidIndex final : public FieldIndex {
   public:
-    using FieldIndex::estimate;
-    using FieldIndex::find;
-
-    [[nodiscard]] MatchBounds find(const model::Match& match) const override;
-    [[nodiscard]] CardinalityEstimate estimate(const model::Match& match) const override;
-    [[nodiscard]] bool each_value(ValueSink& sink) const override;
+    [[nodiscard]] MatchBounds find(const FieldClause& clause) const override;
+    [[nodiscard]] CardinalityEstimate estimate(const FieldClause& clause) const override;
+    [[nodiscard]] bool each_value(const ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
 
   private:
-    /// The slots that have one of several UUIDs.
-    struct Lookup {
-        Roaring slots;
-        std::uint64_t largest = 0, sum = 0;  // The largest and the total posting list size.
-        bool all_uuids = true;               // If false, values of another type may match too.
-    };
-    [[nodiscard]] Lookup with_any(std::span<const std::string> texts) const;
+    /// Returns null if the text is no UUID, or if no slot has it.
+    [[nodiscard]] const SlotList* postings_of(const std::string& text) const;
 
     [[nodiscard]] bool accepts_type(const model::ValueView& value) const override;
     void add(Slot slot, const model::ValueView& value) override;

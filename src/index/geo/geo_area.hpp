@@ -2,7 +2,7 @@
 // Relates the area of a geo condition to a longitude-latitude rectangle. The result is "inside" or
 // "outside" only if model::inside() agrees for every point of the rectangle, which is widened
 // slightly to guarantee this.
-// Thread safety: const methods may be called concurrently. Units: degrees and metres.
+// Units: degrees and metres.
 #pragma once
 
 #include <cstdint>

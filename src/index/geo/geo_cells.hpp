@@ -3,7 +3,6 @@
 // cell is a contiguous range of entries. A query accepts whole cells that lie inside its area, and
 // tests individual points only along the border.
 // How to use: call add() and remove() as payloads change, and find() to query an area.
-// Thread safety: only const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>

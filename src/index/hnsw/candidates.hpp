@@ -2,8 +2,8 @@
 // Ordered containers for search candidates. A candidate is one 64-bit integer that packs the
 // similarity (mapped so that closer is smaller), the slot and an "expanded" bit, so integer
 // comparison orders candidates. BeamPool is a sorted array that serves as both the queue and the
-// result of an unfiltered search (the linear pool of the Glass library). BoundedHeap holds results
-// when they differ from the queue. Thread safety: none.
+// result of an unfiltered search (the linear pool of the Glass library). CandidateHeap holds
+// results when they differ from the queue.
 #pragma once
 
 #include <algorithm>
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <qdrantd/base/ids.hpp>
+#include <qdrantd/index/bounded_heap.hpp>
 
 namespace qdrantd::index::hnsw {
 
@@ -110,38 +111,6 @@ class BeamPool {
     std::size_t cursor_ = 0;  // Every entry before this position is expanded.
 };
 
-/// Keeps the best `capacity` candidates, with the worst of them on top.
-class BoundedHeap {
-  public:
-    void reset(std::size_t capacity) {
-        capacity_ = capacity;
-        entries_.clear();
-    }
-    [[nodiscard]] bool full() const { return entries_.size() >= capacity_; }
-    [[nodiscard]] bool would_accept(Candidate candidate) const {
-        return !full() || candidate < entries_.front();
-    }
-    void insert(Candidate candidate) {
-        if (!would_accept(candidate)) return;
-        if (full()) {
-            std::pop_heap(entries_.begin(), entries_.end());
-            entries_.pop_back();
-        }
-        entries_.push_back(candidate);
-        std::push_heap(entries_.begin(), entries_.end());
-    }
-    /// REQUIRES: not empty.
-    [[nodiscard]] Candidate worst() const { return entries_.front(); }
-    /// Sorts the candidates, closest first, which destroys the heap order.
-    std::vector<Candidate>& sorted() {
-        std::sort_heap(entries_.begin(), entries_.end());
-        return entries_;
-    }
-    [[nodiscard]] std::size_t size() const { return entries_.size(); }
-
-  private:
-    std::vector<Candidate> entries_;
-    std::size_t capacity_ = 0;
-};
+using CandidateHeap = BoundedHeap<Candidate>;
 
 }  // namespace qdrantd::index::hnsw

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "index/hnsw/graph.hpp"
 
-#include <new>
-
 #include <qdrantd/base/assert.hpp>
 
 namespace qdrantd::index::hnsw {
@@ -17,43 +15,26 @@ constexpr std::size_t kMaxUpperBlocks = std::size_t{Graph::kMaxSlots} >> kUpperS
 // The state of a duplicate. The state of a node is its level plus one.
 constexpr std::uint8_t kDuplicateState = 0x7f;
 
-std::size_t aligned(std::size_t bytes) { return (bytes + 63) / 64 * 64; }
-
 }  // namespace
 
 Graph::Graph(std::uint32_t m) : m_(m) {
     QD_ASSERT(m >= 2);
     const std::size_t slots = kBlockSlots;
-    duplicates_offset_ = aligned(slots * 2 * m * sizeof(Edge));
+    duplicates_offset_ = vec::round_up(slots * 2 * m * sizeof(Edge), 64);
     upper_indexes_offset_ = duplicates_offset_ + slots * sizeof(Edge);
     states_offset_ = upper_indexes_offset_ + slots * sizeof(std::uint32_t);
     locks_offset_ = states_offset_ + slots;
     block_bytes_ = locks_offset_ + slots;
-    // Zeroed memory reads as null pointers. A single allocation keeps both tables in the arena's
-    // first region, which uses small pages.
-    blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(
-        allocate(tables_, (kMaxBlocks + kMaxUpperBlocks) * sizeof(std::byte*)));
+    // A single allocation keeps both tables in the arena's first region, which uses small pages.
+    blocks_ = tables_.allocate_array<std::atomic<std::byte*>>(kMaxBlocks + kMaxUpperBlocks);
     upper_blocks_ = blocks_ + kMaxBlocks;
-}
-
-std::byte* Graph::allocate(vec::PageArena& arena, std::size_t size) {
-    auto memory = arena.allocate(size);
-    if (!memory.ok()) throw std::bad_alloc();
-    return memory->data();
 }
 
 std::uint32_t Graph::allocate_upper(std::uint32_t rows) {
     const std::uint32_t first = upper_used_.fetch_add(rows, std::memory_order_relaxed);
     for (std::uint32_t index = first >> kUpperShift; index <= (first + rows - 1) >> kUpperShift;
-         ++index) {
-        if (upper_blocks_[index].load(std::memory_order_acquire) != nullptr) continue;
-        const std::lock_guard lock(grow_mutex_);
-        if (upper_blocks_[index].load(std::memory_order_relaxed) == nullptr) {
-            upper_blocks_[index].store(
-                allocate(arena_, std::size_t{kUpperRows} * m_ * sizeof(Edge)),
-                std::memory_order_release);
-        }
-    }
+         ++index)
+        arena_.allocate_once(upper_blocks_[index], std::size_t{kUpperRows} * m_ * sizeof(Edge));
     return first;
 }
 
@@ -65,12 +46,7 @@ Edge* Graph::upper_edges(Slot slot, std::uint32_t level) const {
 
 void Graph::make_block(Slot slot) {
     QD_ASSERT(slot < kMaxSlots);
-    std::atomic<std::byte*>& block = blocks_[slot >> kBlockShift];
-    if (block.load(std::memory_order_acquire) == nullptr) {
-        const std::lock_guard lock(grow_mutex_);
-        if (block.load(std::memory_order_relaxed) == nullptr)
-            block.store(allocate(arena_, block_bytes_), std::memory_order_release);
-    }
+    arena_.allocate_once(blocks_[slot >> kBlockShift], block_bytes_);
 }
 
 void Graph::raise_bound(Slot slot) {

@@ -15,7 +15,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 
 #include <qdrantd/base/ids.hpp>
 #include <qdrantd/vector/page_arena.hpp>
@@ -111,7 +110,6 @@ class Graph {
         return reinterpret_cast<std::uint32_t*>(block(slot) + upper_indexes_offset_)[offset(slot)];
     }
     [[nodiscard]] Edge* upper_edges(Slot slot, std::uint32_t level) const;
-    static std::byte* allocate(vec::PageArena& arena, std::size_t size);
     std::uint32_t allocate_upper(std::uint32_t rows);
 
     // These members are constant after construction.
@@ -132,7 +130,6 @@ class Graph {
     std::atomic<std::size_t> duplicates_{0};
     std::atomic<Slot> slot_bound_{0};
     std::atomic<std::uint32_t> upper_used_{0};
-    std::mutex grow_mutex_;  // Guards the growth of blocks_ and upper_blocks_.
 };
 
 /// Holds the lock of one node. A thread never holds two at once.

@@ -2,7 +2,6 @@
 #include "index/hnsw/graph_file.hpp"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -14,6 +13,7 @@
 
 #include <qdrantd/base/bytes.hpp>
 #include <qdrantd/base/checksum.hpp>
+#include <qdrantd/index/file_handle.hpp>
 #include <qdrantd/storage/file.hpp>
 
 namespace qdrantd::index::hnsw {
@@ -28,24 +28,6 @@ constexpr std::size_t kBlockHeaderBytes = 12;
 constexpr std::size_t kBlockTarget = std::size_t{256} << 10;
 constexpr std::size_t kMaxBlock = std::size_t{4} << 20;
 
-class File {
-  public:
-    explicit File(int descriptor) : descriptor_(descriptor) {}
-    ~File() {
-        if (descriptor_ >= 0) ::close(descriptor_);
-    }
-    File(const File&) = delete;
-    File& operator=(const File&) = delete;
-    [[nodiscard]] int get() const { return descriptor_; }
-    [[nodiscard]] bool open() const { return descriptor_ >= 0; }
-
-  private:
-    const int descriptor_;
-};
-
-Error io_error(std::string_view action, const std::string& path) {
-    return storage::file_error(errno, fmt::format("cannot {}", action), path);
-}
 Error corrupt(const std::string& path, std::string_view problem) {
     return {ErrorCode::kChecksum, fmt::format("{}: {}", path, problem)};
 }
@@ -53,27 +35,13 @@ Error mismatch(const std::string& path, std::string_view problem) {
     return {ErrorCode::kFormat, fmt::format("{}: {}", path, problem)};
 }
 
-Status write_all(const File& file, std::string_view bytes, const std::string& path) {
-    while (!bytes.empty()) {
-        const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
-        if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) return io_error("write", path);
-        bytes.remove_prefix(static_cast<std::size_t>(written));
-    }
-    return {};
-}
-
-/// Reads exactly `size` bytes. A premature end of file is corruption.
-Status read_exactly(const File& file, std::size_t size, std::string& out, const std::string& path) {
+/// Reads exactly `size` bytes and advances `offset`. A premature end of file is corruption.
+Status read_exactly(const FileHandle& file, std::uint64_t& offset, std::size_t size,
+                    std::string& out) {
     out.resize(size);
-    for (std::size_t done = 0; done < size;) {
-        const ssize_t bytes_read = ::read(file.get(), out.data() + done, size - done);
-        if (bytes_read < 0 && errno == EINTR) continue;
-        if (bytes_read < 0) return io_error("read", path);
-        if (bytes_read == 0) return corrupt(path, "the graph file is truncated");
-        done += static_cast<std::size_t>(bytes_read);
-    }
-    return {};
+    QD_ASSIGN(const auto bytes_read, file.read_at(offset, std::as_writable_bytes(std::span(out))));
+    offset += bytes_read;
+    return bytes_read == size ? Status() : corrupt(file.path(), "the graph file is truncated");
 }
 
 struct Header {
@@ -151,22 +119,36 @@ void encode_node(const Graph& graph, Slot slot, Slot delta, ByteWriter& out) {
     }
 }
 
-Status write_block(const File& file, const std::string& payload, std::uint32_t index,
-                   const std::string& path) {
-    std::string head;
-    ByteWriter out(head);
-    out.u32(static_cast<std::uint32_t>(payload.size()));
-    out.u64(checksum64(payload, index + 1));
-    QD_TRY(write_all(file, head, path));
-    return write_all(file, payload, path);
-}
+/// Collects records into checksummed blocks, which follow the header.
+class GraphBlockWriter {
+  public:
+    explicit GraphBlockWriter(const FileHandle& file) : file_(file) {}
 
-Status sync_directory(const std::string& path) {
-    std::string parent = std::filesystem::path(path).parent_path().string();
-    if (parent.empty()) parent = ".";
-    const File directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!directory.open() || ::fsync(directory.get()) != 0) return io_error("sync", parent);
-    return {};
+    [[nodiscard]] std::string& payload() { return payload_; }
+    [[nodiscard]] std::uint32_t blocks() const { return blocks_; }
+    /// Ends the current block if it has at least `bytes_min` bytes.
+    Status flush(std::size_t bytes_min) {
+        if (payload_.size() < bytes_min) return {};
+        std::string block;
+        ByteWriter out(block);
+        out.u32(static_cast<std::uint32_t>(payload_.size()));
+        out.u64(checksum64(payload_, ++blocks_));
+        block += payload_;
+        payload_.clear();
+        return file_.write_at(std::exchange(offset_, offset_ + block.size()),
+                              std::as_bytes(std::span(block)));
+    }
+
+  private:
+    const FileHandle& file_;
+    std::string payload_;
+    std::uint64_t offset_ = kHeaderBytes;
+    std::uint32_t blocks_ = 0;
+};
+
+Status sync_handle(const FileHandle& file) {
+    if (::fsync(file.descriptor()) == 0) return {};
+    return storage::file_error(errno, "cannot sync", file.path());
 }
 
 /// Adds the nodes of one block to `graph`. `next` is the lowest slot that may follow.
@@ -236,52 +218,45 @@ Status check_edges(const Graph& graph, const Header& header, const std::string& 
     return {};
 }
 
-Status write_graph(const File& file, const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
-                   const std::string& path) {
+Status write_graph(const FileHandle& file, const Graph& graph, const GraphFileKey& key,
+                   EdgeMetric edges) {
     Header header{graph.m(), key, graph.entry(), 0, graph.slot_bound(), 0, 0, edges};
-    // The header is written last, so a file that a crash truncated has none.
-    QD_TRY(write_all(file, std::string(kHeaderBytes, '\0'), path));
-    std::string payload;
-    ByteWriter out(payload);
-    Slot next = 0;
-    for (Slot slot = 0; slot < header.slot_bound; ++slot) {
-        if (!graph.contains(slot) || graph.is_duplicate(slot)) continue;
-        encode_node(graph, slot, slot - next, out);
-        next = slot + 1;
+    GraphBlockWriter writer(file);
+    ByteWriter out(writer.payload());
+    for (Slot slot = 0, next = 0; slot < header.slot_bound; ++slot) {
+        if (graph.levels(slot) == 0) continue;
+        encode_node(graph, slot, slot - std::exchange(next, slot + 1), out);
         ++header.nodes;
-        if (payload.size() < kBlockTarget) continue;
-        QD_TRY(write_block(file, payload, header.blocks++, path));
-        payload.clear();
+        QD_TRY(writer.flush(kBlockTarget));
     }
-    if (!payload.empty()) QD_TRY(write_block(file, payload, header.blocks++, path));
-    payload.clear();
+    QD_TRY(writer.flush(1));
+    header.blocks = writer.blocks();
     for (Slot slot = 0; graph.has_duplicates() && slot < header.slot_bound; ++slot) {
-        if (!graph.contains(slot) || graph.is_duplicate(slot)) continue;
+        if (graph.levels(slot) == 0) continue;
         for (Slot duplicate = graph.next_duplicate(slot); duplicate != kNoSlot;
              duplicate = graph.next_duplicate(duplicate)) {
             out.u32(slot);
             out.u32(duplicate);
-            if (payload.size() < kBlockTarget) continue;
-            QD_TRY(write_block(file, payload, header.blocks + header.duplicate_blocks++, path));
-            payload.clear();
+            QD_TRY(writer.flush(kBlockTarget));
         }
     }
-    if (!payload.empty())
-        QD_TRY(write_block(file, payload, header.blocks + header.duplicate_blocks++, path));
+    QD_TRY(writer.flush(1));
+    header.duplicate_blocks = writer.blocks() - header.blocks;
+    // The header is written last, so a file that a crash truncated has none.
     const std::string head = encode_header(header);
-    if (::lseek(file.get(), 0, SEEK_SET) != 0) return io_error("seek in", path);
-    QD_TRY(write_all(file, head, path));
-    if (::fsync(file.get()) != 0) return io_error("sync", path);
-    return sync_directory(path);
+    QD_TRY(file.write_at(0, std::as_bytes(std::span(head))));
+    QD_TRY(sync_handle(file));
+    const auto parent = std::filesystem::path(file.path()).parent_path() / ".";
+    QD_ASSIGN(const auto directory, FileHandle::open(parent.string(), O_RDONLY | O_DIRECTORY));
+    return sync_handle(directory);
 }
 
 }  // namespace
 
 Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
                   const std::string& path) {
-    const File file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-    if (!file.open()) return io_error("create", path);
-    auto written = write_graph(file, graph, key, edges, path);
+    QD_ASSIGN(const auto file, FileHandle::open(path, O_WRONLY | O_CREAT | O_TRUNC));
+    auto written = write_graph(file, graph, key, edges);
     // A partial file is useless and wastes disk space, which may be what ran out. A failure to
     // remove it is ignored, because the original error is more informative.
     if (!written.ok()) ::unlink(path.c_str());
@@ -290,10 +265,10 @@ Status save_graph(const Graph& graph, const GraphFileKey& key, EdgeMetric edges,
 
 Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::VectorStorage& rows,
                               const std::string& path) {
-    const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!file.open()) return io_error("open", path);
+    QD_ASSIGN(const auto file, FileHandle::open(path, O_RDONLY));
+    std::uint64_t offset = 0;
     std::string bytes;
-    QD_TRY(read_exactly(file, kHeaderBytes, bytes, path));
+    QD_TRY(read_exactly(file, offset, kHeaderBytes, bytes));
     QD_ASSIGN(const Header header, decode_header(bytes, path));
     if (header.m != graph.m() || header.key.dimension != key.dimension ||
         header.key.distance != key.distance || header.key.seed != key.seed) {
@@ -304,12 +279,12 @@ Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::
     std::uint64_t next = 0;
     const std::uint64_t blocks = std::uint64_t{header.blocks} + header.duplicate_blocks;
     for (std::uint32_t block = 0; block < blocks; ++block) {
-        QD_TRY(read_exactly(file, kBlockHeaderBytes, bytes, path));
+        QD_TRY(read_exactly(file, offset, kBlockHeaderBytes, bytes));
         ByteReader head(bytes);
         const std::uint32_t size = head.u32();
         const std::uint64_t checksum = head.u64();
         if (size > kMaxBlock) return corrupt(path, "a block is too large");
-        QD_TRY(read_exactly(file, size, bytes, path));
+        QD_TRY(read_exactly(file, offset, size, bytes));
         if (checksum64(bytes, block + 1) != checksum)
             return corrupt(path, fmt::format("block {} does not match its checksum", block));
         if (block >= header.blocks) {
@@ -320,8 +295,7 @@ Result<EdgeMetric> load_graph(Graph& graph, const GraphFileKey& key, const vec::
             QD_TRY(decode_block(bytes, graph, header, rows, next, path));
         }
     }
-    char trailing = 0;
-    if (::read(file.get(), &trailing, 1) != 0)
+    if (read_exactly(file, offset, 1, bytes).ok())
         return corrupt(path, "unexpected data follows the last block");
     if (header.duplicate_blocks == 0 && graph.size() != header.nodes)
         return mismatch(path, "nodes are missing");

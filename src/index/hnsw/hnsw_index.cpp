@@ -77,6 +77,14 @@ std::vector<Slot> sample_of(const std::vector<Slot>& slots) {
     return sample;
 }
 
+std::vector<ScoredSlot> first_hits(std::span<const Candidate> candidates, std::size_t k) {
+    std::vector<ScoredSlot> hits;
+    hits.reserve(std::min(k, candidates.size()));
+    for (const Candidate candidate : candidates.first(std::min(k, candidates.size())))
+        hits.push_back({candidate_slot(candidate), candidate_similarity(candidate)});
+    return hits;
+}
+
 HnswOptions checked(HnswOptions options) {
     options.m = std::clamp(options.m, 2U, 1024U);
     options.ef_construct = std::max(options.ef_construct, options.m);
@@ -116,7 +124,7 @@ struct HnswIndex::Impl {
         : options(checked(std::move(requested))),
           rows(borrowed),
           codec(rows.dimension(), options.distance, rows.codec().datatype()),
-          wanted_codes(options.codes),
+          requested_codes(options.codes),
           graph(options.linked ? options.m : 2),
           duplicates(rows),
           norms(rows) {}
@@ -156,6 +164,7 @@ struct HnswIndex::Impl {
     void prepare(SearchContext& context) const {
         const std::size_t widest = std::size_t{4} * options.m + 1;
         context.seeds.clear();
+        context.scored = context.passed = 0;
         context.pending.resize(widest);
         context.upcoming.resize(widest);
         context.scores.resize(widest);
@@ -165,11 +174,11 @@ struct HnswIndex::Impl {
     }
 
     // These members are constant.
-    const HnswOptions options;  // wanted_codes supersedes options.codes.
+    const HnswOptions options;  // requested_codes supersedes options.codes.
     const vec::VectorStorage& rows;
     const vec::VectorCodec codec;
     // These members synchronize themselves.
-    Guarded<QuantizationOptions> wanted_codes;
+    Guarded<QuantizationOptions> requested_codes;
     Guarded<Codes> codes;  // Changing `serving` or `upcoming` also requires mode_mutex.
     Graph graph;
     DuplicateTable duplicates;
@@ -295,20 +304,20 @@ void HnswIndex::Impl::start_codes() {
 }
 
 void HnswIndex::Impl::replace_codes(std::span<const Slot> arriving) {
-    const QuantizationOptions wanted = *wanted_codes.read();
+    const QuantizationOptions requested = *requested_codes.read();
     std::vector<Slot> slots = all_slots(arriving);
     const std::vector<Slot> sample = sample_of(slots);
     Codes next;
     next.serving = codes.read()->serving;
-    next.newest_options = wanted;
+    next.newest_options = requested;
     next.calibration_size = std::max<std::size_t>(slots.size(), 1);
     slots.resize(slots.size() - arriving.size());
     std::shared_ptr<QuantizedVectors> replacement;
-    if (Quantizer::uses_quantization(wanted, codec)) {
-        replacement = std::make_shared<QuantizedVectors>(wanted, codec, rows);
+    if (Quantizer::uses_quantization(requested, codec)) {
+        replacement = std::make_shared<QuantizedVectors>(requested, codec, rows);
         next.saved = std::exchange(saved_codes, nullptr);
         const auto saved_size =
-            next.saved != nullptr && wanted.use == QuantizationOptions::Use::kAlways
+            next.saved != nullptr && requested.use == QuantizationOptions::Use::kAlways
                 ? read_first_page(*next.saved, *replacement)
                 : std::nullopt;
         if (saved_size && replacement->quantizer().fits(rows, sample)) {
@@ -333,9 +342,9 @@ void HnswIndex::Impl::replace_codes(std::span<const Slot> arriving) {
 
 bool HnswIndex::Impl::codes_are_due() const {
     if (graph.size() < kCalibrationNodes) return false;
-    const QuantizationOptions wanted = *wanted_codes.read();
+    const QuantizationOptions requested = *requested_codes.read();
     const auto current = codes.read();
-    return current->calibration_size == 0 || current->newest_options != wanted;
+    return current->calibration_size == 0 || current->newest_options != requested;
 }
 
 /// Compares the calibration with the one that the same vectors would get in any other order.
@@ -396,8 +405,8 @@ std::size_t HnswIndex::Impl::quantize_some(std::size_t limit) {
             to = static_cast<Slot>(std::min<std::size_t>(current->until, from + batch_size));
             current->next = to;
         }
-        const auto is_wanted = [&](Slot slot) { return slot < to && graph.contains(slot); };
-        if (saved != nullptr) read_page(*saved, page, *upcoming, is_wanted);
+        const auto is_in_batch = [&](Slot slot) { return slot < to && graph.contains(slot); };
+        if (saved != nullptr) read_page(*saved, page, *upcoming, is_in_batch);
         for (Slot slot = from; slot < to; ++slot) {
             if (graph.contains(slot)) upcoming->encode(slot);
         }
@@ -459,8 +468,6 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
     const auto quantized = scoring.ignore_quantization ? nullptr : codes.read()->serving;
     vec::VectorScorer& exact_scorer = *context->query_scorer;
     exact_scorer.set_vector(query);
-    context->scored = 0;
-    context->passed = 0;
     const bool by_codes = quantized != nullptr;
     const bool rescores = by_codes ? scoring.rescored.value_or(quantized->options().rescored)
                                    : graph.has_duplicates();
@@ -500,11 +507,7 @@ std::vector<ScoredSlot> HnswIndex::Impl::search(const float* query, std::size_t 
         cost->scored += context->scored;
         cost->rows += rescored_count + (by_codes ? 0 : context->scored);
     }
-    std::vector<ScoredSlot> hits;
-    hits.reserve(std::min(k, best.size()));
-    for (const Candidate candidate : best.first(std::min(k, best.size())))
-        hits.push_back({candidate_slot(candidate), candidate_similarity(candidate)});
-    return hits;
+    return first_hits(best, k);
 }
 
 struct QuantizedScorer::State {
@@ -668,18 +671,12 @@ std::vector<ScoredSlot> HnswIndex::search_by(const CustomScorer& custom_scorer, 
     impl.prepare(*context);
     context->seeds = custom_scorer.seeds;
     impl.retain_valid_seeds(start.bound, *context);
-    context->scored = 0;
-    context->passed = 0;
     FunctionView view(impl.rows, custom_scorer.score);
     const auto nodes = search_graph(impl.graph, view, start, k, std::max(ef, k), filter, *context);
     expand_duplicates(impl.graph, nodes, k, filter, context->chosen);
     cost.scored += context->scored;
     cost.rows += context->scored;
-    std::vector<ScoredSlot> hits;
-    for (const Candidate candidate :
-         std::span(context->chosen).first(std::min(k, context->chosen.size())))
-        hits.push_back({candidate_slot(candidate), candidate_similarity(candidate)});
-    return hits;
+    return first_hits(context->chosen, k);
 }
 
 bool HnswIndex::may_scan() const { return impl_->norms.norms_vary(); }
@@ -700,7 +697,7 @@ std::optional<QuantizedScorer> HnswIndex::scorer(const float* query) const {
 }
 
 void HnswIndex::set_quantization(const QuantizationOptions& codes) {
-    *impl_->wanted_codes.lock() = codes;
+    *impl_->requested_codes.lock() = codes;
 }
 
 bool HnswIndex::uses_quantization() const {

@@ -62,7 +62,7 @@ class VisitedSet {
 struct SearchContext {
     VisitedSet visited;
     BeamPool beam;
-    BoundedHeap results;
+    CandidateHeap results;
     std::vector<Candidate> queue;
     std::vector<Candidate> chosen;
     std::vector<Slot> seeds;  // Additional start nodes on level 0.

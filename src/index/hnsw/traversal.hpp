@@ -167,7 +167,7 @@ inline Candidate pop(std::vector<Candidate>& queue) {
 template <typename View>
 void filtered_search(const Graph& graph, View& view, ScoredNode from, std::size_t ef,
                      NodeFilter& filter, SearchContext& context) {
-    BoundedHeap& results = context.results;
+    CandidateHeap& results = context.results;
     results.reset(ef);
     context.queue.clear();
     const auto consider = [&](float similarity, Slot slot) {

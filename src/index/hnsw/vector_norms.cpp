@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <new>
 
 #include <qdrantd/vector/kernel_table.hpp>
 
@@ -20,18 +19,11 @@ constexpr std::size_t kLongestVectors = 64;
 constexpr double kSquaredLengthMin = 1e-36;
 constexpr double kSquaredLengthMax = 1e36;
 
-template <typename T>
-T* zeroed_array(vec::PageArena& arena, std::size_t count) {
-    const auto memory = arena.allocate(count * sizeof(T));
-    if (!memory.ok()) throw std::bad_alloc();
-    return reinterpret_cast<T*>(memory->data());
-}
-
 }  // namespace
 
 double VectorNorms::squared_length(Slot slot) const {
     constexpr std::size_t kKernelUnit = 16;
-    const std::size_t padded = (rows_.dimension() + kKernelUnit - 1) / kKernelUnit * kKernelUnit;
+    const std::size_t padded = vec::round_up(rows_.dimension(), kKernelUnit);
     std::vector<float> row(padded);
     rows_.codec().decode(rows_.encoded(slot), row.data());
     return vec::kernels().squared_length(row.data(), padded);
@@ -65,7 +57,7 @@ bool VectorNorms::norms_vary_widely() const {
 
 void VectorNorms::start_varying() {
     if (blocks_ != nullptr) return;
-    blocks_ = zeroed_array<std::atomic<Cell*>>(table_, Graph::kMaxSlots >> kBlockShift);
+    blocks_ = table_.allocate_array<std::atomic<Cell*>>(Graph::kMaxSlots >> kBlockShift);
     norms_vary_.store(true, std::memory_order_release);
 }
 
@@ -76,12 +68,7 @@ void VectorNorms::append_longest(std::vector<Slot>& out) const {
 }
 
 float VectorNorms::compute(Slot slot) const {
-    if (cell_of(slot) == nullptr) {
-        const std::lock_guard lock(mutex_);
-        auto& block = blocks_[slot >> kBlockShift];
-        if (block.load(std::memory_order_relaxed) == nullptr)
-            block.store(zeroed_array<Cell>(cells_, kBlockSlots), std::memory_order_release);
-    }
+    cells_.allocate_once(blocks_[slot >> kBlockShift], kBlockSlots);
     const double squared = squared_length(slot);
     const auto inverse =
         static_cast<float>(1 / (squared > kSquaredLengthMin ? std::min(squared, kSquaredLengthMax)

@@ -70,7 +70,7 @@ class VectorNorms {
     std::atomic<Cell*>* blocks_ = nullptr;
     vec::PageArena table_;
     mutable vec::PageArena cells_;
-    mutable std::mutex mutex_;  // Guards the growth of blocks_ and the members below.
+    mutable std::mutex mutex_;  // Guards the creation of blocks_ and the members below.
     double squared_norm_min_ = std::numeric_limits<double>::infinity();
     double squared_norm_max_ = 0;
     std::vector<std::pair<double, Slot>> longest_;  // A min-heap by squared norm.

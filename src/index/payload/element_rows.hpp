@@ -2,14 +2,12 @@
 // Assigns a row number to each object of one array in all payloads, so that indexes of array
 // elements can be queried and combined like indexes of points. The rows of a slot are consecutive,
 // and stay the same as long as its number of objects does.
-// How to use: call place() before indexing the elements of a slot, and release() after removing
-// them. Thread safety: only const methods may be called concurrently.
+// Call place() before indexing the elements of a slot, and release() after removing them.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include <roaring/roaring.hh>

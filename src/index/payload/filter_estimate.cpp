@@ -27,12 +27,30 @@ double share_of(const std::vector<std::uint64_t>& bounds) {
 }
 
 /// Whether the index must scan all of its values to estimate the clause.
-bool scans_all_values(const PathIndex& index,
-                      const decltype(model::FieldCondition::clause)& clause) {
-    if (index.schema.type != model::FieldType::kKeyword) return false;
-    const auto* match = std::get_if<model::Match>(&clause);
-    return match != nullptr ? std::holds_alternative<model::MatchText>(*match)
-                            : std::holds_alternative<model::DatetimeRange>(clause);
+bool scans_all_values(const PathIndex& index, const FieldClause& clause) {
+    return index.schema.type == model::FieldType::kKeyword &&
+           (match_of<model::MatchText>(clause) ||
+            std::holds_alternative<model::DatetimeRange>(clause));
+}
+
+/// Estimates one clause among `total` slots or rows.
+CardinalityEstimate estimate_clause(const PathIndex& index, std::uint64_t total,
+                                    const FieldClause& clause) {
+    const auto exactly = [](std::uint64_t n) { return CardinalityEstimate{n, n, n}; };
+    const auto others = [total](std::uint64_t n) { return total - std::min(n, total); };
+    if (const auto* empty = std::get_if<model::FieldIsEmpty>(&clause)) {
+        const auto count = index.presence.not_empty().cardinality();
+        return exactly(empty->wanted ? others(count) : count);
+    }
+    if (const auto* null = std::get_if<model::FieldIsNull>(&clause)) {
+        const auto count = index.presence.null_elements().cardinality();
+        return exactly(null->wanted ? count : others(count));
+    }
+    const auto* bounds = std::get_if<model::ValuesCount>(&clause);
+    if (bounds == nullptr) return index.values->estimate(clause);
+    const auto count = index.presence.with_count(*bounds).cardinality();
+    if (!model::within(*bounds, std::uint64_t{0})) return exactly(count);
+    return exactly(count + others(index.presence.present().cardinality()));
 }
 
 class Estimator {
@@ -75,16 +93,9 @@ class Estimator {
     CardinalityEstimate of(const Condition& condition, const model::JsonPath* outer) const {
         if (deadline_.passed()) return unknown();
         const auto at = [&](const model::JsonPath& key) { return outer ? outer->join(key) : key; };
-        if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
+        std::optional<model::FieldCondition> storage;
+        if (const auto* on = field_condition_of(condition, storage))
             return of_field(at(on->key), *on, outer != nullptr);
-        }
-        if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition)) {
-            return of_field(at(empty->key), {empty->key, model::FieldIsEmpty{true}},
-                            outer != nullptr);
-        }
-        if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
-            return of_field(at(null->key), {null->key, model::FieldIsNull{true}}, outer != nullptr);
-        }
         if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
             const auto path = at(in->key);
             auto inside = of(*in->filter, &path);
@@ -115,64 +126,19 @@ class Estimator {
 
     CardinalityEstimate of_field(const model::JsonPath& key, const model::FieldCondition& field,
                                  bool nested) const {
-        const auto* index = ready(key);
+        const auto* index = queryable_index(indexes_, key);
         if (!index || (nested && !needs_value(field))) return unknown();
         if (needs_scan_ != nullptr && scans_all_values(*index, field.clause)) {
             *needs_scan_ = true;
             return unknown();
         }
-        if (!index->rows) return clamped(std::visit(ClauseEstimator{*index, total_}, field.clause));
+        if (!index->rows) return clamped(estimate_clause(*index, total_, field.clause));
         if (std::holds_alternative<model::ValuesCount>(field.clause)) return unknown();
         // This estimate counts elements, of which a point may have several.
-        const ClauseEstimator row_estimator{*index, index->rows->all().cardinality()};
-        const auto rows = std::visit(row_estimator, field.clause);
+        const auto rows = estimate_clause(*index, index->rows->all().cardinality(), field.clause);
         return clamped({std::min<std::uint64_t>(rows.min, 1), rows.expected, rows.max});
     }
 
-    /// Estimates one clause among `total` slots or rows.
-    struct ClauseEstimator {
-        const PathIndex& index;
-        std::uint64_t total;
-
-        CardinalityEstimate operator()(const model::FieldIsEmpty& empty) const {
-            const auto count = index.presence.not_empty().cardinality();
-            return exactly(empty.wanted ? total - std::min(count, total) : count);
-        }
-        CardinalityEstimate operator()(const model::FieldIsNull& null) const {
-            const auto count = index.presence.null_elements().cardinality();
-            return exactly(null.wanted ? count : total - std::min(count, total));
-        }
-        CardinalityEstimate operator()(const model::ValuesCount& bounds) const {
-            const auto with_count = index.presence.with_count(bounds).cardinality();
-            if (!model::within(bounds, std::uint64_t{0})) return exactly(with_count);
-            const auto present = std::min(index.presence.present().cardinality(), total);
-            return exactly(with_count + total - present);
-        }
-        CardinalityEstimate operator()(const model::GeoRadius& circle) const {
-            return index.values->estimate(GeoArea(circle));
-        }
-        CardinalityEstimate operator()(const model::GeoBoundingBox& box) const {
-            return index.values->estimate(GeoArea(box));
-        }
-        CardinalityEstimate operator()(const model::GeoPolygon& polygon) const {
-            return index.values->estimate(GeoArea(polygon));
-        }
-        template <typename Clause>
-        CardinalityEstimate operator()(const Clause& clause) const {
-            return index.values->estimate(clause);
-        }
-        static CardinalityEstimate exactly(std::uint64_t n) { return {n, n, n}; }
-    };
-
-    [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const {
-        const auto found = indexes_.find(path);
-        return found != indexes_.end() && found->second.is_queryable() ? &found->second : nullptr;
-    }
-
-    [[nodiscard]] CardinalityEstimate exact(std::uint64_t n) const {
-        n = std::min(n, total_);
-        return {n, n, n};
-    }
     [[nodiscard]] CardinalityEstimate clamped(CardinalityEstimate e) const {
         return {std::min(e.min, total_), std::min(e.expected, total_), std::min(e.max, total_)};
     }
@@ -220,7 +186,7 @@ class Estimator {
     /// Computes the probability that at least `count` independent parts hold, by dynamic
     /// programming over the number of parts that hold rather than by enumerating subsets.
     [[nodiscard]] CardinalityEstimate at_least(const Estimates& parts, std::uint64_t count) const {
-        if (count == 0) return exact(total_);
+        if (count == 0) return {total_, total_, total_};
         if (count > parts.size()) return {};
         // exactly[k] is the probability that k of the parts so far hold.
         std::vector<double> exactly(parts.size() + 1, 0.0);

@@ -27,46 +27,36 @@ MatchBounds conjunction(const std::vector<MatchBounds>& parts) {
     return all;
 }
 
-/// Finds the slots or rows in `all` that satisfy a clause.
-struct ClauseEvaluator {
-    const PathIndex& index;
-    const Roaring& all;
-
-    MatchBounds operator()(const model::FieldIsEmpty& empty) const {
+/// Finds the slots or rows in `all` that satisfy a clause other than ValuesCount.
+MatchBounds find_clause(const PathIndex& index, const Roaring& all, const FieldClause& clause) {
+    if (const auto* empty = std::get_if<model::FieldIsEmpty>(&clause)) {
         auto not_empty = MatchBounds::exactly(index.presence.not_empty());
-        return empty.wanted ? not_empty.negated(all) : not_empty;
+        return empty->wanted ? not_empty.negated(all) : not_empty;
     }
-    MatchBounds operator()(const model::FieldIsNull& null) const {
+    if (const auto* null = std::get_if<model::FieldIsNull>(&clause)) {
         auto has_null = MatchBounds::exactly(index.presence.null_elements());
-        return null.wanted ? has_null : has_null.negated(all);
+        return null->wanted ? has_null : has_null.negated(all);
     }
-    MatchBounds operator()(const model::ValuesCount& bounds) const {
-        return MatchBounds::exactly(index.presence.with_count(bounds));
-    }
-    MatchBounds operator()(const model::GeoRadius& circle) const { return in(circle); }
-    MatchBounds operator()(const model::GeoBoundingBox& box) const { return in(box); }
-    MatchBounds operator()(const model::GeoPolygon& polygon) const { return in(polygon); }
-    template <typename Clause>
-    MatchBounds operator()(const Clause& clause) const {
-        return index.values->find(clause);
-    }
-
-  private:
-    template <typename Area>
-    [[nodiscard]] MatchBounds in(const Area& area) const {
-        return index.values->find(GeoArea(area));
-    }
-};
+    return index.values->find(clause);
+}
 
 /// Whether the index treats the strings of several elements as one text, although the condition
 /// applies to a single element.
 bool joins_texts(const PathIndex& index, const model::FieldCondition& field) {
-    const auto* match = std::get_if<model::Match>(&field.clause);
-    const auto* text = match ? std::get_if<model::MatchText>(match) : nullptr;
+    const auto* text = match_of<model::MatchText>(field.clause);
     return text && text->kind == model::MatchText::Kind::kText && index.values->text();
 }
 
 }  // namespace
+
+const model::FieldCondition* field_condition_of(const model::Condition& condition,
+                                                std::optional<model::FieldCondition>& storage) {
+    if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition))
+        return &storage.emplace(model::FieldCondition{empty->key, model::FieldIsEmpty{true}});
+    if (const auto* null = std::get_if<model::IsNullCondition>(&condition))
+        return &storage.emplace(model::FieldCondition{null->key, model::FieldIsNull{true}});
+    return std::get_if<model::FieldCondition>(&condition);
+}
 
 bool needs_value(const model::FieldCondition& field) {
     if (const auto* empty = std::get_if<model::FieldIsEmpty>(&field.clause)) return !empty->wanted;
@@ -78,11 +68,9 @@ bool needs_value(const model::FieldCondition& field) {
 }
 
 const PathIndex* FilterPlanner::ready(const model::JsonPath& path) const {
-    const auto found = indexes_.find(path);
-    if (found == indexes_.end() || !found->second.is_queryable()) return nullptr;
+    const auto* index = queryable_index(indexes_, path);
     // Only an index over the same rows can distinguish these elements.
-    if (elements_ && found->second.rows.get() != elements_->rows) return nullptr;
-    return &found->second;
+    return index && elements_ && index->rows.get() != elements_->rows ? nullptr : index;
 }
 
 MatchBounds FilterPlanner::evaluate(const model::Filter& filter) const {
@@ -110,15 +98,9 @@ MatchBounds FilterPlanner::any_of(const std::vector<model::Condition>& condition
 
 MatchBounds FilterPlanner::evaluate(const model::Condition& condition) const {
     if (deadline_.passed()) return MatchBounds::open();
-    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
+    std::optional<model::FieldCondition> storage;
+    if (const auto* on = field_condition_of(condition, storage))
         return field(full_path(on->key), *on);
-    }
-    if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition)) {
-        return field(full_path(empty->key), {empty->key, model::FieldIsEmpty{true}});
-    }
-    if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
-        return field(full_path(null->key), {null->key, model::FieldIsNull{true}});
-    }
     if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
         const auto array = full_path(in->key);
         auto exact = elements_ ? std::nullopt : by_elements(array, *in->filter);
@@ -142,11 +124,10 @@ MatchBounds FilterPlanner::field(const model::JsonPath& path,
     if (const auto* bounds = std::get_if<model::ValuesCount>(&field.clause)) {
         return with_count(*index, *bounds);
     }
-    if (elements_ || !index->rows)
-        return std::visit(ClauseEvaluator{*index, universe_}, field.clause);
+    if (elements_ || !index->rows) return find_clause(*index, universe_, field.clause);
     // A point matches if one element does, even if the condition is that a value is absent.
     const auto& rows = *index->rows;
-    return rows.slots_of(std::visit(ClauseEvaluator{*index, rows.all()}, field.clause));
+    return rows.slots_of(find_clause(*index, rows.all(), field.clause));
 }
 
 /// Missing values count as one value of length zero, but only if all values are missing.
@@ -203,7 +184,8 @@ MatchBounds FilterPlanner::nested_any(const model::JsonPath& array,
 
 MatchBounds FilterPlanner::nested(const model::JsonPath& array,
                                   const model::Condition& condition) const {
-    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) {
+    std::optional<model::FieldCondition> storage;
+    if (const auto* on = field_condition_of(condition, storage)) {
         if (!needs_value(*on)) return MatchBounds::open();
         const auto path = array.join(on->key);
         auto found = field(path, *on);
@@ -211,16 +193,12 @@ MatchBounds FilterPlanner::nested(const model::JsonPath& array,
         return index && joins_texts(*index, *on) ? MatchBounds::between({}, found.possible())
                                                  : found;
     }
-    if (const auto* null = std::get_if<model::IsNullCondition>(&condition)) {
-        return field(array.join(null->key), {null->key, model::FieldIsNull{true}});
-    }
     if (const auto* in = std::get_if<model::NestedCondition>(&condition)) {
         return nested(array.join(in->key), *in->filter);
     }
     if (const auto* sub = std::get_if<model::SubFilter>(&condition)) {
         return nested(array, *sub->filter);
     }
-    if (std::holds_alternative<model::IsEmptyCondition>(condition)) return MatchBounds::open();
     return MatchBounds::exactly({});  // Conditions on the point never hold for an element.
 }
 
@@ -237,8 +215,9 @@ void FilterPlanner::collect_fields(const model::Filter& filter, const model::Jso
 
 void FilterPlanner::collect_field(const model::Condition& condition, const model::JsonPath* array,
                                   FilterFields& fields) const {
-    const auto add_field = [&](const model::JsonPath& key) {
-        const auto path = array == nullptr ? key : array->join(key);
+    std::optional<model::FieldCondition> storage;
+    if (const auto* on = field_condition_of(condition, storage)) {
+        const auto path = array == nullptr ? on->key : array->join(on->key);
         const auto* index = ready(path);
         const bool is_queryable =
             index != nullptr && (array == nullptr ? !evaluate(condition).is_open()
@@ -248,12 +227,8 @@ void FilterPlanner::collect_field(const model::Condition& condition, const model
         } else {
             fields.unindexed.push_back(path);
         }
-    };
-    if (const auto* on = std::get_if<model::FieldCondition>(&condition)) return add_field(on->key);
-    if (const auto* empty = std::get_if<model::IsEmptyCondition>(&condition))
-        return add_field(empty->key);
-    if (const auto* null = std::get_if<model::IsNullCondition>(&condition))
-        return add_field(null->key);
+        return;
+    }
     if (const auto* sub = std::get_if<model::SubFilter>(&condition))
         return collect_fields(*sub->filter, array, fields);
     const auto* in = std::get_if<model::NestedCondition>(&condition);

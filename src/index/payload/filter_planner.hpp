@@ -2,11 +2,10 @@
 // Evaluates a filter on the field indexes of a segment, giving bounds on the matching slots or an
 // estimate of their number.
 // How to use: resolve the ids, take the lock, and create one planner per query.
-// Thread safety: none. Ownership: borrows all constructor arguments.
+// Ownership: borrows all constructor arguments.
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <unordered_map>
 
@@ -78,6 +77,10 @@ class FilterPlanner {
     const std::optional<Elements> elements_;
 };
 
+/// Returns a condition on one field in its general form, for which it may use `storage`. Returns
+/// null for other conditions.
+const model::FieldCondition* field_condition_of(const model::Condition& condition,
+                                                std::optional<model::FieldCondition>& storage);
 /// Whether the clause can only hold for a value that exists. Only then does an index over all
 /// elements show that some element satisfies it.
 bool needs_value(const model::FieldCondition& field);

@@ -2,7 +2,6 @@
 // Lower and upper bounds on the set of slots that satisfy a condition: some certainly match, some
 // possibly match, and the rest do not. Unlike a plain superset, bounds stay correct under negation,
 // because the slots that certainly match are the ones that `must_not` certainly excludes.
-// Thread safety: value type.
 // Invariants: certain() is a subset of possible(), which is a subset of the universe.
 #pragma once
 

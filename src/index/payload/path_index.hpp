@@ -64,4 +64,10 @@ struct PathIndex {
 
 using PathIndexes = std::map<model::JsonPath, PathIndex>;
 
+/// Returns null if the path has no index that can be queried.
+inline const PathIndex* queryable_index(const PathIndexes& indexes, const model::JsonPath& path) {
+    const auto found = indexes.find(path);
+    return found != indexes.end() && found->second.is_queryable() ? &found->second : nullptr;
+}
+
 }  // namespace qdrantd::index

@@ -60,15 +60,10 @@ struct PayloadIndex::Impl {
                 std::optional<std::string_view> new_payload);
     /// Call after changing `paths`. REQUIRES: the write lock is held.
     void refresh_paths();
-    /// Returns the extractors of the loading fields. REQUIRES: a lock is held, as for the next two.
+    /// Returns the extractors of the loading fields. REQUIRES: a lock is held, as for the next.
     [[nodiscard]] FieldExtractors fields_to_load() const;
     [[nodiscard]] bool is_unloaded(Slot slot) const {
         return slot < unloaded.size() && unloaded[slot];
-    }
-    /// Returns null if the path has no queryable index.
-    [[nodiscard]] const PathIndex* ready(const model::JsonPath& path) const {
-        const auto found = paths.find(path);
-        return found != paths.end() && found->second.is_queryable() ? &found->second : nullptr;
     }
 
     std::mutex turnstile;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <numeric>
 #include <tuple>
-#include <unordered_map>
 
 #include <fmt/core.h>
 
@@ -16,82 +15,22 @@ namespace qdrantd::index {
 
 namespace {
 
-class ValueCounter final : public ValueSink {
-  public:
-    using Visit = std::function<bool(const FieldValue&, std::uint64_t)>;
-    /// `rows` is null if the index stores slots.
-    ValueCounter(const SlotSelection& counted, const ElementRows* rows, const Visit& visit)
-        : counted_(counted), rows_(rows), visit_(visit) {}
-
-    bool take(const FieldValue& value, const SlotList& slots) override {
-        if (rows_) return take(value, slots.to_bitmap());
-        return visit_(value, counted_.among ? slots.count_in(*counted_.among)
-                                            : slots.count_below(counted_.end) -
-                                                  slots.count_in(counted_.deferred));
-    }
-    bool take(const FieldValue& value, const Roaring& slots) override {
-        return visit_(value, count(rows_ ? rows_->slots_of(slots) : slots));
-    }
-
-  private:
-    [[nodiscard]] std::uint64_t count(const Roaring& slots) const {
-        if (counted_.among) return slots.and_cardinality(*counted_.among);
-        const auto below = counted_.end == 0 ? 0 : slots.rank(counted_.end - 1);
-        return below - slots.and_cardinality(counted_.deferred);
-    }
-
-    const SlotSelection& counted_;
-    const ElementRows* const rows_;
-    const Visit& visit_;
-};
-
-class SlotLister final : public ValueSink {
-  public:
-    using Visit = std::function<bool(const FieldValue&, std::span<const Slot>)>;
-    SlotLister(const ElementRows* rows, const Visit& visit) : rows_(rows), visit_(visit) {}
-
-    bool take(const FieldValue& value, const SlotList& slots) override {
-        slots_.clear();
-        slots.append_to(slots_);
-        return emit(value);
-    }
-    bool take(const FieldValue& value, const Roaring& slots) override {
-        slots_.assign(slots.begin(), slots.end());
-        return emit(value);
-    }
-
-  private:
-    bool emit(const FieldValue& value) {
-        if (rows_) {
-            for (auto& row : slots_)
-                row = rows_->slot_of(row);
-            std::sort(slots_.begin(), slots_.end());
-            slots_.erase(std::unique(slots_.begin(), slots_.end()), slots_.end());
-        }
-        return visit_(value, slots_);
-    }
-
-    const ElementRows* const rows_;
-    const Visit& visit_;
-    std::vector<Slot> slots_;
-};
+std::uint64_t count_selected(const SlotList& slots, const SlotSelection& selection) {
+    if (selection.among) return slots.count_in(*selection.among);
+    return slots.count_below(selection.end) - slots.count_in(selection.deferred);
+}
 
 /// Assigns each slot the ordinal of its first value, in the order in which values are visited.
-class ValueOrdinals final : public ValueSink {
+class ValueOrdinals {
   public:
     explicit ValueOrdinals(Slot end) : of_slot_(end, kNone) {}
 
-    bool take(const FieldValue& /*value*/, const SlotList& slots) override {
+    bool operator()(const FieldValue& /*value*/, const SlotList& slots) {
         slots_.clear();
         slots.append_to(slots_);
-        for (const auto slot : slots_)
-            assign(slot);
-        ++next_;
-        return true;
-    }
-    bool take(const FieldValue& /*value*/, const Roaring& slots) override {
-        for (const auto slot : slots)
-            assign(slot);
+        for (const auto slot : slots_) {
+            if (slot < of_slot_.size() && of_slot_[slot] == kNone) of_slot_[slot] = next_;
+        }
         ++next_;
         return true;
     }
@@ -99,9 +38,6 @@ class ValueOrdinals final : public ValueSink {
 
   private:
     static constexpr std::uint32_t kNone = UINT32_MAX;
-    void assign(Slot slot) {
-        if (slot < of_slot_.size() && of_slot_[slot] == kNone) of_slot_[slot] = next_;
-    }
     std::vector<std::uint32_t> of_slot_;
     std::uint32_t next_ = 0;
     std::vector<Slot> slots_;
@@ -116,22 +52,25 @@ bool has_order(const model::FieldSchema& schema) {
     return schema.type != model::FieldType::kInteger || schema.range.value_or(true);
 }
 
-Error no_scoring_index_error(const model::JsonPath& path, const PathIndex* index, bool exists) {
+/// Returns the index on `path` if it is a text index with scoring.
+Result<const PathIndex*> scoring_index(const PathIndexes& indexes, const model::JsonPath& path) {
+    const auto* index = queryable_index(indexes, path);
+    if (index && index->values->text() && index->values->text()->features().scores) return index;
     auto text = fmt::format("Validation failed: BM25 requires a text index on field {}, which ",
                             path.to_string());
     if (!index) {
-        text += exists ? "is still being built" : "has none";
-        return {ErrorCode::kBadInput, std::move(text)};
+        text += indexes.contains(path) ? "is still being built" : "has none";
+        return Error{ErrorCode::kBadInput, std::move(text)};
     }
     if (index->values->text()) {
-        return {ErrorCode::kBadInput,
-                fmt::format("Validation failed: The text index on `{}` does not score: set "
-                            "`scoring` on it to query it",
-                            path.to_string())};
+        return Error{ErrorCode::kBadInput,
+                     fmt::format("Validation failed: The text index on `{}` does not score: set "
+                                 "`scoring` on it to query it",
+                                 path.to_string())};
     }
     std::string type(model::field_type_name(index->schema.type));
     type.front() = static_cast<char>(type.front() - 'a' + 'A');
-    return {ErrorCode::kBadInput, fmt::format("{}is indexed as {}", text, type)};
+    return Error{ErrorCode::kBadInput, fmt::format("{}is indexed as {}", text, type)};
 }
 
 /// Runs a BM25 search. Its documents are slots, or the rows of array elements.
@@ -155,10 +94,9 @@ class TextSearch {
         } else {
             eligible_ = documents_of(excluded_slots(request.eligible));
         }
-        query_.search.has_threshold = request.above.has_value();
         query_.search.above = request.above.value_or(0);
         query_.search.should_continue = request.should_continue;
-        query_.search.wanted = [this](Document document) {
+        query_.search.is_eligible = [this](Document document) {
             return eligible_.contains(document) == request_.eligible.among.has_value();
         };
     }
@@ -221,20 +159,33 @@ bool PayloadIndex::count_values(
     const model::JsonPath& path, const SlotSelection& counted,
     const std::function<bool(const FieldValue&, std::uint64_t)>& visit) const {
     const auto lock = impl_->read();
-    const auto* index = impl_->ready(path);
+    const auto* index = queryable_index(impl_->paths, path);
     if (!index || !has_facets(index->schema)) return false;
-    ValueCounter counter(counted, index->rows.get(), visit);
-    return index->values->each_value(counter);
+    return index->values->each_value([&](const FieldValue& value, const SlotList& slots) {
+        if (!index->rows) return visit(value, count_selected(slots, counted));
+        return visit(value,
+                     count_selected(SlotList(index->rows->slots_of(slots.to_bitmap())), counted));
+    });
 }
 
 bool PayloadIndex::values_in_order(
     const model::JsonPath& path, const ValueOrder& order,
     const std::function<bool(const FieldValue&, std::span<const Slot>)>& visit) const {
     const auto lock = impl_->read();
-    const auto* index = impl_->ready(path);
+    const auto* index = queryable_index(impl_->paths, path);
     if (!index || !has_order(index->schema)) return false;
-    SlotLister lister(index->rows.get(), visit);
-    return index->values->each_in_order(order, lister);
+    std::vector<Slot> slots;
+    return index->values->each_in_order(order, [&](const FieldValue& value, const SlotList& list) {
+        slots.clear();
+        list.append_to(slots);
+        if (index->rows) {
+            for (auto& row : slots)
+                row = index->rows->slot_of(row);
+            std::sort(slots.begin(), slots.end());
+            slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+        }
+        return visit(value, slots);
+    });
 }
 
 std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
@@ -245,9 +196,9 @@ std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
     for (const auto& [path, index] : impl_->paths) {
         if (!index.is_queryable() || index.rows) continue;
         if (index.schema.is_tenant.value_or(false))
-            has_layout = index.values->each_value(tenants) || has_layout;
+            has_layout = index.values->each_value(std::ref(tenants)) || has_layout;
         if (index.schema.is_principal.value_or(false))
-            has_layout = index.values->each_in_order({}, principals) || has_layout;
+            has_layout = index.values->each_in_order({}, std::ref(principals)) || has_layout;
     }
     if (!has_layout) return {};
     std::vector<Slot> slots(end);
@@ -261,23 +212,16 @@ std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
 Result<std::vector<TextHit>> PayloadIndex::rank_texts(const model::JsonPath& path,
                                                       const TextSearchRequest& request) const {
     const auto lock = impl_->read();
-    const auto* index = impl_->ready(path);
-    const auto* text = index ? index->values->text() : nullptr;
-    if (!text || !text->features().scores) {
-        return no_scoring_index_error(path, index, impl_->paths.contains(path));
-    }
+    QD_ASSIGN(const auto* index, scoring_index(impl_->paths, path));
     if (request.limit == 0) return std::vector<TextHit>();
-    return TextSearch(*index, impl_->universe, request).run(*text);
+    return TextSearch(*index, impl_->universe, request).run(*index->values->text());
 }
 
 Result<model::TermStatistics> PayloadIndex::text_statistics(
     const model::JsonPath& path, const TextSearchRequest& request) const {
     const auto lock = impl_->read();
-    const auto* index = impl_->ready(path);
-    const auto* text = index ? index->values->text() : nullptr;
-    if (!text || !text->features().scores)
-        return no_scoring_index_error(path, index, impl_->paths.contains(path));
-    return TextSearch(*index, impl_->universe, request).statistics(*text);
+    QD_ASSIGN(const auto* index, scoring_index(impl_->paths, path));
+    return TextSearch(*index, impl_->universe, request).statistics(*index->values->text());
 }
 
 std::shared_ptr<const model::IndexedFields> PayloadIndex::indexed_fields() const {

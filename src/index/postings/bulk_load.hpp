@@ -2,7 +2,7 @@
 // Sorts the changes that an index has buffered, without blocking its writers.
 // How to use: call FieldIndex::take_bulk_loads() under the index lock, sort() without the lock, and
 // apply_sorted() under the lock again.
-// Thread safety: none. Ownership: borrows the index.
+// Ownership: borrows the index.
 #pragma once
 
 #include <memory>
@@ -34,5 +34,12 @@ class PostingsBulkLoad final : public BulkLoad {
     typename SortedPostings<Value>::Changes changes_;
     SortedPostings<Value> sorted_;
 };
+
+template <typename... Values>
+BulkLoads bulk_loads_of(SortedPostings<Values>&... lists) {
+    BulkLoads loads;
+    (loads.push_back(std::make_unique<PostingsBulkLoad<Values>>(lists)), ...);
+    return loads;
+}
 
 }  // namespace qdrantd::index

@@ -33,6 +33,11 @@ void radix_sort(std::vector<Slot>& slots) {
 
 }  // namespace
 
+SlotList::SlotList(Roaring slots)
+    : size_(static_cast<std::uint32_t>(slots.cardinality())), many_(std::make_unique<Many>()) {
+    many_->set = std::move(slots);
+}
+
 void SlotList::add(Slot slot) {
     if (size_ == 0 && !many_) {
         only_ = slot;
@@ -85,7 +90,6 @@ void SlotList::remove(Slot slot) {
 }
 
 Roaring SlotList::to_bitmap() const {
-    if (many_ && many_->set) return *many_->set;
     SlotUnionBuilder builder;
     builder.add(*this);
     return builder.build();
@@ -136,6 +140,7 @@ void SlotUnionBuilder::add(const SlotList& list) {
 }
 
 Roaring SlotUnionBuilder::build() {
+    if (loose_.empty() && sets_.size() == 1) return *sets_.front();
     if (loose_.size() >= kRadixFrom) {
         radix_sort(loose_);
     } else {

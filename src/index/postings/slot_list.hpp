@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A set of slots that takes 16 bytes for one slot, a sorted array for a few, and a Roaring bitmap
-// beyond that. Most values of a payload field belong to a handful of points. Thread safety: none.
+// beyond that. Most values of a payload field belong to a handful of points.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +17,9 @@ namespace qdrantd::index {
 
 class SlotList {
   public:
+    SlotList() = default;
+    explicit SlotList(Roaring slots);
+
     [[nodiscard]] std::uint32_t size() const { return size_; }
     void add(Slot slot);
     void remove(Slot slot);

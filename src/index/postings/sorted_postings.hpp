@@ -3,7 +3,6 @@
 // staying as compact as an array.
 // How to use: call add() and remove() as payloads change, then query a value or a range. For a bulk
 // load, buffer_changes() defers the changes so that they can be sorted together.
-// Thread safety: only const methods may be called concurrently.
 // Invariants: no block and no entry is empty, and a block has at most kBlockEntries entries.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Prunes the slots of a scan whose quantized vectors prove them too far away. It returns no scores
-// and has no per-slot branches, so it runs at memory bandwidth. Thread safety: pure function.
+// and has no per-slot branches, so it runs at memory bandwidth.
 #pragma once
 
 #include <cstddef>

@@ -1,102 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/index/quantization_options.hpp>
 
+#include <array>
+
 namespace qdrantd::index {
 namespace {
 
-using model::BinaryQuantization;
-using model::ProductQuantization;
-using model::TurboQuantization;
-
-struct OptionsVisitor {
-    QuantizationOptions options;
-
-    void operator()(const model::ScalarQuantization& scalar) {
-        options.quantile = scalar.quantile.value_or(1);
-        options.rescored = false;
-    }
-    /// The compression ratio is relative to 32-bit floats.
-    void operator()(const ProductQuantization& product) {
-        options.rescored = false;
-        switch (product.compression) {
-            case ProductQuantization::Compression::kX4:
-                options.bits = 8;
-                break;
-            case ProductQuantization::Compression::kX8:
-                options.bits = 4;
-                break;
-            case ProductQuantization::Compression::kX16:
-                options.bits = 2;
-                break;
-            case ProductQuantization::Compression::kX32:
-                options.bits = 1;
-                break;
-            case ProductQuantization::Compression::kX64:
-                options.bits = 1;
-                options.dimension_ratio = 0.5;
-                break;
-        }
-    }
-    void operator()(const BinaryQuantization& binary) {
-        switch (binary.encoding.value_or(BinaryQuantization::Encoding::kOneBit)) {
-            case BinaryQuantization::Encoding::kOneBit:
-                options.bits = 1;
-                break;
-            case BinaryQuantization::Encoding::kTwoBits:
-                options.bits = 2;
-                break;
-            case BinaryQuantization::Encoding::kOneAndHalfBits:
-                options.bits = 1;
-                options.dimension_ratio = 1.5;
-                break;
-        }
-        switch (binary.query_encoding.value_or(BinaryQuantization::QueryEncoding::kDefault)) {
-            case BinaryQuantization::QueryEncoding::kBinary:
-                options.query_bits = 1;
-                break;
-            case BinaryQuantization::QueryEncoding::kScalar4Bits:
-                options.query_bits = 4;
-                break;
-            case BinaryQuantization::QueryEncoding::kDefault:
-            case BinaryQuantization::QueryEncoding::kScalar8Bits:
-                break;
-        }
-    }
-    void operator()(const TurboQuantization& turbo) {
-        options.rescored = false;
-        switch (turbo.bits.value_or(TurboQuantization::Bits::k4)) {
-            case TurboQuantization::Bits::k1:
-                options.bits = 1;
-                options.rescored = true;
-                break;
-            case TurboQuantization::Bits::k1_5:
-                options.bits = 1;
-                options.dimension_ratio = 1.5;
-                options.rescored = true;
-                break;
-            case TurboQuantization::Bits::k2:
-                options.bits = 2;
-                options.rescored = true;
-                break;
-            case TurboQuantization::Bits::k4:
-                options.bits = 4;
-                break;
-            case TurboQuantization::Bits::k8:
-                options.bits = 8;
-                break;
-        }
-    }
+struct CodeShape {
+    std::uint32_t bits;
+    double dimension_ratio;
+    bool rescored;
 };
+
+// Each table is indexed by the values of its method's enum. Product quantization names compression
+// ratios from 4 to 64, relative to 32-bit floats.
+constexpr std::array<CodeShape, 5> kProductShapes{
+    {{8, 1, false}, {4, 1, false}, {2, 1, false}, {1, 1, false}, {1, 0.5, false}}};
+constexpr std::array<CodeShape, 3> kBinaryShapes{{{1, 1, true}, {2, 1, true}, {1, 1.5, true}}};
+constexpr std::array<CodeShape, 5> kTurboShapes{
+    {{1, 1, true}, {1, 1.5, true}, {2, 1, true}, {4, 1, false}, {8, 1, false}}};
 
 }  // namespace
 
 QuantizationOptions QuantizationOptions::of(const model::QuantizationConfig& config) {
-    OptionsVisitor visitor;
-    visitor.options.use = Use::kAlways;
-    visitor.options.rotated = true;
-    visitor.options.fast_queries = false;
-    std::visit(visitor, config.method);
-    return visitor.options;
+    using Binary = model::BinaryQuantization;
+    using Turbo = model::TurboQuantization;
+    QuantizationOptions options;
+    CodeShape shape{8, 1, false};
+    if (const auto* scalar = std::get_if<model::ScalarQuantization>(&config.method)) {
+        options.quantile = scalar->quantile.value_or(1);
+    } else if (const auto* product = std::get_if<model::ProductQuantization>(&config.method)) {
+        shape = kProductShapes.at(static_cast<std::size_t>(product->compression));
+    } else if (const auto* turbo = std::get_if<Turbo>(&config.method)) {
+        shape = kTurboShapes.at(static_cast<std::size_t>(turbo->bits.value_or(Turbo::Bits::k4)));
+    } else {
+        const auto& binary = std::get<Binary>(config.method);
+        const auto encoding = binary.encoding.value_or(Binary::Encoding::kOneBit);
+        shape = kBinaryShapes.at(static_cast<std::size_t>(encoding));
+        if (binary.query_encoding == Binary::QueryEncoding::kBinary) options.query_bits = 1;
+        if (binary.query_encoding == Binary::QueryEncoding::kScalar4Bits) options.query_bits = 4;
+    }
+    options.use = Use::kAlways;
+    options.bits = shape.bits;
+    options.dimension_ratio = shape.dimension_ratio;
+    options.rotated = true;
+    options.fast_queries = false;
+    options.rescored = shape.rescored;
+    return options;
 }
 
 }  // namespace qdrantd::index

@@ -7,7 +7,6 @@
 #include <array>
 #include <cfloat>
 #include <cstring>
-#include <new>
 
 #include "index/hnsw/graph.hpp"
 
@@ -16,12 +15,6 @@ namespace {
 
 // The codes of shorter vectors span only a few cache lines, so halving them gains little.
 constexpr std::uint32_t kCoarseDimension = 256;
-
-std::byte* allocate_or_throw(vec::PageArena& arena, std::size_t size) {
-    auto memory = arena.allocate(size);
-    if (!memory.ok()) throw std::bad_alloc();
-    return memory->data();
-}
 
 }  // namespace
 
@@ -33,11 +26,9 @@ QuantizedVectors::QuantizedVectors(const QuantizationOptions& options,
       quantizer_(options, codec),
       metadata_offset_(kBlockSlots * quantizer_.bytes()),
       claimed_offset_(metadata_offset_ + kBlockSlots * sizeof(CodeMetadata)),
-      arena_(options.directory) {
-    // Zeroed memory reads as null pointers.
-    blocks_ = reinterpret_cast<std::atomic<std::byte*>*>(allocate_or_throw(
-        table_memory_, (std::size_t{Graph::kMaxSlots} >> kBlockShift) * sizeof(std::byte*)));
-}
+      arena_(options.directory),
+      blocks_(
+          table_memory_.allocate_array<std::atomic<std::byte*>>(Graph::kMaxSlots >> kBlockShift)) {}
 
 bool QuantizedVectors::calibrate(std::span<const Slot> sample) {
     if (!quantizer_.calibrate(rows_, sample)) return false;
@@ -54,13 +45,7 @@ bool QuantizedVectors::calibrate(std::span<const Slot> sample) {
 }
 
 bool QuantizedVectors::claim(Slot slot) {
-    std::atomic<std::byte*>& table_entry = blocks_[slot >> kBlockShift];
-    if (table_entry.load(std::memory_order_acquire) == nullptr) {
-        const std::lock_guard lock(grow_mutex_);
-        if (table_entry.load(std::memory_order_relaxed) == nullptr)
-            table_entry.store(allocate_or_throw(arena_, claimed_offset_ + kBlockSlots),
-                              std::memory_order_release);
-    }
+    arena_.allocate_once(blocks_[slot >> kBlockShift], claimed_offset_ + kBlockSlots);
     if (claimed(slot).exchange(1, std::memory_order_relaxed) != 0) return false;
     count_.fetch_add(1, std::memory_order_relaxed);
     return true;

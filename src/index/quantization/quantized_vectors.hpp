@@ -12,7 +12,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <span>
 
 #include <qdrantd/vector/page_arena.hpp>
@@ -93,7 +92,6 @@ class QuantizedVectors {
     vec::PageArena arena_;
     std::atomic<std::byte*>* blocks_ = nullptr;
     std::atomic<std::size_t> count_{0};
-    std::mutex grow_mutex_;  // Guards the growth of blocks_.
     std::unique_ptr<QuantizedVectors> coarse_;
 };
 

@@ -4,7 +4,6 @@
 #include <emmintrin.h>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <numeric>
 
@@ -37,15 +36,12 @@ constexpr std::size_t kProbeOversampling = 4;
 constexpr std::uint32_t kMinDimension = 33;
 constexpr std::uint32_t kMaxDimension = 65536;
 
-std::size_t padded_to(std::size_t value, std::size_t unit) {
-    return (value + unit - 1) / unit * unit;
-}
-
 /// Returns the size of a code, padded to whole kernel units. The padding holds extra dimensions.
 std::size_t code_bytes(const QuantizationOptions& options, std::uint32_t dimension) {
-    const auto wanted = static_cast<std::size_t>(
+    const auto components = static_cast<std::size_t>(
         std::ceil(options.dimension_ratio * static_cast<double>(dimension)));
-    return options.bits == 8 ? padded_to(wanted, 64) : padded_to(wanted * options.bits, 128) / 8;
+    return options.bits == 8 ? vec::round_up(components, 64)
+                             : vec::round_up(components * options.bits, 128) / 8;
 }
 
 /// Restricts the options to what the distance supports.
@@ -144,7 +140,7 @@ Quantizer::Quantizer(const QuantizationOptions& options, const vec::VectorCodec&
       rounding_((static_cast<float>(rows.dimension()) / 4 + 64) * 0x1p-24F) {
     QD_ASSERT(options_.rotated || (options_.bits == 8 && options_.dimension_ratio == 1));
     if (options_.rotated)
-        rotation_.emplace(std::max(quantized_dimension_, padded_to(rows.dimension(), 16)));
+        rotation_.emplace(std::max(quantized_dimension_, vec::round_up(rows.dimension(), 16)));
 }
 
 bool Quantizer::uses_quantization(const QuantizationOptions& options,
@@ -380,7 +376,7 @@ float Quantizer::common_step(const vec::VectorStorage& rows, std::span<const Slo
 bool Quantizer::has_short_vectors(const vec::VectorStorage& rows, std::span<const Slot> sample,
                                   const std::vector<float>& mean) const {
     constexpr std::size_t kRowsPerShortRow = 50;
-    std::vector<float> row(padded_to(mean.size(), 16));
+    std::vector<float> row(vec::round_up(mean.size(), 16));
     std::size_t short_rows = 0;
     for (const Slot slot : sample) {
         rows_.decode(rows.encoded(slot), row.data());
@@ -396,7 +392,7 @@ Quantizer::Distribution Quantizer::distribution_of(const vec::VectorStorage& row
     const std::size_t n = rows_.dimension();
     std::vector<double> sums(n, 0.0);
     double squared = 0;
-    std::vector<float> row(padded_to(n, 16));
+    std::vector<float> row(vec::round_up(n, 16));
     for (const Slot slot : sample) {
         rows_.decode(rows.encoded(slot), row.data());
         const double length = squared_length_of(row);
@@ -518,7 +514,7 @@ double Quantizer::sample_recall(const vec::VectorStorage& rows,
     vec::VectorScorer exact_query(rows_);
     const auto kernel = this->kernel();
     std::size_t found = 0;
-    std::size_t wanted = 0;
+    std::size_t expected = 0;
     QuantizedQuery query;
     std::vector<float> row(rows_.dimension());
     std::vector<float> exact(sample.size());
@@ -546,9 +542,9 @@ double Quantizer::sample_recall(const vec::VectorStorage& rows,
         for (const std::size_t i : estimated_best)
             close += exact[i] >= exact[true_best.back()] ? 1U : 0U;
         found += std::min(close, true_best.size());
-        wanted += true_best.size();
+        expected += true_best.size();
     }
-    return static_cast<double>(found) / static_cast<double>(std::max<std::size_t>(wanted, 1));
+    return static_cast<double>(found) / static_cast<double>(std::max<std::size_t>(expected, 1));
 }
 
 }  // namespace qdrantd::index::hnsw

@@ -20,7 +20,7 @@ constexpr std::size_t kReadAhead = 2 * kBlock;
 
 std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
                     std::span<const Candidate> candidates, std::size_t k, std::size_t count_min,
-                    BoundedHeap& best) {
+                    CandidateHeap& best) {
     const std::size_t certain = std::max({k, kBlock, count_min});
     const vec::DiskPrefetcher prefetcher;
     std::size_t prefetched = prefetcher.from_disk() ? 0 : candidates.size();

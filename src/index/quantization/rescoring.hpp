@@ -19,6 +19,6 @@ namespace qdrantd::index::hnsw {
 /// scores. Rescores at least `count_min` candidates, and returns how many it rescored.
 std::size_t rescore(const vec::VectorScorer& query, const vec::VectorStorage& rows,
                     std::span<const Candidate> candidates, std::size_t k, std::size_t count_min,
-                    BoundedHeap& best);
+                    CandidateHeap& best);
 
 }  // namespace qdrantd::index::hnsw

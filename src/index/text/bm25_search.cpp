@@ -8,14 +8,6 @@
 
 namespace qdrantd::index {
 
-namespace {
-
-bool ranks_before(const ScoredDocument& a, const ScoredDocument& b) {
-    return a.score != b.score ? a.score > b.score : a.document < b.document;
-}
-
-}  // namespace
-
 Bm25Weights Bm25Weights::of(float k, float b, double mean_length) {
     // Without a mean length, length normalization is disabled.
     if (!(mean_length > 0)) return {k, k, 0};
@@ -30,7 +22,11 @@ float inverse_document_frequency(std::uint64_t documents, std::uint64_t containi
 
 Bm25Search::Bm25Search(std::span<const QueryTerm> words, const Bm25Weights& weights,
                        const DocumentLengths& lengths, const Options& options)
-    : weights_(weights), lengths_(lengths), options_(options), sums_(kWindow, 0.0F) {
+    : weights_(weights),
+      lengths_(lengths),
+      options_(options),
+      best_(options.limit),
+      sums_(kWindow, 0.0F) {
     words_.reserve(words.size());
     for (const auto& word : words) {
         if (word.postings->size() == 0) continue;
@@ -46,8 +42,7 @@ bool Bm25Search::may_enter(float upper_bound) const {
     // Summing in a different order changes the last digits.
     constexpr float kSlack = 1.00001F;
     upper_bound *= kSlack;
-    if (options_.has_threshold && !(upper_bound > options_.above)) return false;
-    return best_.size() < options_.limit || upper_bound > best_.front().score;
+    return upper_bound > options_.above && (!best_.full() || upper_bound > best_.worst().score);
 }
 
 std::vector<ScoredDocument> Bm25Search::run() {
@@ -57,7 +52,7 @@ std::vector<ScoredDocument> Bm25Search::run() {
         compute_window_bounds(*begin);
         search_window(*begin);
     }
-    return take_best();
+    return best_.release();
 }
 
 std::vector<ScoredDocument> Bm25Search::run_over(const Roaring& documents) {
@@ -67,7 +62,7 @@ std::vector<ScoredDocument> Bm25Search::run_over(const Roaring& documents) {
         if (++scored_count % kWindow == 0 && !options_.should_continue()) break;
         consider(document);
     }
-    return take_best();
+    return best_.release();
 }
 
 std::optional<std::uint64_t> Bm25Search::next_begin(std::uint64_t from) const {
@@ -156,21 +151,9 @@ float Bm25Search::score_of(Document document) {
 }
 
 void Bm25Search::consider(Document document) {
-    if (!options_.wanted(document)) return;
+    if (!options_.is_eligible(document)) return;
     const ScoredDocument scored{document, score_of(document)};
-    if (!(scored.score > 0) || (options_.has_threshold && !(scored.score > options_.above))) return;
-    if (best_.size() == options_.limit) {
-        if (!ranks_before(scored, best_.front())) return;
-        std::pop_heap(best_.begin(), best_.end(), ranks_before);
-        best_.pop_back();
-    }
-    best_.push_back(scored);
-    std::push_heap(best_.begin(), best_.end(), ranks_before);
-}
-
-std::vector<ScoredDocument> Bm25Search::take_best() {
-    std::sort_heap(best_.begin(), best_.end(), ranks_before);
-    return std::move(best_);
+    if (scored.score > 0 && scored.score > options_.above) best_.insert(scored);
 }
 
 }  // namespace qdrantd::index

@@ -3,7 +3,7 @@
 // current results, and words that alone cannot lift a document into them.
 // Sources: Robertson and Zaragoza, 2009; MaxScore by Turtle and Flood, 1995; block-max bounds by
 // Ding and Suel, 2011.
-// Thread safety: none. Ownership: borrows the posting lists, the lengths and the options.
+// Ownership: borrows the posting lists, the lengths and the options.
 #pragma once
 
 #include <array>
@@ -14,6 +14,8 @@
 #include <span>
 #include <vector>
 
+#include <qdrantd/index/bounded_heap.hpp>
+
 #include "index/text/document_lengths.hpp"
 #include "index/text/posting_list.hpp"
 
@@ -22,6 +24,10 @@ namespace qdrantd::index {
 struct ScoredDocument {
     Document document = 0;
     float score = 0;
+    /// Better documents come first, and ties go to the lower document.
+    bool operator<(const ScoredDocument& other) const {
+        return score != other.score ? score > other.score : document < other.document;
+    }
 };
 
 /// The BM25 weighting of term frequency and document length, derived from corpus statistics.
@@ -50,18 +56,16 @@ class Bm25Search {
   public:
     struct Options {
         std::size_t limit = 10;
-        /// If has_threshold is set, only documents that score above this value are returned.
-        float above = 0;
-        bool has_threshold = false;
+        float above = 0;  // Only documents that score above this value, and above 0, are returned.
         /// Filters the documents that could enter the results. Must not be empty.
-        std::function<bool(Document)> wanted;
+        std::function<bool(Document)> is_eligible;
         /// Polled periodically; false ends the search with the results so far. Must not be empty.
         std::function<bool()> should_continue;
     };
     Bm25Search(std::span<const QueryTerm> words, const Bm25Weights& weights,
                const DocumentLengths& lengths, const Options& options);
 
-    /// Returns the best documents first. Ties go to the lower document.
+    /// Returns the best documents first.
     std::vector<ScoredDocument> run();
     /// Like run(), but scores each of `documents` directly, which is faster if they are few.
     std::vector<ScoredDocument> run_over(const Roaring& documents);
@@ -87,15 +91,14 @@ class Bm25Search {
     [[nodiscard]] float score_of(Document document);
     void consider(Document document);
     [[nodiscard]] bool may_enter(float upper_bound) const;
-    std::vector<ScoredDocument> take_best();
 
     std::vector<Word> words_;  // The order is fixed, so that equal texts get equal sums.
     std::vector<Word*> by_upper_bound_;
     const Bm25Weights weights_;
     const DocumentLengths& lengths_;
     const Options& options_;
-    std::vector<ScoredDocument> best_;  // A heap with the worst document on top.
-    std::vector<float> sums_;           // The accumulators of the current window.
+    BoundedHeap<ScoredDocument> best_;
+    std::vector<float> sums_;  // The accumulators of the current window.
     std::array<std::uint64_t, kWindow / 64> touched_{};
 };
 

@@ -45,7 +45,7 @@ class Bm25SearchTest : public ::testing::Test {
     Bm25Search::Options options(std::size_t limit) const {
         Bm25Search::Options options;
         options.limit = limit;
-        options.wanted = [this](Document document) { return document % every_ == 0; };
+        options.is_eligible = [this](Document document) { return document % every_ == 0; };
         options.should_continue = [] { return true; };
         return options;
     }
@@ -58,7 +58,7 @@ class Bm25SearchTest : public ::testing::Test {
                 const auto count = word.postings->count_of(document);
                 if (count > 0) sum += word.weight * weights.score(count, lengths_.of(document));
             }
-            if (sum > (options.has_threshold ? options.above : 0)) all.push_back({document, sum});
+            if (sum > options.above) all.push_back({document, sum});
         }
         std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
             return a.score != b.score ? a.score > b.score : a.document < b.document;
@@ -108,7 +108,6 @@ TEST_F(Bm25SearchTest, AppliesTheScoreThreshold) {
     const auto weights = Bm25Weights::of(1.2F, 0.75F, 100);
     auto search_options = options(100);
     const auto best = brute_force(search_options, weights);
-    search_options.has_threshold = true;
     search_options.above = best[40].score;
     const auto found = Bm25Search(words, weights, lengths_, search_options).run();
     ASSERT_NO_FATAL_FAILURE(expect_same(found, brute_force(search_options, weights)));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stores the word count of each document in two bytes. Counts below 8192 are exact, and larger ones
-// keep their 13 leading bits. Thread safety: only const methods may be called concurrently.
+// keep their 13 leading bits.
 #pragma once
 
 #include <bit>

@@ -3,7 +3,6 @@
 // list is packed in blocks, so that a frequent word takes two to three bytes per document and
 // searches can skip blocks by their bounds.
 // How to use: call add() and remove() as texts change. Read with block_at() and unpack().
-// Thread safety: only const methods may be called concurrently.
 // Units: a document is a slot or the row of an array element.
 // Invariants: a block has between 1 and kBlockDocuments documents.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tokenized form of a text field in one payload. All strings of an array form one document, but
-// a phrase must lie within one string. Thread safety: value type.
+// a phrase must lie within one string.
 #pragma once
 
 #include <cstdint>

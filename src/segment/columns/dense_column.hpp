@@ -6,9 +6,7 @@
 
 #include <atomic>
 #include <deque>
-#include <memory>
 #include <span>
-#include <string>
 
 #include "segment/columns/graph_manager.hpp"
 #include "segment/columns/vector_column.hpp"

@@ -4,7 +4,7 @@
 // (model/vector_generations.hpp) that the configuration has removed is dropped, one that it does
 // not know yet is stored but invisible, and a newly configured one starts without values.
 //
-// Thread safety: const methods are thread-safe. The others require lock_changes(), except while the
+// The others require lock_changes(), except while the
 // segment is being opened.
 #pragma once
 

@@ -21,7 +21,6 @@ namespace qdrantd::segment {
 /// Decides when a bulk build pays off, given that it also reprocesses the indexed slots. While
 /// slots keep arriving, the backlog must reach half the indexed slots, because another build would
 /// soon follow. Once they have stopped arriving, a quarter suffices.
-/// Thread safety: not thread-safe.
 class BulkBuildPolicy {
   public:
     /// The pending slots are [next, end).

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Encodes a segment's keys and values in the shard's store (docs/formats/segment.md).
-// Thread safety: pure functions.
 // Errors: decoding returns kFormat for malformed bytes.
 #pragma once
 

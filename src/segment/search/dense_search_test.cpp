@@ -6,6 +6,7 @@
 
 #include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/model/validate.hpp>
+#include <qdrantd/vector/distance.hpp>
 
 #include "segment/testing/segment_fixture.hpp"
 

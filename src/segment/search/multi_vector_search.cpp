@@ -2,7 +2,6 @@
 #include "segment/search/multi_vector_search.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <limits>
 #include <unordered_map>
 #include <unordered_set>

@@ -5,6 +5,7 @@
 
 #include "segment/columns/sparse_vector_column.hpp"
 #include "segment/search/filtered_top_k.hpp"
+#include "segment/search/raw_similarity.hpp"
 
 namespace qdrantd::segment {
 

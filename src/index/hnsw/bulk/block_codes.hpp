@@ -3,7 +3,6 @@
 // comparison. Their similarities are accurate enough to select candidates.
 // How to use: reset(), then write the codes() of each row and finish() it. Call build_tiles() on
 // the block that others are compared with.
-// Thread safety: const methods may be called concurrently.
 #pragma once
 
 #include <cstddef>

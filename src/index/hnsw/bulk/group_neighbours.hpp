@@ -2,7 +2,7 @@
 // Compares all pairs of vectors in a group and finds neighbour candidates for each vector: its
 // approximate nearest neighbours, its reverse nearest neighbours, and one arbitrary vector. Without
 // the last, a tight cluster would be connected only internally.
-// Thread safety: none. An instance is reused for successive groups.
+// An instance is reused for successive groups.
 #pragma once
 
 #include <cstddef>

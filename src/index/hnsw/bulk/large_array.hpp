@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstddef>
-#include <new>
 #include <type_traits>
 
 #include <qdrantd/base/assert.hpp>
@@ -18,11 +17,7 @@ class LargeArray {
     static_assert(std::is_trivially_destructible_v<T>);
 
   public:
-    explicit LargeArray(std::size_t size) : size_(size) {
-        const auto memory = arena_.allocate(size * sizeof(T));
-        if (!memory.ok()) throw std::bad_alloc();
-        values_ = reinterpret_cast<T*>(memory->data());
-    }
+    explicit LargeArray(std::size_t size) : size_(size), values_(arena_.allocate_array<T>(size)) {}
 
     [[nodiscard]] T& operator[](std::size_t at) { return values_[checked(at)]; }
     [[nodiscard]] const T& operator[](std::size_t at) const { return values_[checked(at)]; }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Principal component analysis by orthogonal iteration. The embeddings of most models have far
-// fewer significant components than dimensions. Thread safety: pure function.
+// fewer significant components than dimensions.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Top-k selection among similarities. Thread safety: pure function.
+// Top-k selection among similarities.
 #pragma once
 
 #include <cstddef>
