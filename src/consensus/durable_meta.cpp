@@ -89,7 +89,7 @@ Result<bool> DurableMeta::load_row(storage::ColumnFamily family, std::string_vie
     QD_ASSIGN(const auto row, store_->get(family, key));
     if (!row) return false;
     QD_ASSIGN(const auto payload, unseal(family, key, *row));
-    QD_TRY(decode(payload, out));
+    QD_TRY(decode_row(payload, out));
     return true;
 }
 
@@ -142,7 +142,7 @@ Status DurableMeta::load_log() {
         }
         QD_ASSIGN(const auto payload, unseal(kLogFamily, rows->key(), rows->value()));
         raft::Entry entry;
-        QD_TRY(decode(payload, entry));
+        QD_TRY(decode_row(payload, entry));
         terms_.push_back(entry.term);
     }
     return rows->status();
@@ -169,7 +169,7 @@ Status DurableMeta::write(const MetaWrite& change) {
     storage::WriteBatch batch;
     if (change.identity) {
         put(batch, kIdentityFamily, kIdentityKey,
-            encode(StoredIdentity{*change.identity, stored_.store_number}));
+            encode_row(StoredIdentity{*change.identity, stored_.store_number}));
     }
     if (change.forget_raft) {
         for (const auto key :
@@ -177,13 +177,13 @@ Status DurableMeta::write(const MetaWrite& change) {
             batch.erase(kRaftFamily, key);
     }
     add_log(batch, change);
-    if (change.hard_state) put(batch, kRaftFamily, kHardStateKey, encode(*change.hard_state));
-    if (change.membership) put(batch, kRaftFamily, kMembershipKey, encode(*change.membership));
-    if (change.applied) put(batch, kRaftFamily, kAppliedKey, encode(*change.applied));
+    if (change.hard_state) put(batch, kRaftFamily, kHardStateKey, encode_row(*change.hard_state));
+    if (change.membership) put(batch, kRaftFamily, kMembershipKey, encode_row(*change.membership));
+    if (change.applied) put(batch, kRaftFamily, kAppliedKey, encode_row(*change.applied));
     if (change.address_book && change.address_book->empty())
         batch.erase(kRaftFamily, kAddressBookKey);
     if (change.address_book && !change.address_book->empty()) {
-        put(batch, kRaftFamily, kAddressBookKey, encode(*change.address_book));
+        put(batch, kRaftFamily, kAddressBookKey, encode_row(*change.address_book));
     }
     add_tables(batch, change);
     const bool vote_changed =
@@ -208,19 +208,19 @@ void DurableMeta::add_log(storage::WriteBatch& batch, const MetaWrite& change) c
         erase(first_index(), end);
         end = 0;
     }
-    if (change.base) put(batch, kRaftFamily, kBaseKey, encode(*change.base));
+    if (change.base) put(batch, kRaftFamily, kBaseKey, encode_row(*change.base));
     if (change.entries != nullptr && !change.entries->empty()) {
         const auto from = change.entries->front().index;
         QD_ASSERT(from > (change.base ? change.base->index : base_.index));
         if (from < end) erase(from, end);
         for (const auto& entry : *change.entries)
-            put(batch, kLogFamily, log_key(entry.index), encode(entry));
+            put(batch, kLogFamily, log_key(entry.index), encode_row(entry));
     }
     if (change.compact_to && *change.compact_to > base_.index) {
         QD_ASSERT(!change.base && *change.compact_to <= applied_);
         erase(first_index(), *change.compact_to + 1);
         put(batch, kRaftFamily, kBaseKey,
-            encode(LogBase{*change.compact_to, *term(*change.compact_to)}));
+            encode_row(LogBase{*change.compact_to, *term(*change.compact_to)}));
     }
 }
 
@@ -239,7 +239,7 @@ void DurableMeta::add_tables(storage::WriteBatch& batch, const MetaWrite& change
 
 Status DurableMeta::commit(storage::WriteBatch& batch, bool sync, bool persist_watermark) {
     if (before_write_) before_write_();
-    put(batch, kRaftFamily, kWritesKey, encode(writes_ + 1));
+    put(batch, kRaftFamily, kWritesKey, encode_row(writes_ + 1));
     QD_TRY(store_->write(batch, sync ? storage::Sync::kSync : storage::Sync::kNoSync));
     ++writes_;
     if (!sync || !watermark_) return {};
@@ -313,7 +313,7 @@ Result<std::vector<raft::Entry>> DurableMeta::entries(raft::Index low, raft::Ind
         QD_ASSIGN(const auto payload, unseal(kLogFamily, rows->key(), rows->value()));
         raft::Entry entry;
         QD_ASSIGN(entry.index, index_of_log_key(rows->key()));
-        QD_TRY(decode(payload, entry));
+        QD_TRY(decode_row(payload, entry));
         if (entry.index != low + result.size()) return corrupt("the metadata log has a gap");
         bytes += raft::entry_bytes(entry);
         if (bytes > max_bytes && !result.empty()) return result;

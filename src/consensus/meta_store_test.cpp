@@ -287,18 +287,20 @@ TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
     text += hex_of(
         "identity",
         sealed(kIdentityFamily, "identity",
-               encode(StoredIdentity{{PeerId(7), 9, "http://a:6335/"}, 0x1122334455667788})));
+               encode_row(StoredIdentity{{PeerId(7), 9, "http://a:6335/"}, 0x1122334455667788})));
     text += hex_of("log_key", log_key(258));
-    text += hex_of("entry", sealed(kLogFamily, log_key(258),
-                                   encode(raft::Entry{258, 300, raft::EntryKind::kConfig, "xyz"})));
+    text +=
+        hex_of("entry", sealed(kLogFamily, log_key(258),
+                               encode_row(raft::Entry{258, 300, raft::EntryKind::kConfig, "xyz"})));
     text += hex_of("hard_state", sealed(kRaftFamily, "hard_state",
-                                        encode(raft::HardState{4, PeerId(7), 258, true})));
-    text += hex_of("membership",
-                   sealed(kRaftFamily, "membership",
-                          encode(IndexedMembership{200, {{PeerId(7), PeerId(8)}, {PeerId(9)}}})));
-    text += hex_of("base", sealed(kRaftFamily, "base", encode(LogBase{128, 3})));
-    text += hex_of("book", sealed(kRaftFamily, "book", encode(AddressBook{{PeerId(7), "u"}})));
-    text += hex_of("applied", sealed(kRaftFamily, "applied", encode(std::uint64_t{250})));
+                                        encode_row(raft::HardState{4, PeerId(7), 258, true})));
+    text +=
+        hex_of("membership",
+               sealed(kRaftFamily, "membership",
+                      encode_row(IndexedMembership{200, {{PeerId(7), PeerId(8)}, {PeerId(9)}}})));
+    text += hex_of("base", sealed(kRaftFamily, "base", encode_row(LogBase{128, 3})));
+    text += hex_of("book", sealed(kRaftFamily, "book", encode_row(AddressBook{{PeerId(7), "u"}})));
+    text += hex_of("applied", sealed(kRaftFamily, "applied", encode_row(std::uint64_t{250})));
     meta::State state;
     state.apply({{}, meta::AdmitPeer{PeerId(7), "u"}});
     state.apply({{}, meta::AdmitPeer{PeerId(8), "v"}});

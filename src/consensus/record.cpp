@@ -31,23 +31,8 @@ std::string row_name(storage::ColumnFamily family, std::string_view key) {
     return name;
 }
 
-Status check_fully_read(const ByteReader& in) {
-    if (in.ok() && in.at_end()) return {};
-    return Error{ErrorCode::kChecksum,
-                 "a row of the metadata store is truncated or has trailing bytes"};
-}
-
-void write_peers(ByteWriter& out, const std::vector<PeerId>& peers) {
-    out.varint(peers.size());
-    for (const auto peer : peers)
-        out.u64(peer.value);
-}
-
-std::vector<PeerId> read_peers(ByteReader& in) {
-    std::vector<PeerId> peers;
-    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining)
-        peers.emplace_back(in.u64());
-    return peers;
+Error malformed_row() {
+    return {ErrorCode::kChecksum, "a row of the metadata store is truncated or has trailing bytes"};
 }
 
 }  // namespace
@@ -89,127 +74,46 @@ std::string log_key(raft::Index index) {
 Result<raft::Index> index_of_log_key(std::string_view key) {
     ByteReader in(key);
     const auto index = in.u64_be();
-    QD_TRY(check_fully_read(in));
+    if (!in.ok() || !in.at_end()) return malformed_row();
     return index;
 }
 
-std::string encode(const StoredIdentity& value) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u64(value.store_number);
-    out.u64(value.identity.peer.value);
-    out.u64(value.identity.cluster_id);
-    out.str(value.identity.uri);
-    return bytes;
+Status check_fully_read(WireCodec& codec) {
+    codec.require_end();
+    return codec.ok() ? Status() : malformed_row();
 }
 
-Status decode(std::string_view bytes, StoredIdentity& out) {
-    ByteReader in(bytes);
-    out.store_number = in.u64();
-    out.identity.peer = PeerId(in.u64());
-    out.identity.cluster_id = in.u64();
-    out.identity.uri = in.str();
-    return check_fully_read(in);
+void row_fields(WireCodec& codec, StoredIdentity& value) {
+    codec.u64(value.store_number, value.identity.peer, value.identity.cluster_id);
+    codec.str(value.identity.uri);
 }
 
-std::string encode(const raft::Entry& value) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.varint(value.term);
-    out.u8(static_cast<std::uint8_t>(value.kind));
-    out.raw(value.data.data(), value.data.size());
-    return bytes;
+void row_fields(WireCodec& codec, raft::Entry& value) {
+    codec.varint(value.term);
+    codec.u8(value.kind);
+    codec.rest(value.data);
 }
 
-Status decode(std::string_view bytes, raft::Entry& out) {
-    ByteReader in(bytes);
-    out.term = in.varint();
-    out.kind = static_cast<raft::EntryKind>(in.u8());
-    out.data = in.take(in.left());
-    return check_fully_read(in);
+void row_fields(WireCodec& codec, raft::HardState& value) {
+    codec.u64(value.term, value.vote, value.commit);
+    codec.u8(value.joining);
 }
 
-std::string encode(const raft::HardState& value) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u64(value.term);
-    out.u64(value.vote.value);
-    out.u64(value.commit);
-    out.u8(value.joining ? 1 : 0);
-    return bytes;
+void row_fields(WireCodec& codec, IndexedMembership& value) {
+    codec.u64(value.index);
+    for (auto* peers : {&value.conf.voters, &value.conf.learners})
+        codec.list(*peers, [&](PeerId& peer) { codec.u64(peer); });
 }
 
-Status decode(std::string_view bytes, raft::HardState& out) {
-    ByteReader in(bytes);
-    out.term = in.u64();
-    out.vote = PeerId(in.u64());
-    out.commit = in.u64();
-    out.joining = in.u8() != 0;
-    return check_fully_read(in);
+void row_fields(WireCodec& codec, LogBase& value) { codec.u64(value.index, value.term); }
+
+void row_fields(WireCodec& codec, AddressBook& value) {
+    codec.map(value, [&](PeerId& peer, std::string& uri) {
+        codec.u64(peer);
+        codec.str(uri);
+    });
 }
 
-std::string encode(const IndexedMembership& value) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u64(value.index);
-    write_peers(out, value.conf.voters);
-    write_peers(out, value.conf.learners);
-    return bytes;
-}
-
-Status decode(std::string_view bytes, IndexedMembership& out) {
-    ByteReader in(bytes);
-    out.index = in.u64();
-    out.conf.voters = read_peers(in);
-    out.conf.learners = read_peers(in);
-    return check_fully_read(in);
-}
-
-std::string encode(const LogBase& value) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u64(value.index);
-    out.u64(value.term);
-    return bytes;
-}
-
-Status decode(std::string_view bytes, LogBase& out) {
-    ByteReader in(bytes);
-    out.index = in.u64();
-    out.term = in.u64();
-    return check_fully_read(in);
-}
-
-std::string encode(const AddressBook& value) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.varint(value.size());
-    for (const auto& [peer, uri] : value) {
-        out.u64(peer.value);
-        out.str(uri);
-    }
-    return bytes;
-}
-
-Status decode(std::string_view bytes, AddressBook& out) {
-    ByteReader in(bytes);
-    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
-        const PeerId peer(in.u64());
-        out[peer] = in.str();
-    }
-    return check_fully_read(in);
-}
-
-std::string encode(std::uint64_t value) {
-    std::string bytes;
-    ByteWriter(bytes).u64(value);
-    return bytes;
-}
-
-Status decode(std::string_view bytes, std::uint64_t& out) {
-    ByteReader in(bytes);
-    out = in.u64();
-    return check_fully_read(in);
-}
+void row_fields(WireCodec& codec, std::uint64_t& value) { codec.u64(value); }
 
 }  // namespace qdrantd::consensus

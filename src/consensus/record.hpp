@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/consensus/meta_store.hpp>
 #include <qdrantd/raft/message.hpp>
 #include <qdrantd/storage/kv_store.hpp>
@@ -53,20 +54,29 @@ struct LogBase {
 
 using AddressBook = std::map<PeerId, std::string>;
 
-std::string encode(const StoredIdentity& value);
-std::string encode(const raft::Entry& value);  // The index is the key and is not encoded.
-std::string encode(const raft::HardState& value);
-std::string encode(const IndexedMembership& value);
-std::string encode(const LogBase& value);
-std::string encode(const AddressBook& value);
-std::string encode(std::uint64_t value);
+void row_fields(WireCodec& codec, StoredIdentity& value);
+void row_fields(WireCodec& codec, raft::Entry& value);  // The index is the key and is not encoded.
+void row_fields(WireCodec& codec, raft::HardState& value);
+void row_fields(WireCodec& codec, IndexedMembership& value);
+void row_fields(WireCodec& codec, LogBase& value);
+void row_fields(WireCodec& codec, AddressBook& value);
+void row_fields(WireCodec& codec, std::uint64_t& value);
+/// Fails unless the codec has read a whole row.
+Status check_fully_read(WireCodec& codec);
 
-Status decode(std::string_view bytes, StoredIdentity& out);
-Status decode(std::string_view bytes, raft::Entry& out);
-Status decode(std::string_view bytes, raft::HardState& out);
-Status decode(std::string_view bytes, IndexedMembership& out);
-Status decode(std::string_view bytes, LogBase& out);
-Status decode(std::string_view bytes, AddressBook& out);
-Status decode(std::string_view bytes, std::uint64_t& out);
+template <typename T>
+std::string encode_row(T value) {
+    std::string bytes;
+    WireCodec codec(bytes);
+    row_fields(codec, value);
+    return bytes;
+}
+
+/// REQUIRES: the lists and maps of `out` are empty.
+Status decode_row(std::string_view bytes, auto& out) {
+    WireCodec codec(bytes);
+    row_fields(codec, out);
+    return check_fully_read(codec);
+}
 
 }  // namespace qdrantd::consensus

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consensus/runner.hpp"
 
+#include <pthread.h>
+
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
@@ -30,8 +32,6 @@ std::size_t bytes_of(const raft::Message& message) {
     return bytes;
 }
 
-const SystemClock& system_clock_instance() { return SystemClock::instance(); }
-
 }  // namespace
 
 Result<std::unique_ptr<Consensus>> Consensus::open(std::unique_ptr<MetaStore> store,
@@ -60,7 +60,7 @@ Status Runner::make_node() {
     QD_ASSIGN(node_, Node::create({*store_, transport_, observer_, published_}, options_,
                                   Random::entropy()));
     status_.lane = ConsensusStatus::ThreadState::kWorking;
-    status_.last_update_unix_ms = system_clock_instance().wall_micros() / 1000;
+    status_.last_update_unix_ms = SystemClock::instance().wall_micros() / 1000;
     if (node_->removed()) {
         stop_with_state(ConsensusStatus::ThreadState::kStopped,
                         {ErrorCode::kInternal, "this peer was removed from the cluster"});
@@ -72,7 +72,7 @@ Status Runner::make_node() {
 void Runner::start() {
     const std::lock_guard lock(thread_mutex_);
     if (thread_.joinable()) return;
-    next_tick_ = healthy_since_ = system_clock_instance().now();
+    next_tick_ = healthy_since_ = SystemClock::instance().now();
     warn_no_contact_at_ = next_tick_ + options_.tick * kNoContactTicks;
     thread_ = std::thread([this] { run(); });
 }
@@ -108,15 +108,12 @@ bool Runner::post_task(Task& task) {
     return true;
 }
 
-template <typename T, typename Work>
-void Runner::post(Reply<T> reply, Work work) {
-    Task task = [reply = std::move(reply), work = std::move(work)](Node* node,
-                                                                   const Error& reason) mutable {
-        if (node == nullptr) {
-            reply(reason);
-        } else {
-            work(*node, std::move(reply));
-        }
+template <typename T, typename Method, typename... Args>
+void Runner::post(Reply<T> reply, Method method, Args... args) {
+    Task task = [reply = std::move(reply), method, ... args = std::move(args)](
+                    Node* node, const Error& reason) mutable {
+        if (node == nullptr) return reply(reason);
+        (node->*method)(std::move(args)..., std::move(reply));
     };
     if (!post_task(task)) {
         task(nullptr,
@@ -124,82 +121,49 @@ void Runner::post(Reply<T> reply, Work work) {
     }
 }
 
+template <typename Method, typename... Args>
+void Runner::post_hint(Method method, Args... args) {
+    Task task = [method, args...](Node* node, const Error&) {
+        if (node != nullptr) (node->*method)(args...);
+    };
+    post_task(task);
+}
+
 void Runner::propose(meta::Change change, Deadline deadline, Reply<bool> reply) {
-    post<bool>(std::move(reply),
-               [change = std::move(change), deadline](Node& node, Reply<bool> callback) mutable {
-                   node.propose(std::move(change), deadline, std::move(callback));
-               });
+    post(std::move(reply), &Node::propose, std::move(change), deadline);
 }
 
 void Runner::barrier(Deadline deadline, Reply<std::uint64_t> reply) {
-    post<std::uint64_t>(std::move(reply), [deadline](Node& node, Reply<std::uint64_t> callback) {
-        node.barrier(deadline, std::move(callback));
-    });
+    post(std::move(reply), &Node::barrier, deadline);
 }
 
 void Runner::step_down(Deadline deadline, Reply<bool> reply) {
-    post<bool>(std::move(reply), [deadline](Node& node, Reply<bool> callback) {
-        node.step_down(deadline, std::move(callback));
-    });
+    post(std::move(reply), &Node::step_down, deadline);
 }
 
 void Runner::admit(JoinRequest request, Deadline deadline, Reply<JoinResult> reply) {
-    post<JoinResult>(std::move(reply), [request = std::move(request), deadline](
-                                           Node& node, Reply<JoinResult> callback) mutable {
-        node.admit(std::move(request), deadline, std::move(callback));
-    });
+    post(std::move(reply), &Node::admit, std::move(request), deadline);
 }
 
 void Runner::remove_peer(PeerId peer, bool force, Deadline deadline, Reply<bool> reply) {
-    post<bool>(std::move(reply), [peer, force, deadline](Node& node, Reply<bool> callback) {
-        node.remove_peer(peer, force, deadline, std::move(callback));
-    });
+    post(std::move(reply), &Node::remove_peer, peer, force, deadline);
 }
 
 void Runner::announce(std::string uri, Deadline deadline, Reply<bool> reply) {
-    post<bool>(std::move(reply),
-               [uri = std::move(uri), deadline](Node& node, Reply<bool> callback) mutable {
-                   node.announce(std::move(uri), deadline, std::move(callback));
-               });
+    post(std::move(reply), &Node::announce, std::move(uri), deadline);
 }
 
 void Runner::wait_applied(std::uint64_t index, Deadline deadline, Reply<std::uint64_t> reply) {
     // A caller that waits for an entry also relies on its observers having run, so the consensus
     // thread replies.
     if (index == 0) return reply(published_.get()->index);
-    post<std::uint64_t>(std::move(reply),
-                        [index, deadline](Node& node, Reply<std::uint64_t> callback) {
-                            node.wait_applied(index, deadline, std::move(callback));
-                        });
+    post(std::move(reply), &Node::wait_applied, index, deadline);
 }
 
-void Runner::request_snapshot() {
-    Task task = [](Node* node, const Error&) {
-        if (node != nullptr) node->request_snapshot();
-    };
-    post_task(task);  // Dropped if the inbox is full, just as it is without a leader.
-}
-
-void Runner::report_unreachable(PeerId peer) {
-    Task task = [peer](Node* node, const Error&) {
-        if (node != nullptr) node->report_unreachable(peer);
-    };
-    post_task(task);  // This is only a hint, so it may be dropped.
-}
-
-void Runner::report_reachable(PeerId peer) {
-    Task task = [peer](Node* node, const Error&) {
-        if (node != nullptr) node->report_reachable(peer);
-    };
-    post_task(task);  // If it is dropped, the next heartbeat has the same effect.
-}
-
-void Runner::report_peer_down(PeerId peer) {
-    Task task = [peer](Node* node, const Error&) {
-        if (node != nullptr) node->report_peer_down(peer);
-    };
-    post_task(task);  // If it is dropped, the election merely starts later.
-}
+void Runner::request_snapshot() { post_hint(&Node::request_snapshot); }
+void Runner::report_unreachable(PeerId peer) { post_hint(&Node::report_unreachable, peer); }
+void Runner::report_reachable(PeerId peer) { post_hint(&Node::report_reachable, peer); }
+void Runner::report_peer_down(PeerId peer) { post_hint(&Node::report_peer_down, peer); }
 
 bool Runner::receive(raft::Message message) {
     const auto bytes = bytes_of(message);
@@ -217,6 +181,7 @@ bool Runner::receive(raft::Message message) {
 }
 
 void Runner::run() {
+    ::pthread_setname_np(::pthread_self(), "consensus");
     Inbox input;
     while (wait_for_input(input)) {
         work(input);
@@ -248,7 +213,7 @@ bool Runner::wait_for_input(Inbox& input) {
 }
 
 void Runner::work(Inbox& input) {
-    const auto now = system_clock_instance().now();
+    const auto now = SystemClock::instance().now();
     if (!node_ && now >= retry_at_) restart(now);
     if (node_) {
         node_->set_time(now);
@@ -300,7 +265,7 @@ void Runner::fail(const Error& error) {
         ++attempt_;
         const auto factor = std::int64_t{1} << std::min<std::uint32_t>(attempt_ - 1, 16);
         retry_at =
-            system_clock_instance().now() + std::min<Duration>(kFirstBackoff * factor, kBackoffMax);
+            SystemClock::instance().now() + std::min<Duration>(kFirstBackoff * factor, kBackoffMax);
     }
     stop_with_state(ConsensusStatus::ThreadState::kStoppedWithError,
                     {ErrorCode::kInternal, "consensus has stopped: " + error.message}, retry_at);
@@ -365,7 +330,7 @@ void Runner::publish_status() {
     }
     node_->describe(status_);
     if (node_->take_progress())
-        status_.last_update_unix_ms = system_clock_instance().wall_micros() / 1000;
+        status_.last_update_unix_ms = SystemClock::instance().wall_micros() / 1000;
 }
 
 ConsensusStatus Runner::status_at(const std::shared_ptr<const MetaSnapshot>& snapshot) const {
@@ -375,7 +340,7 @@ ConsensusStatus Runner::status_at(const std::shared_ptr<const MetaSnapshot>& sna
         status = status_;
         if (status_retry_at_ != TimePoint::max()) {
             const auto remaining =
-                std::max(Duration::zero(), status_retry_at_ - system_clock_instance().now());
+                std::max(Duration::zero(), status_retry_at_ - SystemClock::instance().now());
             status.lane_error +=
                 fmt::format("; attempt {} failed, retrying in {} s", status_attempt_,
                             std::chrono::ceil<std::chrono::seconds>(remaining).count());

@@ -52,8 +52,13 @@ class Runner final : public Consensus {
         bool closed = false;
     };
 
-    template <typename T, typename Work>
-    void post(Reply<T> reply, Work work);
+    /// Calls `method(args..., reply)` of the node on the consensus thread.
+    template <typename T, typename Method, typename... Args>
+    void post(Reply<T> reply, Method method, Args... args);
+    /// Like post(), for a call that is dropped if the inbox is full: heartbeats and timeouts have
+    /// the same effect later.
+    template <typename Method, typename... Args>
+    void post_hint(Method method, Args... args);
     bool post_task(Task& task);
     void run();
     /// Returns false when the thread should exit.
