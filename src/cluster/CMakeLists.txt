@@ -4,7 +4,7 @@ qd_module(cluster
     audit_search.cpp
     membership/cluster_member.cpp
     sharding/collection_cluster.cpp
-    sharding/cluster_info_fan_out.cpp
+    sharding/cluster_info_reader.cpp
     sharding/replica_stats_report.cpp
     usage/usage_tracker.cpp
     catalog/collection_directories.cpp
@@ -16,7 +16,10 @@ qd_module(cluster
     query/local_query_service.cpp
     query/distance_matrix.cpp
     node.cpp
-    catalog/peer_catch_up.cpp
+    node/node_services.cpp
+    node/node_storage.cpp
+    node/replication_subsystem.cpp
+    node/shard_client_factory.cpp
     usage/cluster_usage_service.cpp
     query/query_lookups.cpp
     query/query_executor.cpp
@@ -26,12 +29,10 @@ qd_module(cluster
     requests/read_options.cpp
     membership/readiness.cpp
     catalog/reconciler.cpp
-    catalog/replicated_aliases.cpp
+    catalog/change_sequencer.cpp
+    catalog/schema_changes.cpp
     catalog/replicated_collections.cpp
-    catalog/replicated_vectors.cpp
     sharding/resharding_steps.cpp
-    sharding/shard_digests.cpp
-    catalog/shard_optimizations.cpp
     membership/process_start_registrar.cpp
     requests/strict_mode_checker.cpp
     requests/update_splitter.cpp
@@ -48,6 +49,7 @@ qd_module(cluster
     membership/feature_version_controller_test.cpp
     integration/local_snapshots_test.cpp
     node_test.cpp
+    node/lifecycle_test.cpp
     usage/cluster_usage_service_test.cpp
     query/query_service_test.cpp
     usage/quota_guard_test.cpp

@@ -3,82 +3,92 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/concurrency/gather.hpp>
+#include <qdrantd/cluster/calls/peer_method.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 
 namespace qdrantd::cluster {
 
 namespace {
 
-constexpr std::size_t kSearchesMax = 16;
 /// How long a search waits for recent events to be written, so that it finds them.
 constexpr auto kCatchUpTime = std::chrono::seconds(1);
 
-/// The search fails, so that the caller cannot mistake a partial result for a complete one.
-Error missing_audit_log_error(PeerId peer, const Error& cause) {
-    const bool timed_out = cause.code == ErrorCode::kTimeout;
-    return {timed_out ? ErrorCode::kTimeout : ErrorCode::kInternal,
-            fmt::format("the audit log of peer {} is missing: {}", peer.value, cause.message)};
+struct AuditRequest {
+    audit::Query query;
+};
+void serialize(WireCodec& codec, AuditRequest& request) {
+    auto json = audit::encode(request.query);
+    codec.rest(json);
+    if (!codec.decoding()) return;
+    auto query = audit::decode_query(json);
+    codec.require(query.ok());
+    if (query.ok()) request.query = *std::move(query);
+}
+
+struct AuditResponse {
+    std::vector<std::string> lines;
+};
+void serialize(WireCodec& codec, AuditResponse& response) {
+    auto text = audit::encode(response.lines);
+    codec.rest(text);
+    if (codec.decoding()) response.lines = audit::decode_lines(text);
+}
+
+constexpr PeerMethod<AuditRequest, AuditResponse> kAuditLogMethod{CallKind::kAuditLog};
+
+/// Fails if a log is missing, so that the caller cannot mistake a partial result for a complete
+/// one.
+Result<std::vector<std::string>> merge_audit_logs(
+    std::vector<PeerResponse<AuditResponse>> responses, std::size_t limit) {
+    std::vector<std::vector<std::string>> logs;
+    for (auto& [peer, result] : responses) {
+        if (result.ok()) {
+            logs.push_back(std::move(result->lines));
+        } else if (const auto code = result.error().code; code != ErrorCode::kUnsupported) {
+            // Older versions, which have no audit log, respond with kUnsupported.
+            return Error{code == ErrorCode::kTimeout ? code : ErrorCode::kInternal,
+                         fmt::format("the audit log of peer {} is missing: {}", peer.value,
+                                     result.error().message)};
+        }
+    }
+    return audit::merge(std::move(logs), limit);
 }
 
 }  // namespace
 
-AuditSearch::AuditSearch(Dependencies deps) : deps_(std::move(deps)) {
-    if (!deps_.log || !deps_.log->options().to_files) return;
-    pool_ = std::make_unique<ThreadPool>(ThreadPool::Options{
-        .name = "audit-search", .threads = 1, .queue_capacity = kSearchesMax, .nice = 5});
-}
-
 void AuditSearch::register_handlers(CallTable& table) {
-    table.serve(CallKind::kAuditLog, [this](PeerId, const std::string& body, Deadline deadline,
-                                            Reply<std::string> reply) {
-        auto query = audit::decode_query(body);
-        if (!query.ok()) return reply(std::move(query).error());
-        search_locally(*std::move(query), deadline,
-                       [reply = std::move(reply)](Result<Lines> lines) mutable {
-                           if (!lines.ok()) return reply(std::move(lines).error());
-                           reply(audit::encode(*lines));
-                       });
-    });
-}
-
-void AuditSearch::stop() {
-    if (pool_) pool_->stop();
+    kAuditLogMethod.serve(
+        table, [this](PeerId, AuditRequest request, Deadline deadline, Reply<AuditResponse> reply) {
+            search_locally(std::move(request.query), std::move(deadline),
+                           [reply = std::move(reply)](Result<Lines> lines) mutable {
+                               if (!lines.ok()) return reply(std::move(lines).error());
+                               reply(AuditResponse{*std::move(lines)});
+                           });
+        });
 }
 
 void AuditSearch::search_locally(audit::Query query, Deadline deadline, Reply<Lines> reply) {
-    if (!pool_) return reply(Lines());
-    auto shared_reply = std::make_shared<Reply<Lines>>(std::move(reply));
-    const auto posted = pool_->post([this, query = std::move(query), deadline, shared_reply] {
-        const auto flush_deadline = Deadline::after(kCatchUpTime);
-        deps_.log->wait_until_written(flush_deadline.when() < deadline.when() ? flush_deadline
-                                                                              : deadline);
-        (*shared_reply)(audit::search(deps_.log->options().directory, query, deadline));
-    });
-    if (!posted.ok())
-        (*shared_reply)(Error{ErrorCode::kUnavailable,
-                              "too many audit log searches are queued; retry later", 1});
+    if (!log_ || !log_->options().to_files) return reply(Lines());
+    post_with_reply(searches_, std::move(reply),
+                    [this, query = std::move(query), deadline](Reply<Lines> respond) {
+                        const auto flush_deadline = Deadline::after(kCatchUpTime);
+                        log_->wait_until_written(
+                            flush_deadline.when() < deadline.when() ? flush_deadline : deadline);
+                        respond(audit::search(log_->options().directory, query, deadline));
+                    });
 }
 
 void AuditSearch::search(audit::Query query, Deadline deadline, Reply<Lines> reply) {
-    const auto others = deps_.calls != nullptr ? deps_.others() : std::vector<PeerId>();
     const auto limit = query.limit;
     const auto gather = Gather<Lines>::make(
-        others.size() + 1,
-        [limit, reply = std::move(reply)](Result<std::vector<Lines>> lines) mutable {
+        2, [limit, reply = std::move(reply)](Result<std::vector<Lines>> lines) mutable {
             if (!lines.ok()) return reply(std::move(lines).error());
             reply(audit::merge(*std::move(lines), limit));
         });
-    const auto request_body = audit::encode(query);
-    for (std::size_t i = 0; i < others.size(); ++i) {
-        deps_.calls->call(
-            others[i], CallKind::kAuditLog, request_body, deadline,
-            [peer = others[i], part = gather->part(i + 1)](Result<std::string> response) mutable {
-                if (response.ok()) return part(audit::decode_lines(*response));
-                // Older versions have no audit log.
-                if (response.error().code == ErrorCode::kUnsupported) return part(Lines());
-                part(missing_audit_log_error(peer, response.error()));
-            });
-    }
+    kAuditLogMethod.broadcast(cluster_.calls, cluster_.other_members(), {query}, deadline,
+                              [limit, part = gather->part(1)](auto responses) mutable {
+                                  part(merge_audit_logs(std::move(responses), limit));
+                              });
     search_locally(std::move(query), deadline, gather->part(0));
 }
 

@@ -2,10 +2,11 @@
 #include "cluster/audit_search.hpp"
 
 #include <filesystem>
-#include <future>
 #include <map>
 
 #include <gtest/gtest.h>
+
+#include "cluster/testing/cluster_fixture.hpp"
 
 namespace qdrantd::cluster {
 namespace {
@@ -42,6 +43,7 @@ class AuditSearchTest : public ::testing::Test {
         audit::Event event;
         event.method = "here";
         log_->record(event);
+        add_members(metadata_, {kSelf, PeerId(2), PeerId(3)});
     }
     ~AuditSearchTest() override {
         log_.reset();
@@ -49,19 +51,15 @@ class AuditSearchTest : public ::testing::Test {
     }
 
     Result<Lines> run_search(audit::Query query) {
-        AuditSearch search({log_, &peers_, [] {
-                                return std::vector<PeerId>{PeerId(2), PeerId(3)};
-                            }});
-        std::promise<Result<Lines>> promise;
-        search.search(std::move(query), Deadline::after(std::chrono::seconds(30)),
-                      [&](Result<Lines> lines) { promise.set_value(std::move(lines)); });
-        auto lines = promise.get_future().get();
-        search.stop();
-        return lines;
+        AuditSearch search({.self = kSelf, .log = &metadata_, .calls = &peers_}, log_);
+        return sync_wait<Lines>([&](auto reply) {
+            search.search(query, Deadline::after(std::chrono::seconds(30)), std::move(reply));
+        });
     }
 
     const std::string directory_ = ::testing::TempDir() + "qdrantd_audit_of_peers";
     std::shared_ptr<audit::AuditLog> log_;
+    FakeLog metadata_{std::make_shared<CommittedEntries>()};
     ScriptedAuditPeers peers_;
 };
 

@@ -102,6 +102,24 @@ TEST_F(NodeTest, KeepsStandaloneDataWhenConvertedToCluster) {
     }
 }
 
+TEST_F(NodeTest, LocksItsDirectoryUntilDestroyed) {
+    auto first = open(false);
+    const auto second = Node::open(options(false));
+    ASSERT_FALSE(second.ok());
+    EXPECT_EQ(second.error().code, ErrorCode::kIo);
+    first.reset();
+    EXPECT_TRUE(Node::open(options(false)).ok());
+}
+
+TEST_F(NodeTest, CleansUpIfConsensusFailsToOpen) {
+    auto failing = options(true);
+    failing.cluster->open_consensus = [](auto, auto&) -> Result<ClusterOptions::Opened> {
+        return Error{ErrorCode::kTimeout, "cannot join"};
+    };
+    EXPECT_FALSE(Node::open(failing).ok());
+    EXPECT_NE(open(true), nullptr);
+}
+
 TEST_F(NodeTest, RejectsLegacyStorage) {
     std::filesystem::create_directories(directory_.sub("storage") + "/catalog");
     const auto node = Node::open(options(false));

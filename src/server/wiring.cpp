@@ -501,7 +501,7 @@ int serve(const LoadedSettings& loaded,
         metrics_server.emplace(to_metrics_options(server_options, *port), (*node)->points(),
                                (*node)->queries(), (*node)->collections(), (*node)->cluster(),
                                &(*node)->snapshots(), &(*node)->health(), nullptr,
-                               &(*node)->costs());
+                               &(*node)->usage());
     }
     grpc_options.audit = *audit;
     server_options.audit = *audit;
@@ -510,7 +510,7 @@ int serve(const LoadedSettings& loaded,
     server_options.log = std::make_shared<RuntimeLogControl>(settings.logger, terminal);
     rest::Server server(std::move(server_options), (*node)->points(), (*node)->queries(),
                         (*node)->collections(), (*node)->cluster(), &(*node)->snapshots(),
-                        &(*node)->health(), &(*node)->backups(), &(*node)->costs());
+                        &(*node)->health(), &(*node)->backups(), &(*node)->usage());
     // In cluster mode PeerNetwork owns the poller. A standalone server needs its own for gRPC.
     std::optional<p2p::SinglePoller> poller;
     if (settings.service.grpc_port && !network) poller.emplace();

@@ -139,7 +139,7 @@ class Node {
     virtual SnapshotService& snapshots() = 0;
     virtual HealthService& health() = 0;
     virtual BackupService& backups() = 0;
-    virtual UsageService& costs() = 0;
+    virtual UsageService& usage() = 0;
     virtual AuditService& audit() = 0;
     /// This peer's id. A standalone server has one too.
     [[nodiscard]] virtual PeerId peer() const = 0;

@@ -9,6 +9,9 @@
 #include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/base/log.hpp>
 
+#include "cluster/node/shard_client_factory.hpp"
+#include "cluster/usage/usage_tracker.hpp"
+
 namespace qdrantd::cluster {
 
 namespace {
@@ -20,8 +23,6 @@ constexpr Duration kWaiterGrace = std::chrono::seconds(1);
 /// The most shards that are opened at startup although they could open on first use. This many take
 /// a few seconds.
 constexpr std::size_t kEagerOpenShardsMax = 256;
-
-Error server_stopping() { return {ErrorCode::kUnavailable, "the server is stopping"}; }
 
 bool has_shards(const meta::CollectionRecord& record, PeerId self) {
     return std::any_of(record.shards.begin(), record.shards.end(),
@@ -52,7 +53,7 @@ Reconciler::Reconciler(Options options)
     : options_(std::move(options)), directories_(options_.storage_path) {
     QD_ASSERT(options_.registry != nullptr);
     QD_ASSERT(options_.strand != nullptr);
-    QD_ASSERT(options_.make_remote_client != nullptr);
+    QD_ASSERT(options_.clients != nullptr);
 }
 
 Status Reconciler::load(MetaSnapshotPtr metadata, bool joining) {
@@ -140,9 +141,10 @@ Reconciler::LocalCollectionPtr Reconciler::make_local_collection(const std::stri
     options.schema = record->schema;
     options.searchers = options_.searchers;
     options.open_shards = options_.open_shards;
-    if (options_.observer_for) options.observer = options_.observer_for(name);
+    if (options_.usage != nullptr) options.observer = options_.usage->observer_for(name);
     options.open_concurrency = options_.open_concurrency;
-    if (options_.replication) options.replication = options_.replication(*record);
+    if (auto* directory = options_.clients->directory())
+        options.replication = directory->options_of(*record);
     options.shard = options_.shard;
     options.shard.must_exist = must_have_shards(*record, state);
     options.shard.predates_process = existed_at_startup;
@@ -173,7 +175,7 @@ bool Reconciler::must_have_shards(const meta::CollectionRecord& record,
 
 /// Recovery mode avoids opening what may have crashed the process. New collections are opened.
 bool Reconciler::stays_closed(const meta::CollectionRecord& record, bool existed_at_startup) const {
-    return options_.closed && (existed_at_startup || directories_.has(record));
+    return options_.clients->in_recovery_mode() && (existed_at_startup || directories_.has(record));
 }
 
 model::CollectionConfig Reconciler::config_of(const meta::CollectionRecord& record) const {
@@ -185,6 +187,7 @@ model::CollectionConfig Reconciler::config_of(const meta::CollectionRecord& reco
 collection::ShardLayout Reconciler::layout_of(const std::string& name,
                                               const meta::CollectionRecord& record, bool member,
                                               bool closed) const {
+    const bool replicated = options_.clients->directory() != nullptr;
     collection::ShardLayout layout;
     layout.keys_version = record.keys_version;
     if (const auto& change = record.resharding; change && !change->over()) {
@@ -209,15 +212,16 @@ collection::ShardLayout Reconciler::layout_of(const std::string& name,
         // recreated empty.
         if (only_local && placement.set.forced_promotions > 0)
             layout.must_exist.insert(placement.shard);
-        const bool is_local = only_local || (options_.replication && placement.has(options_.self));
+        const bool is_local = only_local || (replicated && placement.has(options_.self));
         if (is_local && closed) {
-            layout.closed.emplace(placement.shard, options_.closed(record, placement));
+            layout.closed.emplace(placement.shard,
+                                  options_.clients->make_unloaded(record, placement));
         } else if (is_local) {
             layout.local.insert(placement.shard);
         }
-        if (!only_local || options_.replication)
+        if (!only_local || replicated)
             layout.clients.emplace(placement.shard,
-                                   options_.make_remote_client(name, record, placement));
+                                   options_.clients->make(name, record, placement));
     }
     return layout;
 }
@@ -230,7 +234,7 @@ void Reconciler::when_reconciled(std::uint64_t uid, std::uint64_t index, Deadlin
     {
         const std::lock_guard lock(mutex_);
         if (stopping_) {
-            rejection = server_stopping();
+            rejection = executor_stopped();
         } else if (waiting_.size() >= kReconcileWaitersMax) {
             rejection = Error{ErrorCode::kUnavailable,
                               "too many requests are waiting for metadata changes; retry later", 1};
@@ -478,7 +482,7 @@ void Reconciler::begin_shutdown() {
         waiting.swap(waiting_);
     }
     for (auto& waiter : waiting)
-        waiter.reply(server_stopping());
+        waiter.reply(executor_stopped());
 }
 
 void Reconciler::stop() {

@@ -22,7 +22,7 @@
 #include <string_view>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/base/deadline.hpp>
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/collection/collection.hpp>
@@ -32,38 +32,25 @@
 
 namespace qdrantd::cluster {
 
+class ShardClientFactory;
+class UsageTracker;
+
 class Reconciler final : public consensus::MetaObserver {
   public:
     using MetaSnapshotPtr = std::shared_ptr<const consensus::MetaSnapshot>;
-    /// Creates the client of a shard that is not served directly from the local disk.
-    using RemoteClientFactory = std::function<std::shared_ptr<collection::ShardClient>(
-        const std::string& collection, const meta::CollectionRecord& record,
-        const meta::ShardPlacement& placement)>;
     struct Options {
         std::string storage_path;
         PeerId self;
         CollectionRegistry* registry = nullptr;
-        Executor* strand = nullptr;  // a dedicated executor with one thread
+        Executor* strand = nullptr;  // not shared with other components
         Executor* searchers = nullptr;
-        shard::ShardOptions shard;  // for every shard
-        RemoteClientFactory make_remote_client;
-        /// Supplies the replication options of a collection's shards. If it is set,
-        /// `make_remote_client` is called for every shard. Null in standalone mode.
-        std::function<std::function<std::optional<shard::ReplicationOptions>(ShardId)>(
-            const meta::CollectionRecord& record)>
-            replication = nullptr;
+        shard::ShardOptions shard;                    // for every shard
+        const ShardClientFactory* clients = nullptr;  // must be connected before load()
         /// The cache of the process. If null, shards stay open.
         std::shared_ptr<collection::OpenShardCache> open_shards = nullptr;
-        /// Set only in recovery mode, in which existing collections stay closed. Creates the client
-        /// that responds in place of a local shard.
-        std::function<std::shared_ptr<collection::ShardClient>(
-            const meta::CollectionRecord& record, const meta::ShardPlacement& placement)>
-            closed = nullptr;
         /// Called once, on the strand, when ready() becomes true.
         std::function<void()> on_ready = nullptr;
-        /// Returns the usage observer of a collection. May be null.
-        std::function<std::shared_ptr<collection::UsageObserver>(const std::string& name)>
-            observer_for = nullptr;
+        UsageTracker* usage = nullptr;  // may be null
         /// Overrides the settings of the collections.
         model::OptimizersConfigDiff optimizers = {};
         std::size_t open_concurrency = 4;  // shards per collection
@@ -183,7 +170,7 @@ class Reconciler final : public consensus::MetaObserver {
     bool ready_ = false;
     bool stopping_ = false;
     /// Removing the files of a large collection must not hold up the changes of the others.
-    ThreadPool removals_{{.name = "remove", .threads = 1}};
+    TaskQueue removals_{{.name = "collection removals"}};
 };
 
 }  // namespace qdrantd::cluster

@@ -7,16 +7,18 @@
 #include <fmt/core.h>
 
 #include <qdrantd/base/clock.hpp>
+#include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/random.hpp>
-#include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/cluster/calls/timed_reply.hpp>
+#include <qdrantd/cluster/health/health_monitor.hpp>
 #include <qdrantd/cluster/placement/place_shards.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
 #include <qdrantd/cluster/snapshots/partial_restore.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/model/config/collection_patch.hpp>
 #include <qdrantd/model/validate.hpp>
+
+#include "cluster/node/replication_subsystem.hpp"
 
 namespace qdrantd::cluster {
 
@@ -120,60 +122,64 @@ std::size_t count_with(const meta::State& state, std::string_view added) {
     return names.size();
 }
 
-bool all_on(PeerId peer, const meta::CollectionRecord& record) {
-    for (const auto& placement : record.shards) {
-        if (!placement.is_only_on(peer)) return false;
-    }
-    return true;
+meta::AliasAction to_meta(AliasAction action) {
+    struct Convert {
+        meta::AliasAction operator()(CreateAlias& create) const {
+            return meta::PutAlias{std::move(create.alias_name), std::move(create.collection_name)};
+        }
+        meta::AliasAction operator()(DeleteAlias& removal) const {
+            return meta::RemoveAlias{std::move(removal.alias_name)};
+        }
+        meta::AliasAction operator()(RenameAlias& rename) const {
+            return meta::RenameAlias{std::move(rename.old_alias_name),
+                                     std::move(rename.new_alias_name)};
+        }
+    };
+    return std::visit(Convert{}, action);
+}
+
+/// The UUID is derived from the incarnation and the shard number, so that it is stable.
+model::PointId uuid_of_shard(std::uint64_t incarnation, ShardId shard) {
+    std::array<std::uint8_t, 16> bytes{};
+    for (std::size_t i = 0; i < 8; ++i)
+        bytes[i] = static_cast<std::uint8_t>(incarnation >> (56 - 8 * i));
+    for (std::size_t i = 0; i < 4; ++i)
+        bytes[12 + i] = static_cast<std::uint8_t>(shard.value >> (24 - 8 * i));
+    return model::PointId::uuid(bytes);
 }
 
 }  // namespace
 
 ReplicatedCollections::ReplicatedCollections(const Dependencies& deps)
     : deps_(deps),
-      strand_(*deps_.control),
-      others_(std::make_shared<PeerCatchUp>(deps_.transport, deps_.self, deps_.lease_remaining)),
-      shards_({deps_.self, deps_.log, deps_.registry, &strand_, deps_.transport,
-               [this](std::uint64_t uid, const MetaSnapshotPtr& metadata, Deadline deadline,
-                      Reply<bool> reply) {
-                   when_applied_on_peers(uid, metadata, deadline, std::move(reply));
-               },
-               deps_.transfers_enabled, deps_.default_method, deps_.stage_of, deps_.points_stage_of,
-               deps_.calls, deps_.scrub_result_of, deps_.reports, deps_.resharding_enabled,
-               deps_.failed_transfers_of}) {}
-
-void ReplicatedCollections::when_applied_on_peers(std::uint64_t uid,
-                                                  const MetaSnapshotPtr& metadata,
-                                                  Deadline deadline, Reply<bool> reply) {
-    auto on_reconciled = [others = others_, metadata, deadline,
-                          reply = std::move(reply)](Result<bool> reconciled) mutable {
-        if (!reconciled.ok()) {
-            reply(std::move(reconciled));
-            return;
-        }
-        others->wait(*metadata, deadline, [reply = std::move(reply)]() mutable { reply(true); });
-    };
-    // The change is committed, so it succeeds even if reconciliation misses the deadline.
-    deps_.reconciler->when_reconciled(
-        uid, metadata->index, deadline,
-        TimedReply<bool>::make(std::move(on_reconciled), deadline, true));
-}
+      changes_(deps.cluster, *deps.control, *deps.reconciler,
+               deps.replication != nullptr ? deps.replication->lease_remaining() : nullptr),
+      schema_({deps.cluster, deps.registry, &changes_, deps.quota}),
+      shards_({.cluster = deps.cluster,
+               .registry = deps.registry,
+               .changes = &changes_,
+               .reports = deps.reports,
+               .default_method =
+                   deps.options->transfer_method.value_or(meta::TransferMethod::kSnapshot),
+               .transfers_enabled = deps.replication != nullptr,
+               .resharding_enabled = deps.options->resharding}),
+      cluster_info_(deps.cluster, *deps.registry, deps.replication) {}
 
 void ReplicatedCollections::create(std::string name, model::CreateCollection request,
                                    Deadline deadline, Reply<bool> reply) {
-    strand_.run_async<bool>(
-        deadline, std::move(reply),
-        [this, name = std::move(name), request = std::move(request),
-         deadline](Reply<bool> on_done) {
-            // No metadata makes an invalid request valid, so its rejection needs no quorum.
-            const auto draft = plan(name, request);
-            if (!draft.ok() && draft.error().code == ErrorCode::kValidation)
-                return on_done(draft.error());
-            after_read_barrier<bool>(
-                deadline, std::move(on_done), [this, name, request, deadline](Reply<bool> current) {
-                    propose_creation(name, request, deadline, std::move(current));
-                });
-        });
+    changes_.run(deadline, std::move(reply),
+                 [this, name = std::move(name), request = std::move(request),
+                  deadline](Reply<bool> on_done) {
+                     // No metadata makes an invalid request valid, so its rejection needs no
+                     // quorum.
+                     const auto draft = plan(name, request);
+                     if (!draft.ok() && draft.error().code == ErrorCode::kValidation)
+                         return on_done(draft.error());
+                     changes_.after_read_barrier(
+                         deadline, std::move(on_done),
+                         std::bind_front(&ReplicatedCollections::propose_creation, this, name,
+                                         request, deadline));
+                 });
 }
 
 /// Replicated shards are pinned open, which limits how many this peer can host.
@@ -181,9 +187,9 @@ Status ReplicatedCollections::check_open_shard_capacity(
     const std::vector<meta::ShardPlacement>& shards) const {
     const auto replicated =
         std::count_if(shards.begin(), shards.end(), [this](const auto& placement) {
-            return placement.has(deps_.self) && !placement.is_only_on(deps_.self);
+            return placement.has(deps_.cluster.self) && !placement.is_only_on(deps_.cluster.self);
         });
-    if (replicated == 0 || !deps_.open_shards ||
+    if (replicated == 0 || deps_.open_shards == nullptr ||
         deps_.open_shards->could_keep_open(static_cast<std::size_t>(replicated)))
         return {};
     return Error{ErrorCode::kUnavailable,
@@ -191,10 +197,8 @@ Status ReplicatedCollections::check_open_shard_capacity(
                              replicated)};
 }
 
-Result<meta::CreateCollection> ReplicatedCollections::plan(
-    const std::string& name, const model::CreateCollection& request) const {
-    const auto metadata = deps_.log->published();
-    const auto& state = metadata->state;
+Status ReplicatedCollections::check_new_name(const meta::State& state,
+                                             const std::string& name) const {
     const bool staged =
         meta::is_staged(name) && state.cluster_keys().contains(meta::restore_key_of(name));
     QD_TRY(model::validate_collection_name(staged ? meta::published_name(name) : name));
@@ -209,12 +213,21 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
                 "Can't create collection with name {}. Alias with the same name already exists",
                 name)};
     }
-    if (deps_.max_collections != 0 && count_with(state, name) > deps_.max_collections) {
+    if (const auto limit = deps_.options->max_collections;
+        limit != 0 && count_with(state, name) > limit) {
         return Error{
             ErrorCode::kBadRequest,
             fmt::format("Can't create collection with name {}. Max collections limit reached: {}",
-                        name, deps_.max_collections)};
+                        name, limit)};
     }
+    return {};
+}
+
+Result<meta::CreateCollection> ReplicatedCollections::plan(
+    const std::string& name, const model::CreateCollection& request) const {
+    const auto metadata = deps_.cluster.log->published();
+    const auto& state = metadata->state;
+    QD_TRY(check_new_name(state, name));
     const auto labels = PlacementLabels::of(state);
     const auto data_peers =
         std::count_if(state.peers().begin(), state.peers().end(),
@@ -229,18 +242,16 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
     meta::CreateCollection change;
     change.name = name;
     change.incarnation = std::max<std::uint64_t>(Random::entropy(), 1);
-    auto defaults = deps_.defaults;
+    auto defaults = deps_.options->defaults;
     // A default that the request did not ask for must not make the entry unreadable for older
     // peers.
-    if (!check_feature_version(meta::kFeatureVersionAllDataTypes).ok())
-        defaults.quantization.reset();
+    const bool upgraded = deps_.cluster.supports(meta::kFeatureVersionAllDataTypes);
+    if (!upgraded) defaults.quantization.reset();
     model::CollectionPatch limits;
     limits.strict_mode_json = request.strict_mode_json;
     QD_ASSIGN(change.config, model::apply_patch(config_of(request, defaults, peers), limits));
-    QD_TRY(model::validate_config(change.config));
-    QD_TRY(check_feature_version(meta::required_feature_version(change.config)));
-    if (check_feature_version(meta::kFeatureVersionAllDataTypes).ok())
-        change.config.created_at = SystemClock::instance().wall_micros();
+    QD_TRY(changes_.check_config(change.config));
+    if (upgraded) change.config.created_at = SystemClock::instance().wall_micros();
     const auto& params = change.config.params;
     if (params.shard_number > kShardsMax) {
         return Error{ErrorCode::kBadInput, fmt::format("shard_number {} is above the limit of {}",
@@ -251,8 +262,8 @@ Result<meta::CreateCollection> ReplicatedCollections::plan(
         return Error{ErrorCode::kBadInput, fmt::format("more than {} shards", kShardsMax)};
     const auto shards =
         params.custom_sharding ? static_cast<std::uint32_t>(keys.size()) : params.shard_number;
-    change.shards = place_shards(state, deps_.self, shards, params.replication_factor);
-    exclude_unresponsive_peers(change.shards, unresponsive_peers(state, deps_.transport));
+    change.shards = place_shards(state, deps_.cluster.self, shards, params.replication_factor);
+    exclude_unresponsive_peers(change.shards, unresponsive_peers(state, deps_.cluster.transport));
     auto placement = change.shards.begin();
     if (request.numbers.size() == change.shards.size()) {
         for (const auto number : request.numbers)
@@ -272,47 +283,36 @@ void ReplicatedCollections::propose_creation(const std::string& name,
                                              const model::CreateCollection& request,
                                              Deadline deadline, Reply<bool> reply) {
     auto change = plan(name, request);
-    if (!change.ok()) {
-        reply(std::move(change).error());
-        return;
-    }
+    if (!change.ok()) return reply(std::move(change).error());
     const auto incarnation = change->incarnation;
-    deps_.log->propose(std::move(*change), deadline,
-                       [this, name = name, request = request, incarnation, deadline,
-                        reply = std::move(reply)](Result<bool> created) mutable {
-                           if (created.ok()) {
-                               finish_creation(name, incarnation, deadline, std::move(reply));
-                           } else if (created.error().code == ErrorCode::kPreconditionFailed &&
-                                      !deadline.passed()) {
-                               // A peer that was to host shards has left, so place them again.
-                               create(std::move(name), std::move(request), deadline,
-                                      std::move(reply));
-                           } else {
-                               reply(std::move(created));
-                           }
-                       });
+    deps_.cluster.log->propose(
+        std::move(*change), deadline,
+        [this, name, request, incarnation, deadline,
+         reply = std::move(reply)](Result<bool> created) mutable {
+            if (created.ok()) return finish_creation(name, incarnation, deadline, std::move(reply));
+            // A peer that was to host shards has left, so place them again.
+            if (created.error().code == ErrorCode::kPreconditionFailed && !deadline.passed())
+                return create(name, request, deadline, std::move(reply));
+            reply(std::move(created));
+        });
 }
 
 void ReplicatedCollections::finish_creation(const std::string& name, std::uint64_t incarnation,
                                             Deadline deadline, Reply<bool> reply) {
-    const auto metadata = deps_.log->published();
+    const auto metadata = deps_.cluster.log->published();
     const auto record = metadata->state.collection(name);
-    if (!record || record->incarnation != incarnation) {  // already deleted again
-        reply(true);
-        return;
-    }
-    const bool all_local = all_on(deps_.self, *record);
-    when_applied_on_peers(
+    if (!record || record->incarnation != incarnation) return reply(true);  // already deleted again
+    const bool all_local = std::ranges::all_of(record->shards, [this](const auto& placement) {
+        return placement.is_only_on(deps_.cluster.self);
+    });
+    changes_.when_applied(
         record->uid, metadata, deadline,
         [this, name, incarnation, all_local, deadline,
          reply = std::move(reply)](Result<bool> applied) mutable {
             // A shutdown needs no rollback, because the next start creates the shards.
             const bool failed = !applied.ok() && applied.error().code != ErrorCode::kUnavailable;
-            if (!failed || !all_local) {
-                reply(std::move(applied));
-            } else {
-                undo_creation(name, incarnation, applied.error(), deadline, std::move(reply));
-            }
+            if (!failed || !all_local) return reply(std::move(applied));
+            undo_creation(name, incarnation, applied.error(), deadline, std::move(reply));
         });
 }
 
@@ -320,10 +320,10 @@ void ReplicatedCollections::finish_creation(const std::string& name, std::uint64
 void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t incarnation,
                                           const Error& reason, Deadline deadline,
                                           Reply<bool> reply) {
-    strand_.run_async<bool>(
+    changes_.run(
         Deadline::never(), std::move(reply),
         [this, name, incarnation, reason, deadline](Reply<bool> on_done) mutable {
-            deps_.log->propose(
+            deps_.cluster.log->propose(
                 meta::RemoveCollection{name, incarnation}, deadline,
                 [name, reason, on_done = std::move(on_done)](const Result<bool>& removed) mutable {
                     if (!removed.ok()) {
@@ -337,88 +337,78 @@ void ReplicatedCollections::undo_creation(const std::string& name, std::uint64_t
 
 void ReplicatedCollections::patch(std::string name, model::CollectionPatch patch, Deadline deadline,
                                   Reply<bool> reply) {
-    after_read_barrier<bool>(
-        deadline, std::move(reply),
-        [this, name = std::move(name), patch = std::move(patch), deadline](Reply<bool> on_done) {
-            propose_patch(name, patch, deadline, std::move(on_done));
-        });
-}
-
-Status ReplicatedCollections::check_feature_version(std::uint32_t needed) const {
-    const bool standalone = deps_.transport == nullptr;
-    if (standalone || needed <= deps_.log->published()->state.feature_version()) return {};
-    return Error{ErrorCode::kPreconditionFailed,
-                 "some peers of this cluster run a version that does not support this feature yet; "
-                 "it can be used as soon as all of them have been upgraded and are reachable"};
+    changes_.after_read_barrier(deadline, std::move(reply),
+                                std::bind_front(&ReplicatedCollections::propose_patch, this,
+                                                std::move(name), std::move(patch), deadline));
 }
 
 void ReplicatedCollections::propose_patch(const std::string& name,
                                           const model::CollectionPatch& patch, Deadline deadline,
                                           Reply<bool> reply) {
-    const auto resolved_name = deps_.registry->resolve(name);
-    const auto record = deps_.log->published()->state.collection(resolved_name);
-    auto config = record ? model::apply_patch(record->config, patch) : collection_not_found(name);
-    if (!config.ok()) {
-        reply(std::move(config).error());
-        return;
-    }
-    if (auto valid = model::validate_config(*config); !valid.ok()) {
-        reply(std::move(valid).error());
-        return;
-    }
-    if (auto supported = check_feature_version(meta::required_feature_version(*config));
-        !supported.ok()) {
-        reply(std::move(supported).error());
-        return;
-    }
-    deps_.log->propose(
-        meta::SetCollectionConfig{resolved_name, record->config_version, std::move(*config),
-                                  record->incarnation},
-        deadline,
-        [this, name = name, uid = record->uid, patch = patch, deadline,
-         reply = std::move(reply)](Result<bool> set) mutable {
-            if (!set.ok()) {
-                reply(std::move(set));
-            } else if (*set) {
-                when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
-            } else {
-                // A concurrent change won, so apply the patch to the new configuration.
-                this->patch(std::move(name), std::move(patch), deadline, std::move(reply));
-            }
-        });
+    const auto target = find(name);
+    if (!target.ok()) return reply(target.error());
+    const auto& record = *target->record;
+    auto config = model::apply_patch(record.config, patch);
+    if (!config.ok()) return reply(std::move(config).error());
+    if (auto valid = changes_.check_config(*config); !valid.ok())
+        return reply(std::move(valid).error());
+    deps_.cluster.log->propose(meta::SetCollectionConfig{target->name, record.config_version,
+                                                         std::move(*config), record.incarnation},
+                               deadline,
+                               [this, name, uid = record.uid, patch, deadline,
+                                reply = std::move(reply)](Result<bool> set) mutable {
+                                   if (!set.ok()) return reply(std::move(set));
+                                   // A concurrent change won, so apply the patch to the new
+                                   // configuration.
+                                   if (!*set)
+                                       return this->patch(name, patch, deadline, std::move(reply));
+                                   changes_.when_applied(uid, deps_.cluster.log->published(),
+                                                         deadline, std::move(reply));
+                               });
 }
 
 void ReplicatedCollections::remove(std::string name, Deadline deadline, Reply<bool> reply) {
-    strand_.run_async<bool>(deadline, std::move(reply),
-                            [this, name = std::move(name), deadline](Reply<bool> on_done) {
-                                propose_removal(name, deadline, std::move(on_done));
-                            });
+    changes_.run(
+        deadline, std::move(reply),
+        std::bind_front(&ReplicatedCollections::propose_removal, this, std::move(name), deadline));
 }
 
 void ReplicatedCollections::propose_removal(const std::string& name, Deadline deadline,
                                             Reply<bool> reply) {
-    const auto record = deps_.log->published()->state.collection(name);
+    const auto record = deps_.cluster.log->published()->state.collection(name);
     // Even if the collection is unknown here, another peer may just have created it, so the log
     // decides.
     const auto uid = record ? record->uid : 0;
-    deps_.log->propose(
+    deps_.cluster.log->propose(
         meta::RemoveCollection{name}, deadline,
         [this, uid, deadline, reply = std::move(reply)](Result<bool> removed) mutable {
-            if (removed.ok() && *removed) {
-                when_applied_on_peers(uid, deps_.log->published(), deadline, std::move(reply));
-            } else {
-                reply(std::move(removed));
-            }
+            if (!removed.ok() || !*removed) return reply(std::move(removed));
+            changes_.when_applied(uid, deps_.cluster.log->published(), deadline, std::move(reply));
         });
 }
 
-void ReplicatedCollections::change_cluster(std::string name, CollectionClusterOperation operation,
-                                           Deadline deadline, Reply<bool> reply) {
-    after_read_barrier<bool>(deadline, std::move(reply),
-                             [this, name = std::move(name), operation = std::move(operation),
-                              deadline](Reply<bool> on_done) {
-                                 shards_.change(name, operation, deadline, std::move(on_done));
-                             });
+void ReplicatedCollections::update_aliases(std::vector<AliasAction> actions, Deadline deadline,
+                                           Reply<bool> reply) {
+    meta::ChangeAliases change;
+    for (auto& action : actions)
+        change.actions.push_back(to_meta(std::move(action)));
+    changes_.run(deadline, std::move(reply),
+                 [this, change = std::move(change), deadline](Reply<bool> on_done) {
+                     deps_.cluster.log->propose(
+                         change, deadline,
+                         changes_.peers().acknowledge(deadline, std::move(on_done)));
+                 });
+}
+
+void ReplicatedCollections::create_field_index(std::string collection, model::JsonPath path,
+                                               model::FieldSchema schema, bool wait,
+                                               Deadline deadline,
+                                               Reply<model::UpdateResult> reply) {
+    auto validated = model::validate_field_index(path, std::move(schema));
+    if (!validated.ok()) return reply(std::move(validated).error());
+    schema_.change_index(
+        {std::move(collection), std::move(path), *std::move(validated), wait, deadline},
+        std::move(reply));
 }
 
 void ReplicatedCollections::read_metadata(Task read) const {
@@ -436,25 +426,24 @@ void ReplicatedCollections::get(std::string name, Reply<CollectionInfo> reply) {
 
 void ReplicatedCollections::describe_collection(const std::string& name,
                                                 Reply<CollectionInfo> reply) {
-    auto target = deps_.registry->find(name);
-    const auto resolved_name = deps_.registry->resolve(name);
-    const auto record = deps_.log->published()->state.collection(resolved_name);
-    if (!target.ok() || !record) {
-        reply(collection_not_found(name));
-        return;
-    }
-    (*target)->info(Deadline::after(kInfoWait), [this, resolved_name, record, target = *target,
-                                                 reply = std::move(reply)](
-                                                    const Result<shard::ShardInfo>& state) mutable {
-        if (!state.ok()) return reply(state.error());
-        auto info = info_of(*record, *state);
-        info.init_time_ms = static_cast<std::uint64_t>(deps_.reconciler->open_time(record->uid) /
-                                                       std::chrono::milliseconds(1));
-        add_warnings(info, partial_restore_warnings(deps_.log->published()->state, *record));
-        if (deps_.findings_of) add_findings(info, deps_.findings_of(resolved_name));
-        if (deps_.warnings_of) add_warnings(info, deps_.warnings_of(record->uid));
-        reply(std::move(info));
-    });
+    const auto found = find(name);
+    if (!found.ok()) return reply(found.error());
+    found->local->info(
+        Deadline::after(kInfoWait), [this, target = *found, reply = std::move(reply)](
+                                        const Result<shard::ShardInfo>& state) mutable {
+            if (!state.ok()) return reply(state.error());
+            const auto& record = *target.record;
+            auto info = info_of(record, *state);
+            info.init_time_ms = static_cast<std::uint64_t>(deps_.reconciler->open_time(record.uid) /
+                                                           std::chrono::milliseconds(1));
+            add_warnings(info,
+                         partial_restore_warnings(deps_.cluster.log->published()->state, record));
+            if (deps_.health != nullptr)
+                add_findings(info, deps_.health->collection_findings(target.name));
+            if (deps_.replication != nullptr)
+                add_warnings(info, deps_.replication->log_merger().status_messages(record.uid));
+            reply(std::move(info));
+        });
 }
 
 void ReplicatedCollections::list(Reply<std::vector<std::string>> reply) {
@@ -471,6 +460,72 @@ void ReplicatedCollections::exists(std::string name, Reply<bool> reply) {
     read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
         reply(!deps_.registry->resolve(name).empty());
     });
+}
+
+void ReplicatedCollections::list_aliases(Reply<std::vector<AliasInfo>> reply) {
+    read_metadata([this, reply = std::move(reply)]() mutable {
+        const auto table = deps_.registry->table();
+        std::vector<AliasInfo> aliases;
+        for (const auto& [alias, target] : table->aliases)
+            aliases.push_back({alias, target});
+        reply(std::move(aliases));
+    });
+}
+
+void ReplicatedCollections::list_collection_aliases(std::string collection,
+                                                    Reply<std::vector<AliasInfo>> reply) {
+    list_aliases([collection = std::move(collection),
+                  reply = std::move(reply)](Result<std::vector<AliasInfo>> aliases) mutable {
+        std::erase_if(*aliases,
+                      [&](const AliasInfo& alias) { return alias.collection_name != collection; });
+        reply(std::move(aliases));
+    });
+}
+
+void ReplicatedCollections::shard_keys(std::string name,
+                                       Reply<std::optional<std::vector<model::ShardKey>>> reply) {
+    read_metadata([this, name = std::move(name), reply = std::move(reply)]() mutable {
+        const auto target = find(name);
+        if (!target.ok()) return reply(target.error());
+        std::set<model::ShardKey> sorted;
+        for (const auto& placement : target->record->shards) {
+            if (placement.key) sorted.insert(*placement.key);
+        }
+        std::optional<std::vector<model::ShardKey>> keys;
+        if (target->record->config.params.custom_sharding)
+            keys.emplace(sorted.begin(), sorted.end());
+        reply(std::move(keys));
+    });
+}
+
+void ReplicatedCollections::shard_optimizations(std::string name, Deadline deadline,
+                                                Reply<std::vector<ShardOptimizationInfo>> reply) {
+    const auto target = find(name);
+    if (!target.ok()) return reply(target.error());
+    const auto local_ids = target->local->local_shards();
+    auto gather = Gather<ShardOptimizationInfo>::make(local_ids.size(), std::move(reply));
+    std::size_t part_index = 0;
+    for (const auto shard : local_ids) {
+        auto part = gather->part(part_index++);
+        const auto id = uuid_of_shard(target->record->incarnation, shard);
+        const auto replica = target->local->here(shard);
+        if (!replica) {  // the shard has just been moved away
+            part(ShardOptimizationInfo{id, shard});
+            continue;
+        }
+        replica->info({deadline}, [id, shard, replica, part = std::move(part)](
+                                      const Result<shard::ShardInfo>& info) mutable {
+            if (!info.ok()) return part(info.error());
+            part(ShardOptimizationInfo{id, shard, *info});
+        });
+    }
+}
+
+void ReplicatedCollections::memory(std::string name, Deadline deadline,
+                                   Reply<model::MemoryReport> reply) {
+    const auto target = deps_.registry->find(name);
+    if (!target.ok()) return reply(target.error());
+    (*target)->local_memory_usage(deadline, std::move(reply));
 }
 
 }  // namespace qdrantd::cluster

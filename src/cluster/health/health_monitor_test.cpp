@@ -31,14 +31,11 @@ class HealthMonitorTest : public ::testing::Test {
   protected:
     std::shared_ptr<HealthMonitor> make() {
         HealthMonitor::Dependencies deps;
-        deps.self = PeerId(1);
-        deps.log = &log_;
-        deps.own.self = PeerId(1);
-        deps.own.storage_path = std::filesystem::temp_directory_path().string();
-        deps.own.registry = &registry_;
-        deps.own.published = [this] { return log_.published(); };
-        deps.own.opened = [this] { return opened_.load(); };
-        return HealthMonitor::make(std::move(deps));
+        deps.cluster = {PeerId(1), &log_};
+        deps.storage_path = std::filesystem::temp_directory_path().string();
+        deps.registry = &registry_;
+        deps.opened = [this] { return opened_.load(); };
+        return std::make_shared<HealthMonitor>(std::move(deps));
     }
     static Result<ClusterHealthPtr> check(HealthMonitor& monitor) {
         return sync_wait<ClusterHealthPtr>([&](auto reply) { monitor.ask(std::move(reply)); });
@@ -79,7 +76,7 @@ TEST_F(HealthMonitorTest, ServesDiagnosticsToOtherPeers) {
     ASSERT_TRUE(check(*monitor).ok());
     const auto response = call();
     ASSERT_TRUE(response.ok());
-    const auto diagnostics = decode_peer_diagnostics(*response);
+    const auto diagnostics = from_wire<PeerDiagnostics>(*response);
     ASSERT_TRUE(diagnostics.ok());
     EXPECT_FALSE(diagnostics->opened);
     EXPECT_GT(diagnostics->disk_bytes, 0U);

@@ -9,6 +9,13 @@
 
 namespace qdrantd::cluster {
 
+namespace {
+
+/// A resync that makes no progress for this long is reported as stalled.
+constexpr Duration kResyncStallTimeout = std::chrono::minutes(1);
+
+}  // namespace
+
 Duration StallDetector::of(const ShardAddress& shard, std::uint64_t progress, TimePoint now) {
     const Name name(shard.uid, shard.incarnation, shard.shard);
     const auto known = previous_.find(name);
@@ -32,12 +39,12 @@ PeerDiagnostics LocalHealthProbe::run_check() {
     diagnostics.memory_free = available_memory();
     check_unmerged_writes(diagnostics);
     stall_detector_.begin();
-    const auto published = deps_.published();
+    const auto published = deps_.cluster.log->published();
     for (const auto& [name, record] : published->state.collections()) {
         const auto target = deps_.registry->find(record->uid, record->incarnation);
         for (const auto& placement : record->shards) {
             if (diagnostics.problems.size() >= PeerDiagnostics::kProblemsMax) return diagnostics;
-            if (!target || !placement.has(deps_.self)) continue;
+            if (!target || !placement.has(deps_.cluster.self)) continue;
             check_shard(*record, placement, target->replica(placement.shard).get(), diagnostics);
         }
     }
@@ -49,6 +56,7 @@ void LocalHealthProbe::check_unmerged_writes(PeerDiagnostics& diagnostics) const
     const auto scanned = deps_.unmerged->scan();
     // If the scan fails, the tracker logs the error and its last result is used.
     for (const auto& entry : scanned.ok() ? *scanned : deps_.unmerged->quarantined()) {
+        if (diagnostics.problems.size() >= PeerDiagnostics::kProblemsMax) return;
         if (entry.superseded && !entry.quarantined) continue;
         auto& problem = diagnostics.problems.emplace_back();
         problem.shard = {entry.shard.uid, entry.shard.incarnation, entry.shard.shard};
@@ -80,7 +88,7 @@ void LocalHealthProbe::check_shard(const meta::CollectionRecord& record,
         return;
     }
     if (const auto degraded = replica->degraded_mode()) {
-        const auto now = static_cast<std::uint64_t>(deps_.clock->wall_micros());
+        const auto now = static_cast<std::uint64_t>(SystemClock::instance().wall_micros());
         problem.kind = ReplicaProblem::Kind::kDegradedPrimary;
         problem.serves = true;
         problem.seconds = (now - std::min(now, degraded->since.value)) / 1'000'000;
@@ -88,20 +96,21 @@ void LocalHealthProbe::check_shard(const meta::CollectionRecord& record,
         diagnostics.problems.push_back(std::move(problem));
         return;
     }
-    const auto* member = placement.set.find(deps_.self);
+    const auto* member = placement.set.find(deps_.cluster.self);
     if (member == nullptr || member->in_sync) return;
     const auto report = replica->report();
     if (report && diagnostics.stale_replicas.size() < PeerDiagnostics::kProblemsMax)
         diagnostics.stale_replicas.push_back({problem.shard, report->appended});
     // Only a resync can stall: a listener that receives nothing may be up to date.
-    if (member->state != replication::ReplicaState::kCatchingUp) return;
-    const auto resync = deps_.filling ? deps_.filling(problem.shard) : ResyncProgress();
+    if (member->state != replication::ReplicaState::kCatchingUp || deps_.resyncs == nullptr) return;
+    const GlobalShardId shard{record.uid, record.incarnation, placement.shard};
+    const auto stage = deps_.resyncs->incoming_stage(shard);
+    const auto progress = (stage ? stage->done : 0) + (report ? report->appended.seq.value : 0);
     const auto stalled_for =
-        stall_detector_.of(problem.shard, resync.bytes + (report ? report->appended.seq.value : 0),
-                           deps_.clock->now());
-    if (stalled_for < deps_.stall_timeout && resync.failure.empty()) return;
+        stall_detector_.of(problem.shard, progress, SystemClock::instance().now());
+    problem.reason = deps_.resyncs->last_failure(shard);
+    if (stalled_for < kResyncStallTimeout && problem.reason.empty()) return;
     problem.kind = ReplicaProblem::Kind::kTransferStalled;
-    problem.reason = resync.failure;
     problem.seconds = static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::seconds>(stalled_for).count());
     diagnostics.problems.push_back(std::move(problem));

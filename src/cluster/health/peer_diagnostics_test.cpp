@@ -23,14 +23,14 @@ PeerDiagnostics sample_diagnostics() {
 
 TEST(PeerDiagnostics, RoundTrips) {
     for (const auto& diagnostics : {sample_diagnostics(), PeerDiagnostics()}) {
-        const auto read = decode_peer_diagnostics(encode(diagnostics));
+        const auto read = from_wire<PeerDiagnostics>(to_wire(diagnostics));
         ASSERT_TRUE(read.ok());
         EXPECT_EQ(*read, diagnostics);
     }
 }
 
 TEST(PeerDiagnostics, IgnoresTrailingFieldsOfLaterVersions) {
-    const auto read = decode_peer_diagnostics(encode(sample_diagnostics()) + "more");
+    const auto read = from_wire<PeerDiagnostics>(to_wire(sample_diagnostics()) + "more");
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(*read, sample_diagnostics());
 }
@@ -38,10 +38,10 @@ TEST(PeerDiagnostics, IgnoresTrailingFieldsOfLaterVersions) {
 TEST(PeerDiagnostics, RejectsTruncatedInputExceptWhereOlderVersionsEnd) {
     auto older = sample_diagnostics();
     older.stale_replicas.clear();
-    const auto older_size = encode(older).size() - 1;
-    const auto bytes = encode(sample_diagnostics());
+    const auto older_size = to_wire(older).size() - 1;
+    const auto bytes = to_wire(sample_diagnostics());
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-        const auto read = decode_peer_diagnostics(std::string_view(bytes).substr(0, size));
+        const auto read = from_wire<PeerDiagnostics>(std::string_view(bytes).substr(0, size));
         EXPECT_EQ(read.ok() && *read == older, size == older_size) << size;
         EXPECT_EQ(read.ok(), size == older_size) << size;
     }
@@ -52,9 +52,26 @@ TEST(PeerDiagnostics, TruncatesReasonAtCharacterBoundary) {
     diagnostics.problems[0].reason = "x";
     for (int i = 0; i < 1000; ++i)
         diagnostics.problems[0].reason += "\xC3\xA4";
-    const auto read = decode_peer_diagnostics(encode(diagnostics));
+    const auto read = from_wire<PeerDiagnostics>(to_wire(diagnostics));
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(read->problems[0].reason.size(), 999U);
+}
+
+TEST(PeerDiagnostics, KeepsItsWireFormat) {
+    using namespace std::string_literals;
+    const PeerDiagnostics diagnostics{
+        true,
+        "r",
+        1,
+        2,
+        3,
+        4,
+        {{{5, 6, ShardId(7)}, ReplicaProblem::Kind::kUnmerged, true, 1, 2, "x"}},
+        {{{3, 4, ShardId(5)}, {Epoch(6), OpSeq(7)}}}};
+    EXPECT_EQ(to_wire(diagnostics),
+              "\1\1\1\1r\1\2\3\4"
+              "\1\5\6\0\0\0\0\0\0\0\7\20\1\1\2\1x"
+              "\1\3\4\0\0\0\0\0\0\0\5\6\7"s);
 }
 
 }  // namespace

@@ -4,14 +4,9 @@
 // Ownership: borrows the dependencies.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <string>
-
 #include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 
-#include "cluster/catalog/peer_catch_up.hpp"
 #include "cluster/membership/readiness.hpp"
 
 namespace qdrantd::cluster {
@@ -19,21 +14,14 @@ namespace qdrantd::cluster {
 class ClusterMember final : public ClusterService {
   public:
     struct Dependencies {
-        PeerId self;
-        consensus::Consensus* consensus = nullptr;
-        consensus::Transport* transport = nullptr;
+        Readiness::Dependencies readiness;
         std::string version;
-        std::function<bool()> opened;  // true once the local collections are open
-        bool joining = false;          // the process was started to join a cluster
-        std::shared_ptr<StartupRecoveryMonitor> replicas = nullptr;  // see Readiness
         PlacementService* placement = nullptr;
         QuotaService* quotas = nullptr;
         const UnmergedTracker* unmerged = nullptr;
     };
-    explicit ClusterMember(const Dependencies& deps);
-    ~ClusterMember() override { readiness_->stop(); }
-    ClusterMember(const ClusterMember&) = delete;
-    ClusterMember& operator=(const ClusterMember&) = delete;
+    explicit ClusterMember(const Dependencies& deps)
+        : deps_(deps), cluster_(deps.readiness.cluster), readiness_(deps.readiness) {}
 
     [[nodiscard]] ClusterInfo info() const override;
     void peers_health(Deadline deadline, Reply<std::map<PeerId, PeerHealth>> reply) override;
@@ -43,27 +31,25 @@ class ClusterMember final : public ClusterService {
     void get_key(std::string key, Reply<std::optional<std::string>> reply) override;
     void set_key(std::string key, std::optional<std::string> value_json, bool wait,
                  Deadline deadline, Reply<bool> reply) override;
-    void ready(Deadline deadline, Reply<bool> reply) override;
-    void barrier(Deadline deadline, Reply<std::uint64_t> reply) override;
-    [[nodiscard]] PlacementService* placement() override { return placement_; }
-    [[nodiscard]] QuotaService* quotas() override { return quotas_; }
+    void ready(Deadline deadline, Reply<bool> reply) override {
+        readiness_.check_ready(deadline, std::move(reply));
+    }
+    void barrier(Deadline deadline, Reply<std::uint64_t> reply) override {
+        cluster_.log->barrier(deadline, std::move(reply));
+    }
+    [[nodiscard]] PlacementService* placement() override { return deps_.placement; }
+    [[nodiscard]] QuotaService* quotas() override { return deps_.quotas; }
 
   private:
     /// Reports a peer that was removed while offline as removed, although its own metadata does not
     /// say so.
     [[nodiscard]] consensus::ConsensusStatus status() const;
-    /// Returns the reason if this peer cannot propose changes now.
-    [[nodiscard]] std::optional<Error> change_rejection() const;
+    /// Fails if this peer cannot propose changes now.
+    [[nodiscard]] Status check_can_propose() const;
 
-    const PeerId self_;
-    const std::string version_;
-    consensus::Consensus& consensus_;
-    consensus::Transport& transport_;
-    const std::shared_ptr<Readiness> readiness_;
-    const std::shared_ptr<PeerCatchUp> others_;
-    PlacementService* const placement_;
-    QuotaService* const quotas_;
-    const UnmergedTracker* const unmerged_;
+    const Dependencies deps_;
+    const ClusterContext cluster_;
+    Readiness readiness_;
 };
 
 }  // namespace qdrantd::cluster

@@ -67,7 +67,7 @@ class FakeConsensus final : public consensus::Consensus {
 
     int snapshot_requests = 0;
     bool stuck = false;
-    PeerId leader;
+    std::atomic<PeerId> leader{PeerId()};  // a check that timed out may still read it
     consensus::ConsensusStatus::ThreadState thread_state =
         consensus::ConsensusStatus::ThreadState::kWorking;
     std::string thread_error;
@@ -89,8 +89,8 @@ class ClusterMemberTest : public ::testing::Test {
         ASSERT_TRUE(committed.ok());
     }
     std::unique_ptr<ClusterMember> make(bool joining = false) {
-        return std::make_unique<ClusterMember>(ClusterMember::Dependencies{
-            kSelf, &consensus_, &transport_, "1.19.0", [this] { return opened_; }, joining});
+        return std::make_unique<ClusterMember>(
+            ClusterMember::Dependencies{{cluster_, [this] { return opened_; }, joining}, "1.19.0"});
     }
     bool ready(ClusterMember& member) {
         const auto result =
@@ -103,6 +103,7 @@ class ClusterMemberTest : public ::testing::Test {
     FakeLog other_log_{committed_};
     FakeConsensus consensus_{log_};
     FakeTransport transport_;
+    const ClusterContext cluster_{kSelf, &consensus_, &consensus_, &transport_};
     bool opened_ = true;
 };
 
@@ -150,7 +151,7 @@ TEST_F(ClusterMemberTest, AChangeIsAcknowledgedAfterTheLeaseOfAnUnreachablePeerH
     commit_change(meta::PutPeer{unreachable, "http://third:6335"});
     ignore_result(log_.catch_up(), "the proposer gets the result");
     const auto time_until_acknowledged = [&](const Result<Duration>& remaining) {
-        PeerCatchUp others(&transport_, kSelf, [&](PeerId peer, auto, Reply<Duration> reply) {
+        PeerCatchUp others(cluster_, [&](PeerId peer, auto, Reply<Duration> reply) {
             EXPECT_EQ(peer, unreachable);
             reply(remaining);
         });

@@ -1,47 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 // Raises the cluster feature version once every member supports it. During a rolling upgrade it
 // polls the other members periodically.
-// How to use: call make(), then begin() once consensus runs, and stop() after consensus has
-// stopped.
 // Thread safety: all methods.
-// Ownership: borrows the log and the transport until stop().
+// Ownership: borrows the context's members until stop().
 // Errors: none; it retries until the cluster has the feature version of this build.
 #pragma once
 
-#include <memory>
-
-#include <qdrantd/base/concurrency/gate.hpp>
-#include <qdrantd/consensus/meta_log.hpp>
-#include <qdrantd/consensus/transport.hpp>
+#include <qdrantd/cluster/services/cluster_context.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 
 namespace qdrantd::cluster {
 
-class FeatureVersionController : public std::enable_shared_from_this<FeatureVersionController> {
+class FeatureVersionController {
   public:
-    static std::shared_ptr<FeatureVersionController> make(PeerId self, consensus::MetaLog& log,
-                                                          consensus::Transport& transport,
-                                                          Duration interval) {
-        return std::make_shared<FeatureVersionController>(self, log, transport, interval);
-    }
-    FeatureVersionController(PeerId self, consensus::MetaLog& log, consensus::Transport& transport,
-                             Duration interval)
-        : self_(self), log_(log), transport_(transport), interval_(interval) {}
+    explicit FeatureVersionController(const ClusterContext& cluster,
+                                      Duration interval = std::chrono::seconds(1))
+        : cluster_(cluster), interval_(interval) {}
 
-    void begin() { reconcile(); }
-    void stop() { gate_.close(); }
+    void start() { loop_.run_within(); }
+    void stop() { loop_.stop(); }
 
   private:
     void reconcile();
-    void schedule_reconcile();
-    /// `versions` has the feature version that each of `members` reported.
-    void propose_if_supported(std::vector<PeerId> members,
-                              const std::vector<std::uint32_t>& versions);
+    /// Returns 0 unless every member of `state` reports its version.
+    [[nodiscard]] std::uint32_t common_version(const meta::State& state) const;
 
-    const PeerId self_;
-    consensus::MetaLog& log_;
-    consensus::Transport& transport_;
+    const ClusterContext cluster_;
     const Duration interval_;
-    Gate gate_;
+    ControllerLoop loop_{
+        {.name = "feature version"}, ControllerLoop::kOnDemand, [this] { reconcile(); }};
 };
 
 }  // namespace qdrantd::cluster

@@ -45,15 +45,10 @@ class OneOtherPeer final : public consensus::Transport {
 TEST(FeatureVersionController, RaisesVersionOnceEveryMemberSupportsIt) {
     FakeLog log(std::make_shared<CommittedEntries>());
     OneOtherPeer other;
-    for (const auto peer : {kOwnPeer, kOlderPeer}) {
-        EXPECT_TRUE(*sync_wait<bool>([&](auto reply) {
-            log.propose(meta::PutPeer{peer, fmt::format("http://{}/", peer.value)},
-                        Deadline::never(), std::move(reply));
-        }));
-    }
-    const auto controller =
-        FeatureVersionController::make(kOwnPeer, log, other, std::chrono::milliseconds(1));
-    controller->begin();
+    add_members(log, {kOwnPeer, kOlderPeer});
+    FeatureVersionController controller({.self = kOwnPeer, .log = &log, .transport = &other},
+                                        std::chrono::milliseconds(1));
+    controller.start();
     const auto until = [](auto condition) {
         const auto deadline = Deadline::after(std::chrono::seconds(20));
         while (!condition() && !deadline.passed())
@@ -70,7 +65,7 @@ TEST(FeatureVersionController, RaisesVersionOnceEveryMemberSupportsIt) {
     other.feature_version = meta::kCurrentFeatureVersion + 1;
     EXPECT_TRUE(until(
         [&] { return log.published()->state.feature_version() == meta::kCurrentFeatureVersion; }));
-    controller->stop();
+    controller.stop();
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/membership/process_start_registrar.hpp"
 
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/log.hpp>
 
 namespace qdrantd::cluster {
@@ -14,26 +13,15 @@ constexpr Duration kRegistrationTimeout = std::chrono::seconds(10);
 }  // namespace
 
 void ProcessStartRegistrar::reconcile() {
-    const auto pass = gate_.enter();
-    if (!pass) return;
-    const auto metadata = log_.published();
-    if (!metadata->state.peers().contains(self_) || metadata->state.started(self_) == start_) {
-        schedule_reconcile();
-        return;
-    }
-    log_.propose(meta::PeerStarted{self_, start_}, Deadline::after(kRegistrationTimeout),
-                 [weak = weak_from_this()](const Result<bool>& registered) {
-                     if (!registered.ok())
-                         log_info("cluster", "peer_start_not_recorded", "error={:?}",
-                                  describe(registered.error()));
-                     if (const auto self = weak.lock()) self->schedule_reconcile();
-                 });
-}
-
-void ProcessStartRegistrar::schedule_reconcile() {
-    Timer::instance().after(interval_, [weak = weak_from_this()] {
-        if (const auto self = weak.lock()) self->reconcile();
+    const auto self = cluster_.self;
+    const auto metadata = cluster_.log->published();
+    if (!metadata->state.peers().contains(self) || metadata->state.started(self) == start_) return;
+    const auto registered = loop_.wait<bool>([&](Reply<bool> reply) {
+        cluster_.log->propose(meta::PeerStarted{self, start_},
+                              Deadline::after(kRegistrationTimeout), std::move(reply));
     });
+    if (!registered.ok())
+        log_info("cluster", "peer_start_not_recorded", "error={:?}", describe(registered.error()));
 }
 
 }  // namespace qdrantd::cluster

@@ -1,43 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 // Registers the current process start in the metadata. A promotion names one process start, and any
 // other start ignores it.
-// How to use: call make(), then begin() once consensus runs, and stop() after consensus has
-// stopped.
 // Thread safety: all methods.
-// Ownership: borrows the log until stop().
+// Ownership: borrows the context's members until stop().
 // Errors: none; it retries until the start is registered, and again if a delayed proposal of an
 // older process overwrites it.
 #pragma once
 
-#include <memory>
-
-#include <qdrantd/base/concurrency/gate.hpp>
-#include <qdrantd/consensus/meta_log.hpp>
+#include <qdrantd/cluster/services/cluster_context.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 
 namespace qdrantd::cluster {
 
-class ProcessStartRegistrar : public std::enable_shared_from_this<ProcessStartRegistrar> {
+class ProcessStartRegistrar {
   public:
-    static std::shared_ptr<ProcessStartRegistrar> make(PeerId self, replication::ProcessStart start,
-                                                       consensus::MetaLog& log, Duration interval) {
-        return std::make_shared<ProcessStartRegistrar>(self, start, log, interval);
-    }
-    ProcessStartRegistrar(PeerId self, replication::ProcessStart start, consensus::MetaLog& log,
-                          Duration interval)
-        : self_(self), start_(start), log_(log), interval_(interval) {}
+    ProcessStartRegistrar(const ClusterContext& cluster, replication::ProcessStart start,
+                          Duration interval = std::chrono::milliseconds(250))
+        : cluster_(cluster),
+          start_(start),
+          loop_({.name = "process start"}, interval, [this] { reconcile(); }) {}
 
-    void begin() { reconcile(); }
-    void stop() { gate_.close(); }
+    void start() { loop_.run_within(); }
+    void stop() { loop_.stop(); }
 
   private:
     void reconcile();
-    void schedule_reconcile();
 
-    const PeerId self_;
+    const ClusterContext cluster_;
     const replication::ProcessStart start_;
-    consensus::MetaLog& log_;
-    const Duration interval_;
-    Gate gate_;
+    ControllerLoop loop_;
 };
 
 }  // namespace qdrantd::cluster

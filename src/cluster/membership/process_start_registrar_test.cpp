@@ -42,9 +42,8 @@ TEST(ProcessStartRegistrar, RetriesUntilRegisteredAndAfterBeingOverwritten) {
     auto committed = std::make_shared<CommittedEntries>();
     FakeLog applied(committed);
     LeaderlessLog log(applied);
-    const auto registrar =
-        ProcessStartRegistrar::make(kSelf, kStart, log, std::chrono::milliseconds(1));
-    registrar->begin();
+    ProcessStartRegistrar registrar({kSelf, &log}, kStart, std::chrono::milliseconds(1));
+    registrar.start();
     // A joining peer is not a member yet and proposes nothing.
     const auto add = [&](meta::Change change) {
         EXPECT_TRUE(*sync_wait<bool>([&](auto reply) {
@@ -60,7 +59,7 @@ TEST(ProcessStartRegistrar, RetriesUntilRegisteredAndAfterBeingOverwritten) {
     EXPECT_TRUE(eventually(is_registered));
     add(meta::PeerStarted{kSelf, replication::ProcessStart(69)});
     EXPECT_TRUE(eventually(is_registered));
-    registrar->stop();
+    registrar.stop();
     const int last = log.proposals;
     add(meta::PeerStarted{kSelf, replication::ProcessStart(68)});
     EXPECT_FALSE(is_registered());

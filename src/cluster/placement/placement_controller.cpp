@@ -5,9 +5,10 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/base/concurrency/gather.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/cluster/calls/peer_method.hpp>
 #include <qdrantd/cluster/placement/placement_labels.hpp>
+#include <qdrantd/cluster/services/peer_catch_up.hpp>
 #include <qdrantd/meta/feature_version.hpp>
 #include <qdrantd/storage/file.hpp>
 
@@ -31,6 +32,9 @@ constexpr Duration kMoveBackCooldown = std::chrono::hours(6);
 constexpr Duration kRejectionBackoff = std::chrono::seconds(3);
 constexpr std::size_t kWaitingReportsMax = 256;
 
+constexpr PeerMethod<NoFields, DiskInventory> kDiskInventoryMethod{CallKind::kDiskInventory};
+constexpr PeerMethod<NoFields, PlacementReport> kPlacementMethod{CallKind::kPlacement};
+
 TimePoint now() { return SystemClock::instance().now(); }
 
 std::uint64_t to_ms(Duration time) {
@@ -51,6 +55,16 @@ bool has_peers_to_drain(const PlacementLabels& labels) {
     return !labels.drains.empty() || !labels.witnesses.empty();
 }
 
+std::string labelled_zone(const PlacementLabels& labels, PeerId peer) {
+    const auto zone = labels.zones.find(peer);
+    return zone == labels.zones.end() ? std::string() : zone->second;
+}
+
+void log_label_failure(const Result<bool>& labelled) {
+    if (labelled.ok()) return;
+    log_info("cluster", "placement_marker_not_set", "error={:?}", describe(labelled.error()));
+}
+
 std::uint64_t count_replicas_on(const meta::State& state, PeerId peer) {
     std::uint64_t replicas = 0;
     for (const auto& [name, record] : state.collections()) {
@@ -64,79 +78,47 @@ std::uint64_t count_replicas_on(const meta::State& state, PeerId peer) {
 
 PlacementController::PlacementController(Dependencies dependencies)
     : deps_(std::move(dependencies)),
-      pool_({.name = "placement", .threads = 1, .queue_capacity = 1024, .nice = 10}) {}
+      loop_({.name = "placement", .priority = TaskPriority::kLow}, kPlacementTick,
+            [this] { tick(); }) {}
+
+void PlacementController::start() { loop_.run_within(kBusyPlacementTick); }
 
 void PlacementController::stop() {
-    if (stopped_.exchange(true)) return;
-    {
-        const std::lock_guard lock(mutex_);
-        Timer::instance().cancel(timer_);
-    }
-    pool_.stop();
-    for (auto& reply : waiting_)
+    loop_.stop();
+    for (auto& reply : std::exchange(waiting_, {}))
         reply(unavailable_error());
-    waiting_.clear();
-}
-
-/// Runs `work(reply)` on the pool, or replies with an error if the pool rejects the task.
-template <typename T, typename Work>
-void PlacementController::post_with_reply(Reply<T> reply, Work work) {
-    // The reply is shared because the pool destroys a task that it rejects.
-    auto shared_reply = std::make_shared<Reply<T>>(std::move(reply));
-    const auto posted = pool_.post(
-        [shared_reply, work = std::move(work)]() mutable { work(std::move(*shared_reply)); });
-    if (!posted.ok()) (*shared_reply)(unavailable_error());
 }
 
 void PlacementController::register_handlers(CallTable& table) {
-    table.serve(CallKind::kDiskInventory,
-                [this](PeerId, const std::string&, Deadline, Reply<std::string> reply) {
-                    post_with_reply(std::move(reply), [this](Reply<std::string> respond) {
-                        respond(encode(collect_local_inventory()));
-                    });
-                });
-    table.serve(CallKind::kPlacement, [this](PeerId, const std::string&, Deadline deadline,
-                                             Reply<std::string> reply) {
-        // The call is not forwarded again, although the leader may have changed meanwhile.
-        if (!is_leader())
-            return reply(Error{ErrorCode::kUnavailable, "this peer is not the consensus leader"});
-        report(deadline, [reply = std::move(reply)](const Result<PlacementReport>& result) mutable {
-            if (!result.ok()) return reply(result.error());
-            reply(encode(*result));
+    kDiskInventoryMethod.serve(
+        table, [this](PeerId, NoFields, const Deadline&, Reply<DiskInventory> reply) {
+            post_with_reply(loop_.strand(), std::move(reply), [this](Reply<DiskInventory> respond) {
+                respond(collect_local_inventory());
+            });
         });
+    kPlacementMethod.serve(table, [this](PeerId, NoFields, Deadline deadline,
+                                         Reply<PlacementReport> reply) {
+        // The call is not forwarded again, although the leader may have changed meanwhile.
+        if (!deps_.cluster.is_leader())
+            return reply(Error{ErrorCode::kUnavailable, "this peer is not the consensus leader"});
+        report(std::move(deadline), std::move(reply));
     });
 }
 
-bool PlacementController::is_leader() const {
-    return deps_.consensus->status().role == raft::Role::kLeader;
-}
-
-void PlacementController::schedule() {
-    const std::lock_guard lock(mutex_);
-    if (stopped_) return;
-    timer_ = Timer::instance().after(
-        busy_ ? kBusyPlacementTick : kPlacementTick, [weak = weak_from_this()] {
-            const auto controller = weak.lock();
-            if (!controller) return;
-            ignore_result(controller->pool_.post([raw = controller.get()] { raw->tick(); }),
-                          "a full queue already holds ticks");
-            controller->schedule();
-        });
-}
-
 void PlacementController::tick() {
-    const auto published = deps_.consensus->published();
+    if (busy_) loop_.run_within(kBusyPlacementTick);
+    const auto published = deps_.cluster.log->published();
     const auto& state = published->state;
     if (state.feature_version() < kPlacementLabelsFeatureVersion ||
-        !state.peers().contains(deps_.self))
+        !state.peers().contains(deps_.cluster.self))
         return;
     publish_own_labels(state);
-    if (!is_leader()) return reset_leader_state();
+    if (!deps_.cluster.is_leader()) return reset_leader_state();
     if (auto stale = next_stale_label(state)) propose_label(std::move(*stale));
     // A repair is labelled before its transfer is listed. The metadata is read after
     // `pending_starts_`, so that it shows every transfer that has started.
     if (pending_starts_ == 0) {
-        if (auto finished = next_finished_repair(deps_.consensus->published()->state))
+        if (auto finished = next_finished_repair(deps_.cluster.log->published()->state))
             propose_label(std::move(*finished));
     }
     const auto labels = PlacementLabels::of(state);
@@ -161,30 +143,27 @@ void PlacementController::reset_leader_state() {
 
 void PlacementController::publish_own_labels(const meta::State& state) {
     const auto labels = PlacementLabels::of(state);
-    const auto labelled_zone = labels.zones.find(deps_.self);
     const auto& zone = deps_.settings.zone;
-    if (zone != (labelled_zone == labels.zones.end() ? std::string() : labelled_zone->second)) {
-        propose_label(set_zone(deps_.self, zone));
-    } else if (deps_.settings.witness != labels.witnesses.contains(deps_.self)) {
-        propose_label(set_witness(deps_.self, deps_.settings.witness));
+    if (zone != labelled_zone(labels, deps_.cluster.self)) {
+        propose_label(set_zone(deps_.cluster.self, zone));
+    } else if (deps_.settings.witness != labels.witnesses.contains(deps_.cluster.self)) {
+        propose_label(set_witness(deps_.cluster.self, deps_.settings.witness));
     }
 }
 
 /// Proposes one change at a time. A change that is skipped or fails is found again by a later tick.
 void PlacementController::propose_label(meta::SetClusterKey change) {
     if (proposing_label_.exchange(true)) return;
-    deps_.consensus->propose(std::move(change), Deadline::after(kStepTimeout),
-                             [weak = weak_from_this()](const Result<bool>& done) {
-                                 if (!done.ok())
-                                     log_info("cluster", "placement_marker_not_set", "error={:?}",
-                                              describe(done.error()));
-                                 if (const auto controller = weak.lock())
-                                     controller->proposing_label_ = false;
-                             });
+    deps_.cluster.log->propose(std::move(change), Deadline::after(kStepTimeout),
+                               [weak = weak_from_this()](const Result<bool>& done) {
+                                   log_label_failure(done);
+                                   if (const auto controller = weak.lock())
+                                       controller->proposing_label_ = false;
+                               });
 }
 
 DiskInventory PlacementController::collect_local_inventory() {
-    const auto published = deps_.consensus->published();
+    const auto published = deps_.cluster.log->published();
     if (now() - sizes_measured_at_ >= kShardSizeTtl) {
         local_shard_bytes_.clear();
         sizes_measured_at_ = now();
@@ -192,7 +171,7 @@ DiskInventory PlacementController::collect_local_inventory() {
     const auto known = std::exchange(local_shard_bytes_, {});
     for (const auto& [name, record] : published->state.collections()) {
         for (const auto& placement : record->shards) {
-            if (!placement.has(deps_.self)) continue;
+            if (!placement.has(deps_.cluster.self)) continue;
             const ShardRef shard(record->uid, placement.shard);
             const auto measured = known.find(shard);
             local_shard_bytes_[shard] =
@@ -214,44 +193,27 @@ DiskInventory PlacementController::collect_local_inventory() {
 
 void PlacementController::poll_inventories() {
     if (polling_.exchange(true)) return;
-    std::vector<PeerId> peers;
-    const auto published = deps_.consensus->published();
-    for (const auto& [peer, uri] : published->state.peers())
-        peers.push_back(peer);
-    using MaybeInventory = std::optional<DiskInventory>;
-    auto gather = Gather<MaybeInventory>::make(
-        peers.size(),
-        [weak = weak_from_this(), peers](Result<std::vector<MaybeInventory>> responses) {
+    kDiskInventoryMethod.broadcast(
+        deps_.cluster.calls, deps_.cluster.other_members(), {}, Deadline::after(kInventoryTimeout),
+        [weak = weak_from_this(), self = deps_.cluster.self,
+         own = collect_local_inventory()](auto responses) {
             const auto controller = weak.lock();
             if (!controller) return;
-            Inventories inventories;
-            for (std::size_t i = 0; i < peers.size(); ++i)
-                inventories.emplace(peers[i], std::move((*responses)[i]));
-            const auto posted = controller->pool_.post(
+            Inventories inventories{{self, own}};
+            for (auto& [peer, result] : responses)
+                inventories[peer] = result.ok() ? std::optional(*std::move(result)) : std::nullopt;
+            const auto posted = controller->loop_.strand().post(
                 [raw = controller.get(), inventories = std::move(inventories)] {
                     raw->apply_inventories(inventories);
                 });
             if (!posted.ok()) controller->polling_ = false;
         });
-    for (std::size_t i = 0; i < peers.size(); ++i) {
-        if (peers[i] == deps_.self) {
-            gather->part(i)(MaybeInventory(collect_local_inventory()));
-            continue;
-        }
-        deps_.calls->call(
-            peers[i], CallKind::kDiskInventory, {}, Deadline::after(kInventoryTimeout),
-            [part = gather->part(i)](const Result<std::string>& bytes) mutable {
-                auto inventory = bytes.ok() ? decode_disk_inventory(*bytes)
-                                            : Result<DiskInventory>(bytes.error());
-                part(inventory.ok() ? MaybeInventory(*std::move(inventory)) : MaybeInventory());
-            });
-    }
 }
 
 void PlacementController::apply_inventories(const Inventories& inventories) {
     polling_ = false;
     const auto at = now();
-    const auto published = deps_.consensus->published();
+    const auto published = deps_.cluster.log->published();
     const auto labels = PlacementLabels::of(published->state);
     peer_states_.clear();
     for (const auto& [peer, inventory] : inventories) {
@@ -263,12 +225,9 @@ void PlacementController::apply_inventories(const Inventories& inventories) {
             continue;
         }
         unresponsive_since_.erase(peer);
-        const auto labelled_zone = labels.zones.find(peer);
         // Until the peer's zone is published, a new replica there might share a zone with another.
         peer_state.accepts_replicas =
-            inventory->accepts_replicas &&
-            inventory->zone ==
-                (labelled_zone == labels.zones.end() ? std::string() : labelled_zone->second);
+            inventory->accepts_replicas && inventory->zone == labelled_zone(labels, peer);
         peer_state.free_bytes = inventory->free_bytes;
         for (const auto& replica : inventory->replicas)
             peer_state.replicas[{replica.uid, replica.shard}] = replica.bytes;
@@ -278,7 +237,7 @@ void PlacementController::apply_inventories(const Inventories& inventories) {
     inventory_time_ = at;
     for (auto& reply : std::exchange(waiting_, {}))
         reply(make_report(published->state));
-    if (is_leader()) execute_plan(*published);
+    if (deps_.cluster.is_leader()) execute_plan(*published);
 }
 
 PlanOptions PlacementController::options(bool autopilot) const {
@@ -305,6 +264,7 @@ void PlacementController::execute_plan(const consensus::MetaSnapshot& published)
     reap_finished_steps(state);
     const auto plan = plan_placement(state, peer_states_, options(autopilot_active));
     busy_ = !plan.steps.empty() || !started_steps_.empty();
+    if (busy_) loop_.run_within(kBusyPlacementTick);
     for (const auto& step : plan.steps) {
         if (step.ready) start_step(step, state.collection(step.collection)->uid);
     }
@@ -320,16 +280,12 @@ void PlacementController::start_step(const PlacementStep& step, std::uint64_t ui
         operation = TransferShard{{step.shard, std::nullopt, step.from, step.to},
                                   step.kind == StepKind::kReplicate,
                                   std::nullopt};
-        started_steps_[replica_key] = {step, now()};
+        started_steps_[replica_key] = step;
     }
     if (step.kind == StepKind::kReplicate) {
         // This proposal precedes the transfer's, so a later leader knows of the repair.
-        deps_.consensus->propose(set_repaired(uid, step.shard, true), Deadline::after(kStepTimeout),
-                                 [](const Result<bool>& labelled) {
-                                     if (labelled.ok()) return;
-                                     log_info("cluster", "placement_marker_not_set", "error={:?}",
-                                              describe(labelled.error()));
-                                 });
+        deps_.cluster.log->propose(set_repaired(uid, step.shard, true),
+                                   Deadline::after(kStepTimeout), log_label_failure);
     }
     ++pending_starts_;
     deps_.collections->change_cluster(
@@ -353,7 +309,7 @@ void PlacementController::reap_finished_steps(const meta::State& state) {
     for (auto* cooldowns : {&cooling_down_, &recently_vacated_})
         std::erase_if(*cooldowns, [](const auto& entry) { return now() >= entry.second; });
     std::erase_if(started_steps_, [&](const auto& entry) {
-        const auto& step = entry.second.step;
+        const auto& step = entry.second;
         const auto record = state.collection(step.collection);
         if (!record || record->uid != entry.first.first.first) return true;
         const bool listed = std::any_of(
@@ -383,7 +339,7 @@ void PlacementController::append_transfers(const meta::State& state,
             const auto known = started_steps_.find({{record->uid, key.shard}, key.to});
             PlacementStep step;
             if (known != started_steps_.end()) {
-                step = known->second.step;
+                step = known->second;
             } else {
                 step.kind = transfer.keep_source ? StepKind::kReplicate : StepKind::kMove;
                 step.reason = StepReason::kRequest;
@@ -414,8 +370,7 @@ PlacementReport PlacementController::make_report(const meta::State& state) const
         auto& entry = report.peers.emplace_back();
         entry.peer = peer;
         entry.replicas = count_replicas_on(state, peer);
-        if (const auto zone = labels.zones.find(peer); zone != labels.zones.end())
-            entry.zone = zone->second;
+        entry.zone = labelled_zone(labels, peer);
         if (const auto drain = labels.drains.find(peer); drain != labels.drains.end()) {
             entry.drain_since = drain->second.since_unix_ms;
             entry.replicas_at_drain_start = drain->second.replicas;
@@ -450,37 +405,33 @@ PlacementReport PlacementController::make_report(const meta::State& state) const
 }
 
 void PlacementController::report(Deadline deadline, Reply<PlacementReport> reply) {
-    if (is_leader()) {
-        post_with_reply(std::move(reply), [this](Reply<PlacementReport> respond) {
+    if (deps_.cluster.is_leader()) {
+        post_with_reply(loop_.strand(), std::move(reply), [this](Reply<PlacementReport> respond) {
             if (now() - inventory_time_ < kInventoryTtl)
-                return respond(make_report(deps_.consensus->published()->state));
+                return respond(make_report(deps_.cluster.log->published()->state));
             if (waiting_.size() >= kWaitingReportsMax) return respond(unavailable_error());
             waiting_.push_back(std::move(respond));
             poll_inventories();
         });
         return;
     }
-    const auto leader = deps_.consensus->status().leader;
-    if (leader == PeerId() || leader == deps_.self)
+    const auto leader = deps_.cluster.consensus->status().leader;
+    if (leader == PeerId() || leader == deps_.cluster.self)
         return reply(Error{ErrorCode::kInternal,
                            "cannot get the placement plan: no consensus leader is known"});
-    deps_.calls->call(leader, CallKind::kPlacement, {}, deadline,
-                      [reply = std::move(reply)](const Result<std::string>& bytes) mutable {
-                          if (!bytes.ok()) return reply(bytes.error());
-                          reply(decode_report(*bytes));
-                      });
+    kPlacementMethod.call(*deps_.cluster.calls, leader, {}, deadline, std::move(reply));
 }
 
 void PlacementController::after_read_barrier(
     Deadline deadline, Reply<bool> reply,
     UniqueFunction<void(const meta::State&, Reply<bool>)> callback) {
-    deps_.consensus->barrier(
+    deps_.cluster.log->barrier(
         deadline, [weak = weak_from_this(), reply = std::move(reply),
                    callback = std::move(callback)](const Result<std::uint64_t>& index) mutable {
             const auto controller = weak.lock();
             if (!index.ok()) return reply(index.error());
             if (!controller) return reply(unavailable_error());
-            const auto published = controller->deps_.consensus->published();
+            const auto published = controller->deps_.cluster.log->published();
             if (published->state.feature_version() < kPlacementLabelsFeatureVersion) {
                 return reply(Error{
                     ErrorCode::kPreconditionFailed,
@@ -493,15 +444,8 @@ void PlacementController::after_read_barrier(
 
 void PlacementController::propose_label_and_wait(meta::SetClusterKey change, Deadline deadline,
                                                  Reply<bool> reply) {
-    deps_.consensus->propose(
-        std::move(change), deadline,
-        [consensus_service = deps_.consensus, when_applied_on_peers = deps_.when_applied_on_peers,
-         deadline, reply = std::move(reply)](Result<bool> set) mutable {
-            if (!set.ok()) return reply(std::move(set));
-            when_applied_on_peers(
-                *consensus_service->published(), deadline,
-                [changed = *set, reply = std::move(reply)]() mutable { reply(changed); });
-        });
+    deps_.cluster.log->propose(std::move(change), deadline,
+                               PeerCatchUp(deps_.cluster).acknowledge(deadline, std::move(reply)));
 }
 
 void PlacementController::drain(PeerId peer, Deadline deadline, Reply<bool> reply) {

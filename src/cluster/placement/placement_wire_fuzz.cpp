@@ -6,14 +6,14 @@
 namespace qdrantd::cluster {
 
 QD_FUZZ_TARGET(placement_wire_fuzz) {
-    if (const auto inventory = decode_disk_inventory(input); inventory.ok()) {
-        const auto again = decode_disk_inventory(encode(*inventory));
+    if (const auto inventory = from_wire<DiskInventory>(input); inventory.ok()) {
+        const auto again = from_wire<DiskInventory>(to_wire(*inventory));
         QD_HOLDS(again.ok() && *again == *inventory);
     }
-    if (const auto report = decode_report(input); report.ok()) {
-        const auto bytes = encode(*report);
-        const auto again = decode_report(bytes);
-        QD_HOLDS(again.ok() && encode(*again) == bytes);
+    if (const auto report = from_wire<PlacementReport>(input); report.ok()) {
+        const auto bytes = to_wire(*report);
+        const auto again = from_wire<PlacementReport>(bytes);
+        QD_HOLDS(again.ok() && to_wire(*again) == bytes);
     }
 }
 

@@ -31,7 +31,7 @@ PlacementReport full_report() {
 
 TEST(PlacementWire, RoundTripsReportAndInventory) {
     const auto report = full_report();
-    const auto read = decode_report(encode(report));
+    const auto read = from_wire<PlacementReport>(to_wire(report));
     ASSERT_TRUE(read.ok());
     EXPECT_EQ(*read, report);
     DiskInventory inventory;
@@ -39,20 +39,41 @@ TEST(PlacementWire, RoundTripsReportAndInventory) {
     inventory.zone = "b";
     inventory.free_bytes = 123;
     inventory.replicas = {{5, ShardId(1), 1UL << 33}, {6, ShardId(0), 0}};
-    const auto decoded = decode_disk_inventory(encode(inventory));
+    const auto decoded = from_wire<DiskInventory>(to_wire(inventory));
     ASSERT_TRUE(decoded.ok());
     EXPECT_EQ(*decoded, inventory);
-    EXPECT_EQ(*decode_disk_inventory(encode(DiskInventory())), DiskInventory());
+    EXPECT_EQ(*from_wire<DiskInventory>(to_wire(DiskInventory())), DiskInventory());
 }
 
 TEST(PlacementWire, RejectsTruncatedInputAndUnknownVersion) {
-    const auto bytes = encode(full_report());
+    const auto bytes = to_wire(full_report());
     for (std::size_t size = 0; size < bytes.size(); ++size)
-        EXPECT_FALSE(decode_report(std::string_view(bytes).substr(0, size)).ok()) << size;
-    EXPECT_FALSE(decode_report(bytes + "x").ok());
+        EXPECT_FALSE(from_wire<PlacementReport>(std::string_view(bytes).substr(0, size)).ok())
+            << size;
+    EXPECT_FALSE(from_wire<PlacementReport>(bytes + "x").ok());
     auto other = bytes;
     other[0] = 9;
-    EXPECT_FALSE(decode_report(other).ok());
+    EXPECT_FALSE(from_wire<PlacementReport>(other).ok());
+}
+
+TEST(PlacementWire, KeepsItsWireFormat) {
+    using namespace std::string_literals;
+    EXPECT_EQ(to_wire(DiskInventory{true, "z", 300, {{5, ShardId(6), 7}}}),
+              "\1\1\1z\1\254\2\1\5\6\7"s);
+    const PlacementReport report{true,
+                                 false,
+                                 2,
+                                 3,
+                                 4,
+                                 {{PeerId(5), "z", 1, 2, 3, std::nullopt, 4, 6}},
+                                 {{StepKind::kMove, StepReason::kZone, "c", ShardId(7), PeerId(1),
+                                   PeerId(2), PeerId(3), false, true, 4, "x"}},
+                                 {{"c", ShardId(2), PeerId(3), "y"}}};
+    EXPECT_EQ(to_wire(report),
+              "\1\1\0\2\3\4"
+              "\1\5\0\0\0\0\0\0\0\1z\1\2\3\0\1\4\6"
+              "\1\1\3\1c\7\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\0\1\4\1x"
+              "\1\1c\2\3\0\0\0\0\0\0\0\1y"s);
 }
 
 }  // namespace

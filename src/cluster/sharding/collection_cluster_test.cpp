@@ -67,6 +67,7 @@ TEST_F(CollectionClusterTest, ReportsLocalAndRemoteReplicas) {
     ASSERT_EQ(reported.local.size(), 1U);
     EXPECT_EQ(reported.local.front().points, 5U);
     EXPECT_EQ(reported.local.front().state, "Active");
+    EXPECT_TRUE(reported.local.front().primary);
     EXPECT_TRUE(reported.remote.empty());
     EXPECT_EQ(reported.local.front().digest, std::nullopt);
     const auto digest = info("c", true).local.front().digest;

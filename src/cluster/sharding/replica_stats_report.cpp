@@ -3,19 +3,11 @@
 
 #include <algorithm>
 
-#include <qdrantd/base/bytes.hpp>
-
 namespace qdrantd::cluster {
 
 namespace {
 
 constexpr std::uint8_t kReportVersion = 1;
-
-Error malformed_report() {
-    return {ErrorCode::kFormat, "malformed replica statistics from another peer"};
-}
-
-ShardId take_shard(ByteReader& in) { return ShardId(static_cast<std::uint32_t>(in.varint())); }
 
 /// Returns where the target's part of a comment begins, or the comment's size if it has none.
 std::size_t target_part(std::string_view comment) {
@@ -42,71 +34,29 @@ std::string join_comments(std::string_view existing, std::string_view added, boo
 
 }  // namespace
 
-std::string encode(const CollectionIncarnation& id) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u8(kReportVersion);
-    out.varint(id.uid);
-    out.u64(id.incarnation);
-    return bytes;
+void serialize(WireCodec& codec, CollectionIncarnation& id) {
+    codec.constant(kReportVersion);
+    codec.varint(id.uid);
+    codec.u64(id.incarnation);
+    codec.require_end();
 }
 
-Result<CollectionIncarnation> decode_collection_incarnation(std::string_view bytes) {
-    ByteReader in(bytes);
-    const auto version = in.u8();
-    CollectionIncarnation id;
-    id.uid = in.varint();
-    id.incarnation = in.u64();
-    if (version != kReportVersion || !in.ok() || !in.at_end()) return malformed_report();
-    return id;
-}
-
-std::string encode(const ReplicaStatsReport& report) {
-    std::string bytes;
-    ByteWriter out(bytes);
-    out.u8(kReportVersion);
-    out.varint(report.replicas.size());
-    for (const auto& [shard, stats] : report.replicas) {
-        out.varint(shard.value);
-        for (const auto number : {stats.points, stats.vectors, stats.optimized, stats.vector_bytes,
-                                  stats.payload_bytes})
-            out.varint(number);
-        out.str(stats.status);
-    }
-    out.varint(report.comments.size());
-    for (const auto& [key, comment] : report.comments) {
-        out.varint(key.shard.value);
-        out.u8(key.to_shard ? 1 : 0);
-        if (key.to_shard) out.varint(key.to_shard->value);
-        out.u64(key.from.value);
-        out.u64(key.to.value);
-        out.str(comment);
-    }
-    return bytes;
-}
-
-Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes) {
-    ByteReader in(bytes);
-    if (in.u8() != kReportVersion) return malformed_report();
-    ReplicaStatsReport report;
-    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
-        auto& [shard, stats] = report.replicas.emplace_back();
-        shard = take_shard(in);
-        for (auto* number : {&stats.points, &stats.vectors, &stats.optimized, &stats.vector_bytes,
-                             &stats.payload_bytes})
-            *number = in.varint();
-        stats.status = in.str();
-    }
-    for (auto remaining = in.varint(); remaining > 0 && in.ok(); --remaining) {
-        auto& [key, comment] = report.comments.emplace_back();
-        key.shard = take_shard(in);
-        if (in.u8() != 0) key.to_shard = take_shard(in);
-        key.from = PeerId(in.u64());
-        key.to = PeerId(in.u64());
-        comment = in.str();
-    }
-    if (!in.ok() || !in.at_end()) return malformed_report();
-    return report;
+void serialize(WireCodec& codec, ReplicaStatsReport& report) {
+    codec.constant(kReportVersion);
+    codec.list(report.replicas, [&](std::pair<ShardId, ReplicaStats>& replica) {
+        auto& [shard, stats] = replica;
+        codec.varint(shard, stats.points, stats.vectors, stats.optimized, stats.vector_bytes,
+                     stats.payload_bytes);
+        codec.str(stats.status);
+    });
+    codec.list(report.comments, [&](std::pair<meta::TransferKey, std::string>& entry) {
+        auto& [key, comment] = entry;
+        codec.varint(key.shard);
+        codec.optional(key.to_shard, [&](ShardId& shard) { codec.varint(shard); });
+        codec.u64(key.from, key.to);
+        codec.str(comment);
+    });
+    codec.require_end();
 }
 
 void merge_replica_stats(CollectionClusterInfo& info, PeerId peer,

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The report that a peer sends about its replicas of a collection and the transfers that it takes
 // part in, for cluster telemetry. The format is in docs/formats/peer-wire.md.
-// Thread safety: values and free functions.
-// Errors: kFormat for malformed input.
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/cluster/services/collection_cluster.hpp>
 
 namespace qdrantd::cluster {
@@ -25,10 +23,8 @@ struct CollectionIncarnation {
     std::uint64_t incarnation = 0;
 };
 
-std::string encode(const CollectionIncarnation& id);
-Result<CollectionIncarnation> decode_collection_incarnation(std::string_view bytes);
-std::string encode(const ReplicaStatsReport& report);
-Result<ReplicaStatsReport> decode_replica_stats_report(std::string_view bytes);
+void serialize(WireCodec& codec, CollectionIncarnation& id);
+void serialize(WireCodec& codec, ReplicaStatsReport& report);
 
 /// Merges the report of `peer` into `info`. Its transfer comments are joined with those of other
 /// peers.

@@ -16,17 +16,18 @@ TEST(ReplicaStatsReport, RoundTripsAndRejectsTruncatedInput) {
     report.replicas = {{ShardId(3), {1, 2, 3, 4, 5, "green"}}};
     report.comments = {
         {{ShardId(3), ShardId(4), kSourcePeer, kTargetPeer}, "transferring (1.00s)"}};
-    const auto bytes = encode(report);
-    const auto decoded = decode_replica_stats_report(bytes);
+    const auto bytes = to_wire(report);
+    const auto decoded = from_wire<ReplicaStatsReport>(bytes);
     ASSERT_TRUE(decoded.ok());
     EXPECT_EQ(decoded->comments, report.comments);
     ASSERT_EQ(decoded->replicas.size(), 1U);
     EXPECT_EQ(decoded->replicas.front().second.payload_bytes, 5U);
     EXPECT_EQ(decoded->replicas.front().second.status, "green");
     for (std::size_t length = 0; length < bytes.size(); ++length)
-        EXPECT_FALSE(decode_replica_stats_report(std::string_view(bytes).substr(0, length)).ok());
-    EXPECT_EQ(decode_collection_incarnation(encode(CollectionIncarnation{7, 8}))->incarnation, 8U);
-    EXPECT_FALSE(decode_collection_incarnation("").ok());
+        EXPECT_FALSE(from_wire<ReplicaStatsReport>(std::string_view(bytes).substr(0, length)).ok());
+    EXPECT_EQ(from_wire<CollectionIncarnation>(to_wire(CollectionIncarnation{7, 8}))->incarnation,
+              8U);
+    EXPECT_FALSE(from_wire<CollectionIncarnation>("").ok());
 }
 
 TEST(ReplicaStatsReport, SourceAndTargetOfATransferAreJoined) {
@@ -58,6 +59,14 @@ TEST(ReplicaStatsReport, ThePrimaryReplacesTheCommentOfASourceThatSendsNothing) 
             merge_replica_stats(info, reports[index].first, {{}, {{key, reports[index].second}}});
         EXPECT_EQ(info.comments, std::vector<std::string>{sending + " | downloading (2.00s)"});
     } while (std::next_permutation(order.begin(), order.end()));
+}
+
+TEST(ReplicaStatsReport, KeepsItsWireFormat) {
+    using namespace std::string_literals;
+    EXPECT_EQ(to_wire(CollectionIncarnation{7, 8}), "\1\7\10\0\0\0\0\0\0\0"s);
+    const ReplicaStatsReport report{{{ShardId(3), {1, 2, 3, 4, 5, "red"}}},
+                                    {{{ShardId(3), ShardId(4), kSourcePeer, kTargetPeer}, "x"}}};
+    EXPECT_EQ(to_wire(report), "\1\1\3\1\2\3\4\5\3red\1\3\1\4\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\1x"s);
 }
 
 }  // namespace

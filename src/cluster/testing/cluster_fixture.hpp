@@ -15,11 +15,11 @@
 #include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/cluster/calls/blocking_work.hpp>
-#include <qdrantd/cluster/routing/remote_shard_client.hpp>
 #include <qdrantd/cluster/routing/shard_rpc_handler.hpp>
 #include <qdrantd/consensus/transport.hpp>
 
 #include "cluster/catalog/replicated_collections.hpp"
+#include "cluster/node/shard_client_factory.hpp"
 #include "cluster/query/local_query_service.hpp"
 #include "cluster/requests/local_point_service.hpp"
 
@@ -145,6 +145,14 @@ class FakeLog final : public consensus::MetaLog {
     std::shared_ptr<const consensus::MetaSnapshot> published_;
 };
 
+/// Adds members to the cluster of `log`.
+inline void add_members(FakeLog& log, std::initializer_list<PeerId> peers) {
+    for (const auto peer : peers) {
+        log.propose(meta::PutPeer{peer, fmt::format("http://{}/", peer.value)}, Deadline::never(),
+                    [](const Result<bool>& added) { EXPECT_TRUE(added.ok()); });
+    }
+}
+
 /// Accesses the logs of other peers directly.
 class FakeTransport final : public consensus::Transport {
   public:
@@ -224,24 +232,17 @@ class TestPeer {
           background_({.name = "background", .threads = 2}),
           calls(self),
           reconciler({std::move(directory), self, &registry, &reconciling_, &searchers_, shard(),
-                      [this](const auto& name, const auto& record, const auto& placement) {
-                          return make_remote_shard_client(
-                              &calls, [this] { return log_.published()->index; }, name, record,
-                              placement);
-                      }}),
+                      &clients_}),
           inference({}, searchers_),
           points(registry, inference, searchers_, std::chrono::seconds(30)),
           queries({&registry, &searchers_, &inference, std::chrono::seconds(30)}),
-          collections({.self = self,
-                       .log = &log,
-                       .reconciler = &reconciler,
-                       .registry = &registry,
-                       .control = &control_,
-                       .searchers = &searchers_,
-                       .transport = transport,
-                       .defaults = {},
-                       .calls = &calls,
-                       .reports = reports}),
+          collections(
+              {.cluster = {.self = self, .log = &log, .transport = transport, .calls = &calls},
+               .options = &options_,
+               .reconciler = &reconciler,
+               .registry = &registry,
+               .control = &control_,
+               .reports = reports}),
           shard_handler({self, &registry,
                          [this](std::uint64_t uid, std::uint64_t index, Deadline deadline,
                                 Reply<bool> reply) {
@@ -249,6 +250,7 @@ class TestPeer {
                                                         std::max(index, log_.published()->index),
                                                         deadline, std::move(reply));
                          }}) {
+        clients_.connect({{.self = self, .log = &log, .calls = &calls}});
         shard_handler.register_handlers(table);
     }
     ~TestPeer() { stop(); }
@@ -318,9 +320,11 @@ class TestPeer {
     }
 
     FakeLog& log_;
+    const NodeOptions options_;
+    ShardClientFactory clients_;
     storage::SharedResources shared_;
-    ThreadPool control_;
-    ThreadPool reconciling_;
+    TaskQueue control_;
+    TaskQueue reconciling_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;

@@ -36,11 +36,9 @@ class ReplicaPeer {
           calls(self),
           directory({self, start_of(self), "boot", &calls, &registry, &reconciler}),
           reconciler({std::move(storage_dir), self, &registry, &reconciling_, &searchers_, shard(),
-                      [](const auto&, const auto&, const auto&) {
-                          return collection::make_unusable_shard(
-                              {ErrorCode::kUnavailable, "not in this test"});
-                      },
-                      [this](const auto& record) { return directory.options_of(record); }}) {
+                      &clients_}) {
+        // Without calls, the clients of remote shards reject every request.
+        clients_.connect({{self, &log}, &directory});
         directory.connect(
             [this](ShardChange change) {
                 if (on_propose) on_propose(change);
@@ -81,8 +79,9 @@ class ReplicaPeer {
     }
 
     FakeLog& log_;
+    ShardClientFactory clients_;
     storage::SharedResources shared_;
-    ThreadPool reconciling_;
+    TaskQueue reconciling_;
     ThreadPool searchers_;
     ThreadPool writers_;
     ThreadPool background_;

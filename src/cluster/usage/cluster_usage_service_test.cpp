@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/testing/cluster_fixture.hpp"
+
 namespace qdrantd::cluster {
 namespace {
 
@@ -46,10 +48,11 @@ class ScriptedUsagePeers final : public PeerCalls {
 class ClusterUsageServiceTest : public ::testing::Test {
   protected:
     ClusterUsageServiceTest() {
+        add_members(metadata_, {kLocalPeer, kSlowPeer, kLostPeer});
         towns_->slow(slow_filter("here"));
         peers_.responses.emplace(
             kSlowPeer,
-            encode(UsageReport{
+            to_wire(UsageReport{
                 {slow_request("slowest", seconds(3)), slow_request("last", seconds(1))},
                 {missing_index("towns", "city", 1), missing_index("rivers", "length", 5)}}));
         peers_.responses.emplace(kLostPeer, Error{ErrorCode::kUnavailable, "cannot be reached"});
@@ -58,9 +61,9 @@ class ClusterUsageServiceTest : public ::testing::Test {
     UsageTracker tracker_{seconds(1)};
     std::shared_ptr<collection::UsageObserver> towns_ = tracker_.observer_for("towns");
     ScriptedUsagePeers peers_;
-    ClusterUsageService service_{{&tracker_, kLocalPeer, &peers_, [] {
-                                      return std::vector<PeerId>{kSlowPeer, kLostPeer};
-                                  }}};
+    FakeLog metadata_{std::make_shared<CommittedEntries>()};
+    ClusterUsageService service_{{.self = kLocalPeer, .log = &metadata_, .calls = &peers_},
+                                 tracker_};
 };
 
 TEST_F(ClusterUsageServiceTest, MergesSlowRequestsOfAllPeers) {
@@ -91,7 +94,7 @@ TEST_F(ClusterUsageServiceTest, ClearsUnindexedFieldsOnAllPeers) {
     service_.register_handlers(table);
     service_.clear_unindexed_fields([](const Result<bool>& done) { EXPECT_TRUE(done.ok()); });
     EXPECT_TRUE(tracker_.unindexed_fields().empty());
-    ASSERT_EQ(peers_.requests_sent.size(), 2U);
+    ASSERT_EQ(peers_.requests_sent, std::vector<std::string>(2, "\2"));
     towns_->slow(slow_filter("again"));
     EXPECT_FALSE(tracker_.unindexed_fields().empty());
     // The same request, sent by another peer, clears this one.
@@ -102,10 +105,16 @@ TEST_F(ClusterUsageServiceTest, ClearsUnindexedFieldsOnAllPeers) {
 
 TEST_F(ClusterUsageServiceTest, RejectsTruncatedReport) {
     const auto bytes =
-        encode(UsageReport{{slow_request("a", seconds(1))}, {missing_index("towns", "city", 1)}});
-    EXPECT_TRUE(decode_usage_report(bytes).ok());
+        to_wire(UsageReport{{slow_request("a", seconds(1))}, {missing_index("towns", "city", 1)}});
+    EXPECT_TRUE(from_wire<UsageReport>(bytes).ok());
     for (std::size_t size = 0; size < bytes.size(); ++size)
-        EXPECT_FALSE(decode_usage_report(std::string_view(bytes).substr(0, size)).ok()) << size;
+        EXPECT_FALSE(from_wire<UsageReport>(std::string_view(bytes).substr(0, size)).ok()) << size;
+}
+
+TEST(UsageReport, KeepsItsWireFormat) {
+    const UsageReport report{{slow_request("b", Duration(300))},
+                             {{"t", *model::JsonPath::parse("k"), {}, 5}}};
+    EXPECT_EQ(to_wire(report), std::string("\1\1\1c\5query\1b\254\2\7\2\1\1t\1k\5\0", 23));
 }
 
 }  // namespace

@@ -1,60 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 // Implements QuotaService on the replicated metadata. If quotas were never set, it seeds them once
 // from the settings. If peers have different settings, the last proposal wins.
-// How to use: call make() and register_handlers(), then begin() once the metadata accepts changes,
-// and stop() before the dependencies stop.
+// How to use: call register_handlers(), then start() once the metadata accepts changes.
 // Thread safety: all methods.
-// Ownership: borrows the dependencies until stop().
+// Ownership: borrows the guard and the context's members.
 // Errors: those of QuotaService. A peer that does not respond is omitted from a report.
 #pragma once
 
-#include <memory>
-
-#include <qdrantd/base/concurrency/gate.hpp>
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
+#include <qdrantd/cluster/services/cluster_context.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 
-#include "cluster/catalog/peer_catch_up.hpp"
 #include "cluster/usage/quota_guard.hpp"
 
 namespace qdrantd::cluster {
 
-class QuotaController final : public QuotaService,
-                              public std::enable_shared_from_this<QuotaController> {
+class QuotaController final : public QuotaService {
   public:
-    struct Dependencies {
-        PeerId self;
-        consensus::MetaLog* log = nullptr;
-        consensus::Transport* transport = nullptr;  // null in standalone mode
-        PeerCalls* calls = nullptr;                 // likewise
-        std::shared_ptr<QuotaGuard> guard;
-        model::QuotaConfig seed;  // from the settings
-    };
-    static std::shared_ptr<QuotaController> make(Dependencies deps) {
-        return std::make_shared<QuotaController>(std::move(deps));
-    }
-    explicit QuotaController(Dependencies deps);
+    QuotaController(const ClusterContext& cluster, QuotaGuard& guard,
+                    const model::QuotaConfig& seed)
+        : cluster_(cluster), guard_(guard), seed_(seed) {}
 
     void register_handlers(CallTable& table);
-    void begin() { seed_quotas(); }
-    void stop() { gate_.close(); }
+    void start();
+    void stop() { seeding_.stop(); }
 
-    [[nodiscard]] QuotaReport here() override { return deps_.guard->local_report(); }
+    [[nodiscard]] QuotaReport here() override { return guard_.local_report(); }
     void report(Deadline deadline, Reply<QuotaReport> reply) override;
     void set(const model::QuotaConfig& config, bool wait, Deadline deadline,
              Reply<bool> reply) override;
 
   private:
     void seed_quotas();
-    void schedule_seeding();
-    [[nodiscard]] bool all_peers_support_quotas() const;
 
-    const Dependencies deps_;
-    const std::shared_ptr<PeerCatchUp> others_;
-    Gate gate_;
+    const ClusterContext cluster_;
+    QuotaGuard& guard_;
+    const model::QuotaConfig seed_;
+    ControllerLoop seeding_{
+        {.name = "quotas"}, ControllerLoop::kOnDemand, [this] { seed_quotas(); }};
 };
 
 /// The encoding is part of the peer protocol.
-std::string encode(const PeerQuota& quota);
-Result<PeerQuota> decode_peer_quota(std::string_view bytes);
+void serialize(WireCodec& codec, PeerQuota& quota);
 
 }  // namespace qdrantd::cluster

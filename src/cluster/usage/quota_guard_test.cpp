@@ -69,9 +69,9 @@ TEST_F(QuotaGuardTest, AdmitsReplicatedWritesSlightlyOverLimit) {
 TEST_F(QuotaGuardTest, SeedsFromSettingsOnlyIfNeverSet) {
     const model::QuotaConfig seed{true, 80, std::nullopt, std::nullopt};
     const auto start_controller = [&](const model::QuotaConfig& from) {
-        const auto controller =
-            QuotaController::make({kQuotaPeer, &log_, nullptr, nullptr, guard_, from});
-        controller->begin();
+        auto controller =
+            std::make_unique<QuotaController>(ClusterContext{kQuotaPeer, &log_}, *guard_, from);
+        controller->start();
         return controller;
     };
     start_controller({});
@@ -88,11 +88,12 @@ TEST_F(QuotaGuardTest, SeedsFromSettingsOnlyIfNeverSet) {
 TEST(PeerQuota, RoundTrips) {
     for (const auto& quota : {PeerQuota{}, PeerQuota{{0, 100}, {true, false}},
                               PeerQuota{{std::nullopt, 7}, {false, true}}}) {
-        const auto decoded = decode_peer_quota(encode(quota));
+        const auto decoded = from_wire<PeerQuota>(to_wire(quota));
         ASSERT_TRUE(decoded.ok());
         EXPECT_EQ(*decoded, quota);
     }
-    EXPECT_FALSE(decode_peer_quota("ab").ok());
+    EXPECT_FALSE(from_wire<PeerQuota>("ab").ok());
+    EXPECT_EQ(to_wire(PeerQuota{{std::nullopt, 7}, {false, true}}), std::string("\0\10\2", 3));
 }
 
 }  // namespace

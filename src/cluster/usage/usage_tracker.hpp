@@ -3,8 +3,9 @@
 // It keeps at most kSlowRequestsMax requests of each kind and kUnindexedFieldsMax fields per
 // collection.
 // How to use: give each collection the observer from observer_for(). ClusterUsageService reports
-// the results. Thread safety: all methods. Ownership: collections own their observers; the tracker
-// holds weak references.
+// the results.
+// Thread safety: all methods.
+// Ownership: collections own their observers; the tracker holds weak references.
 #pragma once
 
 #include <map>

@@ -2,56 +2,37 @@
 // Implements HealthService for a peer or a standalone node. It runs a check on request and every
 // two seconds, so that it knows when a problem began. Each check collects the diagnostics of all
 // other members. Its history is not persisted.
-// How to use: make(), register_handlers(), start(); stop() before the Dependencies are destroyed.
+// How to use: register_handlers(), start(); stop() before the Dependencies are destroyed.
 // Thread safety: all methods.
-// Ownership: pending responses hold it weakly and do not touch the Dependencies.
 // Errors: see HealthService.
 #pragma once
 
-#include <memory>
 #include <mutex>
-#include <string>
-#include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
-#include <qdrantd/cluster/calls/peer_calls.hpp>
 #include <qdrantd/cluster/health/findings.hpp>
 #include <qdrantd/cluster/health/local_health_probe.hpp>
-#include <qdrantd/consensus/consensus.hpp>
+#include <qdrantd/cluster/placement/placement_settings.hpp>
+#include <qdrantd/cluster/replicas/protocol/replica_directory.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 
 namespace qdrantd::cluster {
 
-class HealthMonitor final : public HealthService,
-                            public std::enable_shared_from_this<HealthMonitor> {
+class HealthMonitor final : public HealthService {
   public:
-    struct Dependencies {
-        PeerId self;
-        consensus::MetaLog* log = nullptr;
-        consensus::Consensus* consensus = nullptr;  // null on a standalone node
-        consensus::Transport* transport = nullptr;  // null on a standalone node
-        PeerCalls* calls = nullptr;                 // if null, no diagnostics are collected
-        std::string version = {};
-        /// The policy for writes without quorum; if null, they are not allowed.
-        std::function<DegradedWritePolicy()> degraded_primaries = nullptr;
-        /// See HealthInputs::repair_delay; null if there is no autopilot.
-        std::function<std::optional<Duration>(const meta::State&)> repair_delay = nullptr;
-        std::function<std::vector<Finding>()> backup_findings = nullptr;
-        LocalHealthProbe::Dependencies own;
-        Duration interval = std::chrono::seconds(2);
-        Duration peer_timeout = std::chrono::milliseconds(1500);
+    struct Dependencies : LocalHealthProbe::Dependencies {
+        std::string version;
+        const ReplicaDirectory* directory = nullptr;  // null without replication
+        bool degraded_primaries = false;              // writes without quorum are allowed
+        PlacementSettings placement;
+        std::function<std::vector<Finding>()> backup_findings;  // may be null
     };
-    static std::shared_ptr<HealthMonitor> make(Dependencies dependencies) {
-        return std::make_shared<HealthMonitor>(std::move(dependencies));
-    }
-    explicit HealthMonitor(Dependencies dependencies);
+    explicit HealthMonitor(Dependencies dependencies)
+        : deps_(std::move(dependencies)), local_probe_(deps_) {}
     ~HealthMonitor() override { stop(); }
-    HealthMonitor(const HealthMonitor&) = delete;
-    HealthMonitor& operator=(const HealthMonitor&) = delete;
 
     void register_handlers(CallTable& table);
-    void start() { schedule_check(); }
+    void start() { loop_.run_within(); }
     void stop();
 
     void ask(Reply<ClusterHealthPtr> reply) override;
@@ -65,30 +46,27 @@ class HealthMonitor final : public HealthService,
   private:
     using Views = std::map<PeerId, PeerView>;
 
-    /// Starts a check unless one is running.
-    void schedule_check();
     void run_check();
-    void probe_peer(PeerId peer, const std::string& uri, Deadline until, Reply<PeerView> reply);
-    void finish_check(const Views& views);
+    /// Adds the other members to `views`. Never fails.
+    void probe_peers(Views views, Reply<Views> reply) const;
     [[nodiscard]] HealthInputs make_inputs(Views views) const;
     [[nodiscard]] ClusterHealthPtr summarize(const HealthInputs& inputs);
 
     const Dependencies deps_;
-    // Used only on the thread of pool_.
+    // Used only by run_check().
     LocalHealthProbe local_probe_;
     FindingTracker finding_tracker_;
+    TimePoint leader_seen_at_ = SystemClock::instance().now();  // when a leader was last known
 
-    mutable std::mutex mutex_;  // guards the rest
+    mutable std::mutex mutex_;  // guards the rest, except the loop
     bool stopped_ = false;
     bool check_running_ = false;
     std::vector<Reply<ClusterHealthPtr>> waiting_;
     ClusterHealthPtr last_;
     std::shared_ptr<const Views> views_;
-    std::string encoded_diagnostics_;  // of this peer, served to the others
-    TimePoint leader_seen_at_{};       // when a leader was last known
-    Timer::Ticket timer_{};
+    std::optional<PeerDiagnostics> own_diagnostics_;  // served to the other peers
 
-    ThreadPool pool_;
+    ControllerLoop loop_{{.name = "health"}, std::chrono::seconds(2), [this] { run_check(); }};
 };
 
 }  // namespace qdrantd::cluster

@@ -8,7 +8,6 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -18,7 +17,8 @@
 #include <qdrantd/cluster/calls/collection_registry.hpp>
 #include <qdrantd/cluster/health/peer_diagnostics.hpp>
 #include <qdrantd/cluster/replicas/degraded/unmerged_tracker.hpp>
-#include <qdrantd/consensus/meta_log.hpp>
+#include <qdrantd/cluster/replicas/resync/resync_manager.hpp>
+#include <qdrantd/cluster/services/cluster_context.hpp>
 
 namespace qdrantd::cluster {
 
@@ -40,23 +40,14 @@ class StallDetector {
 
 class LocalHealthProbe {
   public:
-    struct ResyncProgress {
-        std::uint64_t bytes = 0;  // received so far
-        std::string failure;      // of the last attempt; empty if none has failed
-    };
     struct Dependencies {
-        PeerId self;
+        ClusterContext cluster;
         std::string storage_path;
         const CollectionRegistry* registry = nullptr;
-        std::function<std::shared_ptr<const consensus::MetaSnapshot>()> published;
         std::function<bool()> opened;  // whether the collections present at start-up are open
         std::optional<std::string> recovery_mode = {};
-        /// The progress of a snapshot transfer to a local replica; null if there are no transfers.
-        std::function<ResyncProgress(const ShardAddress&)> filling = nullptr;
-        const Clock* clock = &SystemClock::instance();
-        /// A resync that makes no progress for this long is reported as stalled.
-        Duration stall_timeout = std::chrono::minutes(1);
-        const UnmergedTracker* unmerged = nullptr;  // null on a single node
+        const ResyncManager* resyncs = nullptr;     // null without replication
+        const UnmergedTracker* unmerged = nullptr;  // likewise
     };
     explicit LocalHealthProbe(Dependencies dependencies) : deps_(std::move(dependencies)) {}
 

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a peer reports about itself beyond the metadata: its free disk space and memory, and the
 // problems of its replicas. The format is in docs/formats/peer-wire.md.
-// Thread safety: values and pure functions.
-// Errors: kFormat for malformed input.
 // Units: bytes.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/cluster/calls/shard_call.hpp>
 #include <qdrantd/replication/entry.hpp>
 
@@ -60,8 +57,6 @@ struct PeerDiagnostics {
     bool operator==(const PeerDiagnostics&) const = default;
 };
 
-std::string encode(const PeerDiagnostics& diagnostics);
-/// Ignores trailing fields that later versions add.
-Result<PeerDiagnostics> decode_peer_diagnostics(std::string_view bytes);
+void serialize(WireCodec& codec, PeerDiagnostics& diagnostics);
 
 }  // namespace qdrantd::cluster

@@ -3,9 +3,10 @@
 // and witness role to the metadata. On the Raft leader, it also polls all peers for their disk
 // inventory and starts the steps of drains and of the autopilot as ordinary shard transfers, so
 // that they are listed and can be aborted.
-// How to use: make(), register_handlers(), start(); stop() before consensus and the collections.
+// How to use: register_handlers(), start(); stop() before consensus and the collections.
 // Thread safety: all methods; only stop() blocks.
-// Ownership: borrows the Dependencies until stop().
+// Ownership: borrows the Dependencies until stop(). It must be owned by a shared_ptr, because late
+// responses hold it weakly.
 // Errors: those of PlacementService. A failed step is logged and planned again, avoiding the same
 // peer for a minute.
 // Limits: concurrent transfers and waiting requests are bounded.
@@ -15,19 +16,17 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
-#include <qdrantd/base/concurrency/executor.hpp>
-#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/cluster/calls/call_table.hpp>
 #include <qdrantd/cluster/placement/placement_plan.hpp>
 #include <qdrantd/cluster/placement/placement_settings.hpp>
 #include <qdrantd/cluster/placement/placement_wire.hpp>
+#include <qdrantd/cluster/services/cluster_context.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 #include <qdrantd/cluster/services/placement_service.hpp>
-#include <qdrantd/consensus/consensus.hpp>
 
 namespace qdrantd::cluster {
 
@@ -35,29 +34,18 @@ class PlacementController final : public PlacementService,
                                   public std::enable_shared_from_this<PlacementController> {
   public:
     struct Dependencies {
-        PeerId self;
-        consensus::Consensus* consensus = nullptr;
-        PeerCalls* calls = nullptr;
+        ClusterContext cluster;
         CollectionService* collections = nullptr;
         PlacementSettings settings;
         bool accepts_replicas = true;  // false for listeners, witnesses and in recovery mode
         std::string storage_path;
-        // On the local disk.
         std::function<std::string(const meta::CollectionRecord&)> directory_of;
-        /// Calls back once the reachable peers have applied the given metadata.
-        std::function<void(const consensus::MetaSnapshot&, Deadline, UniqueFunction<void()>)>
-            when_applied_on_peers;
     };
-    static std::shared_ptr<PlacementController> make(Dependencies dependencies) {
-        return std::make_shared<PlacementController>(std::move(dependencies));
-    }
     explicit PlacementController(Dependencies dependencies);
     ~PlacementController() override { stop(); }
-    PlacementController(const PlacementController&) = delete;
-    PlacementController& operator=(const PlacementController&) = delete;
 
     void register_handlers(CallTable& table);
-    void start() { schedule(); }
+    void start();
     void stop();
 
     void drain(PeerId peer, Deadline deadline, Reply<bool> reply) override;
@@ -66,18 +54,10 @@ class PlacementController final : public PlacementService,
     void report(Deadline deadline, Reply<PlacementReport> reply) override;
 
   private:
-    using MetaSnapshotPtr = std::shared_ptr<const consensus::MetaSnapshot>;
-    /// A step that this controller started.
-    struct StartedStep {
-        PlacementStep step;
-        TimePoint at{};
-    };
     using ReplicaKey = std::pair<ShardRef, PeerId>;
     /// Keyed by peer; nullopt if the peer did not respond.
     using Inventories = std::map<PeerId, std::optional<DiskInventory>>;
 
-    template <typename T, typename Work>
-    void post_with_reply(Reply<T> reply, Work work);
     /// Calls `callback` once the local metadata includes every change acknowledged so far. Fails
     /// unless every peer's version understands placement labels.
     void after_read_barrier(Deadline deadline, Reply<bool> reply,
@@ -85,7 +65,6 @@ class PlacementController final : public PlacementService,
     /// Replies once the other peers have applied `change` too. The leader plans and reports from
     /// its own state, and may apply an entry later than the peer that proposed it.
     void propose_label_and_wait(meta::SetClusterKey change, Deadline deadline, Reply<bool> reply);
-    void schedule();
     void tick();
     void publish_own_labels(const meta::State& state);
     void propose_label(meta::SetClusterKey change);
@@ -100,32 +79,27 @@ class PlacementController final : public PlacementService,
     [[nodiscard]] PlanOptions options(bool autopilot) const;
     [[nodiscard]] PlacementReport make_report(const meta::State& state) const;
     void append_transfers(const meta::State& state, std::vector<PlacementStep>& steps) const;
-    [[nodiscard]] bool is_leader() const;
 
     const Dependencies deps_;
-    ThreadPool pool_;
-    std::atomic<bool> stopped_ = false;
-    std::atomic<bool> polling_ = false;            // cleared after the last response
-    std::atomic<bool> proposing_label_ = false;    // cleared when the proposal completes
-    std::atomic<std::size_t> pending_starts_ = 0;  // steps whose start is not confirmed yet
-    std::atomic<bool> busy_ = true;  // the last plan had steps, or there is no plan yet
-
+    std::atomic<bool> polling_ = false;                   // cleared after the last response
+    std::atomic<bool> proposing_label_ = false;           // cleared when the proposal completes
+    std::atomic<std::size_t> pending_starts_ = 0;         // steps whose start is not confirmed yet
     std::atomic<TimePoint> last_rejection_{TimePoint()};  // of a step
 
-    std::mutex mutex_;  // guards timer_
-    Timer::Ticket timer_{};
-
-    // The rest is used only on the thread of pool_.
+    // The rest is used only on the loop's strand.
+    bool busy_ = true;  // the last plan had steps, or there is no plan yet
     std::map<PeerId, PlannerPeerState> peer_states_;
     std::map<PeerId, TimePoint> unresponsive_since_;
     TimePoint inventory_time_{};  // when the last poll completed
     std::vector<Reply<PlacementReport>> waiting_;
-    std::map<ReplicaKey, StartedStep> started_steps_;
-    std::map<ReplicaKey, TimePoint> cooling_down_;  // until the given time
+    std::map<ReplicaKey, PlacementStep> started_steps_;  // by this controller
+    std::map<ReplicaKey, TimePoint> cooling_down_;       // until the given time
     /// Peers that a replica left for a better place; it does not return before the given time.
     std::map<ReplicaKey, TimePoint> recently_vacated_;
     std::map<ShardRef, std::uint64_t> local_shard_bytes_;
     TimePoint sizes_measured_at_{};
+
+    ControllerLoop loop_;
 };
 
 }  // namespace qdrantd::cluster

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Wire format of the disk inventories that peers send to the Raft leader, and of the leader's
 // placement report; see docs/formats/peer-wire.md.
-// Thread safety: pure functions.
-// Errors: kFormat for an unknown version, truncated input or trailing bytes. No allocation is sized
-// by a decoded count.
+// Decoding rejects an unknown version and trailing bytes.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include <qdrantd/base/result.hpp>
+#include <qdrantd/base/wire_codec.hpp>
 #include <qdrantd/cluster/services/placement_service.hpp>
 
 namespace qdrantd::cluster {
@@ -32,9 +29,7 @@ struct DiskInventory {
     bool operator==(const DiskInventory&) const = default;
 };
 
-std::string encode(const DiskInventory& inventory);
-Result<DiskInventory> decode_disk_inventory(std::string_view bytes);
-std::string encode(const PlacementReport& report);
-Result<PlacementReport> decode_report(std::string_view bytes);
+void serialize(WireCodec& codec, DiskInventory& inventory);
+void serialize(WireCodec& codec, PlacementReport& report);
 
 }  // namespace qdrantd::cluster

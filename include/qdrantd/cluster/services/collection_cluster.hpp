@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The types through which CollectionService reports and changes the shards of a collection: replica
 // locations, transfers and shard keys.
-// Thread safety: values.
 #pragma once
 
 #include <cstdint>
@@ -58,11 +57,12 @@ struct ShardReplicaInfo {
     std::uint64_t deferred = 0;   // points of a local replica that wait to be indexed
     /// Set if the local replica is a degraded primary, which accepts writes without quorum.
     std::optional<shard::DegradedStatus> degraded_primary = {};
-    /// The remaining fields are set only for local replicas.
+    /// The next four fields are set only for local replicas.
     std::map<std::string, model::VectorCounts> vectors = {};
     std::uint64_t disk_bytes = 0;
     bool optimizing = false;
     OpSeq applied = {};
+    bool primary = false;  // as far as the responding peer knows
 };
 
 struct CollectionClusterInfo {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cluster/catalog/peer_catch_up.hpp"
+#include <qdrantd/cluster/services/peer_catch_up.hpp>
 
 #include <algorithm>
 
@@ -31,26 +31,26 @@ void wait_for_lease_expiry(const PeerCatchUp::LeaseRemaining& lease_remaining, P
 }  // namespace
 
 void PeerCatchUp::wait(const consensus::MetaSnapshot& metadata, Deadline deadline,
-                       UniqueFunction<void()> done) {
-    if (transport_ == nullptr) return done();
+                       UniqueFunction<void()> done) const {
+    if (cluster_.is_standalone()) return done();
     const auto& peers = metadata.state.peers();
     auto gather = Gather<bool>::make(
         peers.size(),
         [done = std::move(done)](const Result<std::vector<bool>>&) mutable { done(); });
-    const auto failures = transport_->send_failures();
+    const auto failures = cluster_.transport->send_failures();
     const auto until =
         Deadline::at(std::min(deadline.when(), Deadline::after(kCatchUpTimeout).when()));
     const auto leases_end = Deadline::after(replication::kLeaseDurationWithDrift);
     std::size_t part_index = 0;
     for (const auto& [peer, uri] : peers) {
         auto part = gather->part(part_index++);
-        if (peer == self_) {
+        if (peer == cluster_.self) {
             part(true);
         } else if (failures.contains(uri)) {
             wait_for_lease_expiry(lease_remaining_, peer, metadata.index, leases_end,
                                   std::move(part));
         } else {
-            transport_->wait_applied(
+            cluster_.transport->wait_applied(
                 peer, metadata.index, until,
                 [lease_remaining = lease_remaining_, peer = peer, index = metadata.index,
                  leases_end, part = std::move(part)](const Result<std::uint64_t>& applied) mutable {
@@ -62,6 +62,15 @@ void PeerCatchUp::wait(const consensus::MetaSnapshot& metadata, Deadline deadlin
                 });
         }
     }
+}
+
+Reply<bool> PeerCatchUp::acknowledge(Deadline deadline, Reply<bool> reply) const {
+    return [peers = *this, deadline = std::move(deadline),
+            reply = std::move(reply)](Result<bool> proposed) mutable {
+        if (!proposed.ok()) return reply(std::move(proposed));
+        peers.wait(*peers.cluster_.log->published(), deadline,
+                   [reply = std::move(reply)]() mutable { reply(true); });
+    };
 }
 
 }  // namespace qdrantd::cluster
