@@ -4,10 +4,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
-#include <pthread.h>
 
 #include <algorithm>
-#include <condition_variable>
 #include <ctime>
 #include <string_view>
 
@@ -160,8 +158,6 @@ Certificates::Certificates(CertificateOptions options, Loaded loaded)
     report_expiry(options_, loaded_.http_context.get());
 }
 
-Certificates::~Certificates() = default;
-
 std::shared_ptr<const PemBundle> Certificates::texts() const {
     const std::lock_guard lock(mutex_);
     return loaded_.texts;
@@ -185,21 +181,14 @@ Status Certificates::reload() {
 }
 
 void Certificates::reload_every(std::chrono::seconds period) {
-    reloader_ = std::jthread([this, period = std::min(period, kReloadPeriodMax)](
-                                 const std::stop_token& stop) {
-        ::pthread_setname_np(::pthread_self(), "certificates");
-        std::mutex mutex;
-        std::condition_variable_any wake;
-        std::unique_lock lock(mutex);
-        for (auto pause = period;;) {
-            wake.wait_for(lock, stop, pause, [] { return false; });
-            if (stop.stop_requested()) return;
-            const auto renewed = reload();
-            pause = renewed.ok() ? period : std::min(period, kReloadRetryDelay);
-            if (renewed.ok()) continue;
-            log_error("net", "certificate_reload_failed", "error={:?}", renewed.error().message);
-        }
+    const auto pause = std::min(period, kReloadPeriodMax);
+    reloader_.emplace(reloads_, pause, [this] {
+        const auto renewed = reload();
+        if (renewed.ok()) return;
+        log_error("net", "certificate_reload_failed", "error={:?}", renewed.error().message);
+        reloader_->run_within(kReloadRetryDelay);
     });
+    reloader_->run_within(pause);
 }
 
 }  // namespace qdrantd::net

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <condition_variable>
 #include <mutex>
-#include <optional>
 
 #include <fmt/format.h>
 
@@ -48,27 +47,13 @@ bool sleep_until(Deadline deadline, const std::stop_token& stop) {
     return !stop.stop_requested();
 }
 
-/// Waits for a reply from any thread. The state is shared because a late reply outlives the call.
-template <typename T, typename Request>
-Result<T> wait_for_reply(Deadline deadline, const std::stop_token& stop, const Request& request) {
-    struct State {
-        std::mutex mutex;
-        std::condition_variable_any arrived;
-        std::optional<Result<T>> result;
-    };
-    auto state = std::make_shared<State>();
-    request([state](Result<T> result) {
-        const std::lock_guard lock(state->mutex);
-        state->result = std::move(result);
-        state->arrived.notify_one();
+/// Gives up soon after the deadline, even if the consensus thread is stuck on the disk.
+template <typename Call>
+Result<bool> wait_for_consensus(const Deadline& deadline, Call call) {
+    return sync_wait<bool>(call, [&]() -> Status {
+        if (!deadline.passed()) return {};
+        return Error{ErrorCode::kTimeout, "timed out waiting for consensus"};
     });
-    std::unique_lock lock(state->mutex);
-    if (state->arrived.wait_until(lock, stop, deadline.when(),
-                                  [&] { return state->result.has_value(); })) {
-        return std::move(*state->result);
-    }
-    if (stop.stop_requested()) return Error{ErrorCode::kCancelled, "start-up was cancelled"};
-    return Error{ErrorCode::kTimeout, "timed out waiting for consensus"};
 }
 
 }  // namespace
@@ -243,26 +228,24 @@ std::map<PeerId, std::string> PeerNetwork::locate_members(const std::stop_token&
     return found;
 }
 
-void PeerNetwork::follow_moved_members(const std::stop_token& stop) {
+void PeerNetwork::follow_moved_members() {
+    if (!located_) return;
     const auto& consensus = *consensus_.load();
-    std::map<PeerId, std::string> found;
-    while (sleep_until(Deadline::after(kLocateInterval), stop)) {
-        const auto published = consensus.published();
-        const auto& known = published->state.peers();
-        const bool recorded = std::all_of(found.begin(), found.end(), [&](const auto& member) {
-            const auto entry = known.find(member.first);
-            return entry == known.end() || entry->second == member.second;
-        });
-        if (recorded && consensus.status().leader != PeerId()) return;
-        found = locate_members(stop);
-    }
+    const auto published = consensus.published();
+    const auto& known = published->state.peers();
+    const bool recorded = std::ranges::all_of(*located_, [&](const auto& member) {
+        const auto entry = known.find(member.first);
+        return entry == known.end() || entry->second == member.second;
+    });
+    if (recorded && consensus.status().leader != PeerId()) return located_.reset();
+    located_ = locate_members(locator_stop_.get_token());
+    locator_.run_within(kLocateInterval);
 }
 
 Status PeerNetwork::announce() {
     if (plan_.kind != StartPlan::Kind::kRestart) return {};
     if (plan_.announce || !settings_.cluster.bootstrap.empty())
-        locator_ =
-            std::jthread([this](const std::stop_token& stop) { follow_moved_members(stop); });
+        locator_.run_within(kLocateInterval);
     if (!plan_.announce) return {};
     auto& consensus = *consensus_.load();
     auto self = consensus.status().identity;
@@ -285,7 +268,7 @@ Status PeerNetwork::announce() {
         if (announced.ok()) return {};
         // A peer that knows no other address can still be found by the members, or be the only one.
         const auto round = Deadline::after(kLocateInterval);
-        const auto proposed = wait_for_reply<bool>(round, stop_, [&](Reply<bool> reply) {
+        const auto proposed = wait_for_consensus(round.cancelled_by(stop_), [&](Reply<bool> reply) {
             consensus.announce(self.uri, round, std::move(reply));
         });
         if (proposed.ok()) return {};
@@ -302,15 +285,16 @@ void PeerNetwork::transfer_leadership() {
     auto* consensus = consensus_.load();
     if (consensus == nullptr) return;
     const auto deadline = Deadline::after(kLeadershipTransferTimeout);
-    const auto transferred = wait_for_reply<bool>(
-        deadline, {}, [&](Reply<bool> reply) { consensus->step_down(deadline, std::move(reply)); });
+    const auto transferred = wait_for_consensus(
+        deadline, [&](Reply<bool> reply) { consensus->step_down(deadline, std::move(reply)); });
     if (!transferred.ok())
         log_info("daemon", "leadership_transfer_failed", "reason=\"{}\"",
                  transferred.error().message);
 }
 
 void PeerNetwork::stop() {
-    locator_ = {};  // requests the stop and joins
+    locator_stop_.request_stop();
+    locator_.stop();
     if (peer_server_) peer_server_->stop();
     channels_->stop();
     consensus_ = nullptr;

@@ -14,9 +14,9 @@
 #include <memory>
 #include <stop_token>
 #include <string>
-#include <thread>
 
 #include <qdrantd/cluster/node.hpp>
+#include <qdrantd/cluster/services/controller_loop.hpp>
 #include <qdrantd/p2p/channels.hpp>
 #include <qdrantd/p2p/server.hpp>
 #include <qdrantd/p2p/single_poller.hpp>
@@ -63,7 +63,7 @@ class PeerNetwork {
     /// Returns the members that respond, and redirects the connections to where they were found.
     std::map<PeerId, std::string> locate_members(const std::stop_token& stop);
     /// Repeats the search until there is a leader and the recorded addresses are current.
-    void follow_moved_members(const std::stop_token& stop);
+    void follow_moved_members();
 
     const Settings& settings_;
     const std::shared_ptr<const net::Certificates> certificates_;  // null if peers do not use TLS
@@ -76,8 +76,13 @@ class PeerNetwork {
     /// Borrowed from the node between serve() and stop(). It is atomic because the connection
     /// thread reports reachability through it.
     std::atomic<consensus::Consensus*> consensus_ = nullptr;
-    std::jthread locator_;
     int exit_status_ = 1;
+    /// The members that the last search found; nullopt once the search has ended.
+    std::optional<std::map<PeerId, std::string>> located_{std::in_place};
+    std::stop_source locator_stop_;
+    cluster::ControllerLoop locator_{{.name = "peer locator"},
+                                     cluster::ControllerLoop::kOnDemand,
+                                     [this] { follow_moved_members(); }};
 };
 
 }  // namespace qdrantd

@@ -12,9 +12,11 @@
 #include <chrono>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
-#include <thread>
 
+#include <qdrantd/base/concurrency/periodic_task.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/base/result.hpp>
 
 struct ssl_ctx_st;
@@ -44,9 +46,6 @@ struct PemBundle {
 class Certificates {
   public:
     static Result<std::shared_ptr<Certificates>> load(CertificateOptions options);
-    ~Certificates();
-    Certificates(const Certificates&) = delete;
-    Certificates& operator=(const Certificates&) = delete;
 
     /// Never null.
     [[nodiscard]] std::shared_ptr<const PemBundle> texts() const;
@@ -70,7 +69,8 @@ class Certificates {
     const CertificateOptions options_;
     mutable std::mutex mutex_;
     Loaded loaded_;  // guarded by mutex_
-    std::jthread reloader_;
+    TaskQueue reloads_{{.name = "certificate reloads"}};
+    std::optional<PeriodicTask> reloader_;
 };
 
 }  // namespace qdrantd::net

@@ -4,8 +4,6 @@
 #include <fcntl.h>
 #include <pthread.h>
 
-#include <future>
-
 #include <grpc/support/log.h>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -61,14 +59,11 @@ Status GrpcPort::start() {
 
 void GrpcPort::stop() {
     if (!thread_.joinable()) return;
-    std::promise<void> closed;
-    asio::post(context_, [&] {
+    asio::post(context_, [this] {
         listener_.stop();
         // This runs after the completion of an accept that was in flight.
-        asio::post(context_, [&] { closed.set_value(); });
+        asio::post(context_, [this] { context_.stop(); });
     });
-    closed.get_future().wait();
-    context_.stop();
     thread_.join();
 }
 
