@@ -109,6 +109,7 @@ operations:
     description: Returns the location and state of each replica, and the running transfers.
     query:
       - digests: boolean=false Whether to compute a digest of each local replica (qdrantd only).
+        primaries: boolean=false Whether to show which replica of each shard is its primary (qdrantd only).
       - metadata_read
     result: CollectionCluster
 
@@ -285,6 +286,7 @@ schemas:
         shard_id!: uint
         shard_key: ShardKey
         state!: ReplicaState
+        primary: boolean Whether the replica is the primary, as far as the responding peer knows. Present with `primaries=true` (qdrantd only).
         stand_in:
           description: Present while the replica is a degraded primary that accepts writes without quorum (qdrantd only).
           properties:

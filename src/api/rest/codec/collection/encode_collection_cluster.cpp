@@ -56,7 +56,8 @@ void append_degraded_primary(std::string& out, PeerId peer,
     out.push_back('}');
 }
 
-void append_replica(std::string& out, const cluster::ShardReplicaInfo& replica, bool is_local) {
+void append_replica(std::string& out, const cluster::ShardReplicaInfo& replica, bool is_local,
+                    bool with_primary) {
     append_prefixed_int(out, R"({"shard_id":)", replica.shard.value);
     append_key_field(out, replica.key);
     if (is_local) {
@@ -66,6 +67,7 @@ void append_replica(std::string& out, const cluster::ShardReplicaInfo& replica, 
     }
     out += R"(,"state":)";
     append_json_string(out, replica.state);
+    if (with_primary) out += replica.primary ? R"(,"primary":true)" : R"(,"primary":false)";
     if (replica.degraded_primary)
         append_degraded_primary(out, replica.peer, *replica.degraded_primary);
     if (replica.digest) append_digest(out, *replica.digest);
@@ -145,15 +147,16 @@ void append_reshardings(std::string& out, const cluster::CollectionClusterInfo& 
     out.push_back(']');
 }
 
-void append_collection_cluster(std::string& out, const cluster::CollectionClusterInfo& info) {
+void append_collection_cluster(std::string& out, const cluster::CollectionClusterInfo& info,
+                               bool with_primaries) {
     append_prefixed_int(out, R"({"peer_id":)", info.peer.value);
     append_prefixed_int(out, R"(,"shard_count":)", info.shard_count);
     out += R"(,"local_shards":)";
     append_array(out, info.local,
-                 [&out](const auto& replica) { append_replica(out, replica, true); });
+                 [&](const auto& replica) { append_replica(out, replica, true, with_primaries); });
     out += R"(,"remote_shards":)";
     append_array(out, info.remote,
-                 [&out](const auto& replica) { append_replica(out, replica, false); });
+                 [&](const auto& replica) { append_replica(out, replica, false, with_primaries); });
     out += R"(,"shard_transfers":)";
     append_shard_transfers(out, info);
     if (info.resharding) {
