@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides how a peer starts, from its settings and its persisted state.
-// Thread safety: pure functions.
 // Errors: kPreconditionFailed with a complete message for the operator. The process then exits with
 // status 101.
 #pragma once

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Converts a peer's consensus status to the strings of GET /cluster and to the report that peers
 // exchange.
-// Thread safety: pure functions.
 #pragma once
 
 #include <string>

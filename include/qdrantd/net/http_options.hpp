@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The options and the response of an outgoing HTTP request (see http_session.hpp).
-// Thread safety: values.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Maps Qdrant's step-by-step resharding API onto this server's automatic resharding. One request
 // starts it. A client that then requests every step finds the step done or waits for it.
-// Thread safety: pure functions.
 // Errors: kBadRequest, in the cases in which Qdrant rejects a step.
 #pragma once
 

@@ -4,8 +4,6 @@
 // docs/operations/monitoring.md.
 // How to use: fill HealthInputs and call evaluate_cluster_health() or evaluate_collection_health().
 // FindingTracker adds the time at which each finding first appeared.
-// Thread safety: pure functions.
-// Errors: none.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the peers for the shards of a new collection.
-// Thread safety: pure functions.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,6 @@
 // users can neither see nor set.
 // How to use: read the labels with PlacementLabels::of(). Propose the changes that set_zone() and
 // the other setters return only at kPlacementLabelsFeatureVersion or above.
-// Thread safety: values and pure functions.
 // Errors: a malformed value is treated as absent.
 #pragma once
 
