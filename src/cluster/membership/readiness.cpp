@@ -49,7 +49,7 @@ Readiness::Outcome Readiness::evaluate(const Deadline& deadline) {
     }
     if (!deps_.replicas) return Outcome::kReady;
     const auto probed = loop_.wait<bool>([&](Reply<bool> reply) {
-        deps_.replicas->look(deadline, [reply = std::move(reply)]() mutable { reply(true); });
+        deps_.replicas->probe(deadline, [reply = std::move(reply)]() mutable { reply(true); });
     });
     if (!probed.ok()) return Outcome::kNotReady;
     return deps_.replicas->is_complete() ? Outcome::kReady : Outcome::kRetry;

@@ -14,11 +14,12 @@ std::shared_ptr<StartupRecoveryMonitor> make_recovery_monitor(const NodeContext&
                                                               const HealthMonitor& health) {
     StartupRecoveryMonitor::Dependencies deps;
     deps.self = node.cluster.self;
-    deps.own = [&subsystem] {
+    deps.local_shards = [&subsystem] {
         std::vector<GlobalShardId> shards;
         for (const auto& [shard, set] : subsystem.directory().local_shards()) {
             // A sole replica that is still closed opens on first use, so it is not waited for.
-            if (set->replicas.size() > 1 || subsystem.local_report(shard)) shards.push_back(shard);
+            if (set->replicas.size() > 1 || subsystem.directory().local_report(shard))
+                shards.push_back(shard);
         }
         return shards;
     };
@@ -27,17 +28,17 @@ std::shared_ptr<StartupRecoveryMonitor> make_recovery_monitor(const NodeContext&
         const auto found = registry.find(shard.uid, shard.incarnation);
         return found ? found->here(shard.shard) : nullptr;
     };
-    deps.away = [cluster = node.cluster](PeerId peer) {
+    deps.is_unreachable = [cluster = node.cluster](PeerId peer) {
         const bool member = cluster.log->published()->state.peers().contains(peer);
         return !member || cluster.calls->connection_refused(peer) ||
                cluster.calls->unresponsive(peer);
     };
-    deps.cut_off = [&subsystem] { return subsystem.control_loop().cut_off(); };
+    deps.is_partitioned = [&subsystem] { return subsystem.control_loop().is_partitioned(); };
     deps.is_corrupt = [&health](PeerId peer, const GlobalShardId& shard) {
         return health.corruption_of(peer, shard.uid, shard.shard).has_value();
     };
     deps.is_full = [&subsystem](const GlobalShardId& shard) {
-        const auto report = subsystem.local_report(shard);
+        const auto report = subsystem.directory().local_report(shard);
         return report && report->full;
     };
     deps.auto_recovery =
@@ -83,7 +84,6 @@ NodeServices::NodeServices(const NodeContext& node, const Dependencies& deps)
 }
 
 void NodeServices::register_handlers(CallTable& table) {
-    if (fenced_) fenced_->register_handlers(table);
     if (placement_) placement_->register_handlers(table);
     deps_.health->register_handlers(table);
     collections_.register_handlers(table);

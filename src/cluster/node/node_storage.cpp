@@ -10,7 +10,7 @@
 
 #include <fmt/core.h>
 
-#include <qdrantd/storage/write_reserve.hpp>
+#include <qdrantd/storage/disk_budget.hpp>
 
 #include "cluster/foreign_data.hpp"
 
@@ -20,7 +20,6 @@ NodeStorage::NodeStorage(const NodeOptions& options, NodeExecutors& executors,
                          const ClusterContext& cluster)
     : options_(options),
       executors_(executors),
-      meta_reserve_(options.storage_path),
       shared_({options.block_cache_bytes, options.write_buffer_bytes, nullptr}),
       open_shards_(collection::OpenShardCache::make(options.open_shards, executors.write)),
       quota_guard_(std::make_shared<QuotaGuard>(QuotaGuard::Dependencies{
@@ -53,15 +52,13 @@ Result<std::unique_ptr<consensus::MetaStore>> NodeStorage::open() {
     QD_TRY(reject_legacy_storage(options_.storage_path));
     const auto requested = options_.cluster ? options_.cluster->requested_peer_id : PeerId();
     // The server must start even on a full disk, so that collections can be deleted.
-    meta_reserve_.maintain();
-    auto reserve = std::make_shared<storage::WriteReserve>(options_.storage_path);
-    reserve->start();
-    storage::set_write_reserve(shared_, std::move(reserve));
+    auto& budget = shared_.disk_budget();
+    budget.start(options_.storage_path);
     while (true) {
         auto store = consensus::MetaStore::open(options_.storage_path + "/meta", shared_, requested,
-                                                [this] { meta_reserve_.maintain(); });
+                                                [&budget] { budget.maintain_metadata_reserve(); });
         const bool full = !store.ok() && store.error().code == ErrorCode::kInsufficientStorage;
-        if (!full || !meta_reserve_.release_one()) return store;
+        if (!full || !budget.release_metadata_reserve()) return store;
     }
 }
 

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <qdrantd/cluster/services/cluster_context.hpp>
-#include <qdrantd/storage/metadata_reserve.hpp>
 
 #include "cluster/node/node_executors.hpp"
 #include "cluster/usage/quota_guard.hpp"
@@ -35,7 +34,6 @@ class NodeStorage {
     const NodeOptions& options_;
     NodeExecutors& executors_;
     int lock_file_ = -1;
-    storage::MetadataReserve meta_reserve_;  // used by the consensus thread
     storage::SharedResources shared_;
     const std::shared_ptr<collection::OpenShardCache> open_shards_;
     const std::shared_ptr<QuotaGuard> quota_guard_;

@@ -66,7 +66,11 @@ ReplicationSubsystem::ReplicationSubsystem(const NodeContext& node, ReplicaDirec
            }}),
       scrubber_({cluster_.self, cluster_.calls, &directory}),
       reports_({cluster_.self, cluster_.calls,
-                std::bind_front(&ReplicationSubsystem::local_report, this)}) {
+                std::bind_front(&ReplicaDirectory::local_report, &directory)}),
+      migrations_({cluster_.self, cluster_.consensus, &node.registry, cluster_.calls,
+                   unmerged_.get(), &control_loop_, node.when_reconciled(),
+                   std::bind_front(&PeerCatchUp::wait, PeerCatchUp(cluster_, lease_remaining()))},
+                  resyncs_) {
     cluster_clock_.load();
     connect_directory();
 
@@ -77,8 +81,9 @@ ReplicationSubsystem::ReplicationSubsystem(const NodeContext& node, ReplicaDirec
     resyncs_.register_handlers(node.call_table);
     scrubber_.register_handlers(node.call_table);
     reports_.register_handlers(node.call_table);
+    migrations_.register_handlers(node.call_table);
     node.call_table.set_listener(
-        [this](PeerId from, const std::string& message) { directory_.take(from, message); });
+        [this](PeerId from, const std::string& message) { directory_.receive(from, message); });
 
     // The control loop drives the components before it, and migrations depend on all of them.
     node.lifecycle.stop_later(LifecycleStage::kReplication, resyncs_);
@@ -86,7 +91,7 @@ ReplicationSubsystem::ReplicationSubsystem(const NodeContext& node, ReplicaDirec
     node.lifecycle.stop_later(LifecycleStage::kReplication, *log_merger_);
     node.lifecycle.stop_later(LifecycleStage::kReplication, *degraded_);
     node.lifecycle.run(LifecycleStage::kReplication, control_loop_);
-    make_migrations();
+    node.lifecycle.run(LifecycleStage::kReplication, migrations_);
 }
 
 ReplicaControlLoop::Dependencies ReplicationSubsystem::control_loop_dependencies() {
@@ -125,35 +130,14 @@ void ReplicationSubsystem::connect_directory() {
     directory_.load(cluster_.log->published());
 }
 
-void ReplicationSubsystem::make_migrations() {
-    const MigrationBase::Dependencies base{cluster_.self,   cluster_.log,
-                                           &node_.registry, cluster_.calls,
-                                           unmerged_.get(), node_.when_reconciled()};
-    resharding_.emplace(ReshardingJob::Dependencies{
-        base, [this] { return cluster_.is_leader(); },
-        [this] { return cluster_.consensus->status().term; }, lease_remaining()});
-    resharding_->register_handlers(node_.call_table);
-    node_.lifecycle.run(LifecycleStage::kReplication, *resharding_);
-    migrations_.emplace(PointMigrationScheduler::Dependencies{
-        {base, std::bind_front(&PeerCatchUp::wait, PeerCatchUp(cluster_, lease_remaining()))},
-        [this](const GlobalShardId& shard) { return resyncs_.incoming_stage(shard).has_value(); }});
-    node_.lifecycle.run(LifecycleStage::kReplication, *migrations_);
-}
-
 void ReplicationSubsystem::transfer_leadership() {
     leave_replica_sets({cluster_.self, &control_loop_, &directory_, cluster_.calls},
                        kLeadershipTransferTimeout);
 }
 
-std::optional<replication::ReplicaReport> ReplicationSubsystem::local_report(
-    const GlobalShardId& shard) const {
-    const auto replica = directory_.local_replica(shard);
-    return replica ? replica->report() : std::nullopt;
-}
-
 std::optional<TransferStage> ReplicationSubsystem::stage_of(const GlobalShardId& shard,
                                                             const meta::TransferKey& key) const {
-    if (key.to_shard) return migrations_->stage_of(shard, *key.to_shard);
+    if (key.to_shard) return migrations_.stage_of(shard, *key.to_shard);
     return key.to == cluster_.self ? resyncs_.incoming_stage(shard)
                                    : resyncs_.outgoing_stage(shard, key.to);
 }

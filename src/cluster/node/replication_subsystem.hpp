@@ -13,8 +13,7 @@
 #include <qdrantd/cluster/replicas/degraded/degraded_primary_manager.hpp>
 #include <qdrantd/cluster/replicas/degraded/divergent_log_merger.hpp>
 #include <qdrantd/cluster/replicas/failover/replica_control_loop.hpp>
-#include <qdrantd/cluster/replicas/migration/point_migration_scheduler.hpp>
-#include <qdrantd/cluster/replicas/migration/resharding_scheduler.hpp>
+#include <qdrantd/cluster/replicas/migration/migration_scheduler.hpp>
 #include <qdrantd/cluster/replicas/protocol/replica_report_collector.hpp>
 #include <qdrantd/cluster/replicas/repair/replica_repairer.hpp>
 #include <qdrantd/cluster/replicas/repair/replica_scrubber.hpp>
@@ -33,9 +32,6 @@ class ReplicationSubsystem {
     void transfer_leadership();
     /// Returns the id for a write that this process coordinates.
     OperationId next_operation_id() { return {operation_origin_, ++operations_}; }
-    /// The report of the local replica; nullopt while it is not open.
-    [[nodiscard]] std::optional<replication::ReplicaReport> local_report(
-        const GlobalShardId& shard) const;
     /// The progress of a transfer out of `shard`, if this peer knows it.
     [[nodiscard]] std::optional<TransferStage> stage_of(const GlobalShardId& shard,
                                                         const meta::TransferKey& key) const;
@@ -55,7 +51,6 @@ class ReplicationSubsystem {
   private:
     ReplicaControlLoop::Dependencies control_loop_dependencies();
     void connect_directory();
-    void make_migrations();
 
     const NodeContext node_;
     const ClusterContext cluster_;
@@ -71,8 +66,7 @@ class ReplicationSubsystem {
     ReplicaRepairer repairer_;
     ReplicaScrubber scrubber_;
     ReplicaReportCollector reports_;
-    std::optional<PointMigrationScheduler> migrations_;
-    std::optional<ReshardingScheduler> resharding_;
+    MigrationScheduler migrations_;
 };
 
 }  // namespace qdrantd::cluster

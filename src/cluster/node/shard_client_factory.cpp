@@ -61,16 +61,16 @@ ShardClientFactory::Client ShardClientFactory::make_router(const GlobalShardId& 
     router.connection_refused = [calls](PeerId peer) { return calls->connection_refused(peer); };
     router.unresponsive = [calls](PeerId peer) { return calls->unresponsive(peer); };
     router.next_id = [subsystem] { return subsystem->next_operation_id(); };
-    router.on_commit_stalled = [subsystem, shard] { subsystem->degraded().wanted(shard); };
+    router.on_commit_stalled = [subsystem, shard] { subsystem->degraded().on_stalled(shard); };
     router.why_no_degraded_primary = [subsystem, shard] {
         return subsystem->degraded().unavailable_reason(shard);
     };
     router.has_uncommitted_tail = [subsystem, shard] {
-        const auto report = subsystem->local_report(shard);
+        const auto report = subsystem->directory().local_report(shard);
         return report && (report->divergence || report->appended.seq > report->applied);
     };
     router.majority = [subsystem] { return subsystem->control_loop().majority(); };
-    router.cut_off = [subsystem] { return subsystem->control_loop().cut_off(); };
+    router.cut_off = [subsystem] { return subsystem->control_loop().is_partitioned(); };
     router.is_corrupt = [health = deps_.health, shard](PeerId peer) {
         const auto problem = health->corruption_of(peer, shard.uid, shard.shard);
         return problem && !problem->serves;

@@ -270,7 +270,7 @@ void CollectionCluster::collect_replica_reports(
     const auto* placed = shard && target.ok() ? find_shard(*target->record, *shard) : nullptr;
     if (deps_.reports == nullptr || placed == nullptr) return on_collected(std::nullopt);
     const auto& record = *target->record;
-    deps_.reports->ask(
+    deps_.reports->collect(
         {record.uid, record.incarnation, *shard}, placed->peers(), deadline,
         [on_collected = std::move(on_collected)](Result<ReplicaReportMap> reports) mutable {
             on_collected(reports.ok() ? CollectedReports(std::move(*reports))
