@@ -56,8 +56,7 @@ void append_degraded_primary(std::string& out, PeerId peer,
     out.push_back('}');
 }
 
-void append_replica(std::string& out, const cluster::ShardReplicaInfo& replica, bool is_local,
-                    bool with_primary) {
+void append_replica(std::string& out, const cluster::ShardReplicaInfo& replica, bool is_local) {
     append_prefixed_int(out, R"({"shard_id":)", replica.shard.value);
     append_key_field(out, replica.key);
     if (is_local) {
@@ -67,7 +66,6 @@ void append_replica(std::string& out, const cluster::ShardReplicaInfo& replica, 
     }
     out += R"(,"state":)";
     append_json_string(out, replica.state);
-    if (with_primary) out += replica.primary ? R"(,"primary":true)" : R"(,"primary":false)";
     if (replica.degraded_primary)
         append_degraded_primary(out, replica.peer, *replica.degraded_primary);
     if (replica.digest) append_digest(out, *replica.digest);
@@ -147,16 +145,15 @@ void append_reshardings(std::string& out, const cluster::CollectionClusterInfo& 
     out.push_back(']');
 }
 
-void append_collection_cluster(std::string& out, const cluster::CollectionClusterInfo& info,
-                               bool with_primaries) {
+void append_collection_cluster(std::string& out, const cluster::CollectionClusterInfo& info) {
     append_prefixed_int(out, R"({"peer_id":)", info.peer.value);
     append_prefixed_int(out, R"(,"shard_count":)", info.shard_count);
     out += R"(,"local_shards":)";
     append_array(out, info.local,
-                 [&](const auto& replica) { append_replica(out, replica, true, with_primaries); });
+                 [&out](const auto& replica) { append_replica(out, replica, true); });
     out += R"(,"remote_shards":)";
     append_array(out, info.remote,
-                 [&](const auto& replica) { append_replica(out, replica, false, with_primaries); });
+                 [&out](const auto& replica) { append_replica(out, replica, false); });
     out += R"(,"shard_transfers":)";
     append_shard_transfers(out, info);
     if (info.resharding) {
