@@ -14,5 +14,4 @@ qd_module(audit
     event_test.cpp
     rejection_limiter_test.cpp
     search_test.cpp
-  TEST_LINK nlohmann_json::nlohmann_json
-  LINK PRIVATE nlohmann_json::nlohmann_json)
+  TEST_LINK nlohmann_json::nlohmann_json)

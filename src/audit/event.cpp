@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/audit/event.hpp>
 
-#include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
+
+#include <qdrantd/model/json/json_writer.hpp>
 
 namespace qdrantd::audit {
 
@@ -22,26 +22,6 @@ void truncate_utf8(std::string& text, std::size_t bytes_max) {
     while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xC0U) == 0x80U)
         --bytes_max;
     text.resize(bytes_max);
-}
-
-void append_quoted(std::string& out, std::string_view text) {
-    const bool plain = std::all_of(text.begin(), text.end(), [](char c) {
-        return c >= 0x20 && c < 0x7F && c != '"' && c != '\\';
-    });
-    if (plain) {
-        out.push_back('"');
-        out += text;
-        out.push_back('"');
-        return;
-    }
-    using nlohmann::json;
-    out += json(std::string(text)).dump(-1, ' ', false, json::error_handler_t::replace);
-}
-
-void append_field(std::string& line, std::string_view name, std::string_view value) {
-    if (value.empty()) return;
-    line.push_back(',');
-    line += format_field(name, value);
 }
 
 std::string_view auth_type_name(access::AuthMethod auth_method) {
@@ -66,28 +46,23 @@ void truncate_fields(Event& event) {
 }
 
 std::string format_line(const Event& event) {
-    std::string line(kLinePrefix);
-    line += format_time(event.time);
-    line.push_back('"');
-    append_field(line, "method", event.method);
-    append_field(line, "api", event.api);
-    append_field(line, "auth_type", auth_type_name(event.auth_method));
-    append_field(line, "subject", event.subject);
-    append_field(line, "remote", event.remote);
-    append_field(line, "collection", event.collection);
-    append_field(line, "tracing_id", event.tracing_id);
-    append_field(line, "result", event.denied ? "denied" : "ok");
-    append_field(line, "error", event.error);
-    line.push_back('}');
-    return line;
+    using model::unless_empty;
+    // The line must begin with kLinePrefix.
+    return model::json_text({{"kind", "audit"},
+                             {"timestamp", format_time(event.time)},
+                             {"method", unless_empty(event.method)},
+                             {"api", unless_empty(event.api)},
+                             {"auth_type", auth_type_name(event.auth_method)},
+                             {"subject", unless_empty(event.subject)},
+                             {"remote", unless_empty(event.remote)},
+                             {"collection", unless_empty(event.collection)},
+                             {"tracing_id", unless_empty(event.tracing_id)},
+                             {"result", event.denied ? "denied" : "ok"},
+                             {"error", unless_empty(event.error)}});
 }
 
 std::string format_field(std::string_view name, std::string_view value) {
-    std::string text;
-    append_quoted(text, name);
-    text.push_back(':');
-    append_quoted(text, value);
-    return text;
+    return model::json_text(name) + ':' + model::json_text(value);
 }
 
 std::string format_time(std::int64_t micros) {

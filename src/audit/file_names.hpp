@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Names the audit log files. There is one file per UTC day or hour.
-// Thread safety: stateless functions.
 // Units: seconds since the Unix epoch.
 #pragma once
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include <qdrantd/audit/event.hpp>
+#include <qdrantd/model/json/json_fields.hpp>
 
 #include "audit/file_names.hpp"
 #include "audit/reverse_line_reader.hpp"
@@ -39,7 +39,7 @@ class LineMatcher {
             return line.find(field) != std::string_view::npos;
         });
         // An incomplete line from a killed process would make the response invalid JSON.
-        return has_all && nlohmann::json::accept(line);
+        return has_all && parser_.parse_stored(line).ok();
     }
     /// Whether this line is so old that no earlier line can match.
     [[nodiscard]] bool is_before_range(std::string_view line) const {
@@ -50,6 +50,7 @@ class LineMatcher {
   private:
     std::string from_, to_, oldest_;
     std::vector<std::string> fields_;
+    mutable model::JsonParser parser_;
 };
 
 bool overlaps(const LogFile& file, const Query& query) {
@@ -83,6 +84,20 @@ Status search_file(const std::string& path, const Query& query, const LineMatche
     return {};
 }
 
+Result<std::map<std::string, std::string>> decode_filters(const model::JsonValue& value) {
+    return decode_map(value, "a map", model::decode_value<std::string>);
+}
+
+Result<Query> decode_query_object(const model::JsonValue& value) {
+    Query query;
+    QD_TRY(read_object(value, "a query",
+                       {{"filters", query.filters, decode_filters, model::Presence::kRequired},
+                        {"from", query.from},
+                        {"limit", query.limit, model::Presence::kRequired},
+                        {"to", query.to}}));
+    return query;
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> search(const std::string& directory, const Query& query,
@@ -113,24 +128,21 @@ std::vector<std::string> merge(std::vector<std::vector<std::string>> results, st
 }
 
 std::string encode(const Query& query) {
-    nlohmann::json json{{"limit", query.limit}, {"filters", query.filters}};
-    if (query.from) json["from"] = *query.from;
-    if (query.to) json["to"] = *query.to;
-    return json.dump();
+    model::JsonWriter out;
+    out.begin_object();
+    out.key("filters").begin_object();
+    for (const auto& [name, value] : query.filters)
+        out.member(name, value);
+    out.end_object();
+    out.members({{"from", query.from}, {"limit", query.limit}, {"to", query.to}});
+    out.end_object();
+    return out.take();
 }
 
 Result<Query> decode_query(std::string_view bytes) {
-    try {
-        const auto json = nlohmann::json::parse(bytes);
-        Query query;
-        query.limit = json.at("limit").get<std::size_t>();
-        query.filters = json.at("filters").get<std::map<std::string, std::string>>();
-        if (json.contains("from")) query.from = json["from"].get<std::int64_t>();
-        if (json.contains("to")) query.to = json["to"].get<std::int64_t>();
-        return query;
-    } catch (const nlohmann::json::exception& error) {
-        return Error{ErrorCode::kFormat, fmt::format("malformed audit query: {}", error.what())};
-    }
+    auto query = model::decode_stored(bytes, decode_query_object);
+    if (!query.ok()) return with_context("malformed audit query", std::move(query).error());
+    return query;
 }
 
 std::string encode(const std::vector<std::string>& lines) {

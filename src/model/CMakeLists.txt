@@ -17,16 +17,21 @@ qd_module(model
     filter/indexed_fields.cpp
     query/inference_json.cpp
     json/json_depth.cpp
+    json/json_diagnostics.cpp
     json/json_document.cpp
     json/json_element.cpp
+    json/json_fields.cpp
     json/json_path.cpp
+    json/json_value.cpp
     json/json_writer.cpp
+    json/short_float.cpp
     filter/match.cpp
     point/payload.cpp
     point/payload_edit.cpp
     point/payload_reader.cpp
     point/point_id.cpp
     point/point_key.cpp
+    point/point_rules.cpp
     query/query_rules.cpp
     config/quota.cpp
     report/read_report.cpp
@@ -52,7 +57,11 @@ qd_module(model
     filter/filter_eval_test.cpp
     filter/geo_test.cpp
     query/inference_json_test.cpp
+    json/json_fields_test.cpp
     json/json_path_test.cpp
+    json/json_value_test.cpp
+    json/json_writer_test.cpp
+    json/short_float_test.cpp
     filter/match_test.cpp
     model_test.cpp
     point/payload_edit_test.cpp
@@ -67,6 +76,7 @@ qd_module(model
     wire_test.cpp
   BENCHES point/payload_bench.cpp
   FUZZ
+    json_fuzz.cpp
     json_path_fuzz.cpp
     payload_fuzz.cpp
     stored_json_fuzz.cpp

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Converts a request that an API front end has completed into an audit event.
-// Thread safety: pure functions.
 // Ownership: the strings are borrowed for the duration of the call.
 #pragma once
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // One line of the audit log: the caller, the operation, and whether access was granted.
-// Thread safety: value types and pure functions.
 // Units: microseconds since the Unix epoch, UTC.
 // Invariants: a line is one JSON object with string values. It begins with its timestamp and has at
 // most kLineBytesMax bytes.

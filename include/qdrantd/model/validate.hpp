@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Semantic checks that need the collection's configuration. The cluster layer calls them once per
 // request, after the API front ends have checked syntax and ranges.
-// Thread safety: pure functions. Errors: the codes and texts match Qdrant's where it has them.
+// Errors: the codes and texts match Qdrant's where it has them.
 #pragma once
 
 #include <span>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The permission that each gRPC method requires, and its operation name in the audit log.
-// Thread safety: the table is constant.
 #pragma once
 
 #include <span>

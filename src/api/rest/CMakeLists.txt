@@ -9,16 +9,12 @@ qd_module(api/rest
     http/content_coding.cpp
     handlers/monitoring/replica_info.cpp
     handlers/monitoring/profiler_handler.cpp
-    codec/collection/decode_alias.cpp
     codec/collection/decode_cluster.cpp
     codec/collection/decode_collection.cpp
     codec/decode_common.cpp
-    codec/collection/decode_config.cpp
-    codec/collection/decode_field_index.cpp
     codec/query/decode_filter.cpp
-    codec/query/decode_geo.cpp
     codec/query/decode_formula.cpp
-    codec/query/decode_match.cpp
+    codec/query/decode_field_condition.cpp
     codec/query/decode_query.cpp
     codec/query/decode_query_input.cpp
     codec/query/decode_query_options.cpp
@@ -27,7 +23,6 @@ qd_module(api/rest
     codec/point/decode_update.cpp
     codec/point/decode_upsert.cpp
     codec/point/decode_vector.cpp
-    codec/collection/decode_vector_config.cpp
     server/decode_pool.cpp
     handlers/monitoring/diagnostics_handler.cpp
     codec/monitoring/encode_cluster.cpp
@@ -36,13 +31,9 @@ qd_module(api/rest
     codec/monitoring/encode_health.cpp
     codec/point/encode_points.cpp
     codec/query/encode_queries.cpp
-    codec/monitoring/encode_usage.cpp
     codec/monitoring/encode_segment.cpp
     codec/monitoring/encode_telemetry.cpp
     http/error_response.cpp
-    json/json_diagnostics.cpp
-    json/json_text.cpp
-    json/json_value.cpp
     handlers/monitoring/replica_info_cache.cpp
     codec/monitoring/encode_system_info.cpp
     handlers/monitoring/memory_handler.cpp
@@ -69,7 +60,6 @@ qd_module(api/rest
     server/session_access.cpp
     server/session_disconnect.cpp
     server/session_files.cpp
-    json/short_float.cpp
     handlers/snapshots_handler.cpp
     handlers/snapshots_request.cpp
     handlers/monitoring/telemetry_handler.cpp
@@ -81,7 +71,6 @@ qd_module(api/rest
     handlers/collection_cluster_handler_test.cpp
     server/connection_test.cpp
     codec/query/decode_query_test.cpp
-    codec/json_decode_test.cpp
     codec/encode_test.cpp
     codec/monitoring/encode_metrics_test.cpp
     http/multipart_test.cpp
@@ -89,27 +78,21 @@ qd_module(api/rest
     handlers/monitoring/reports_test.cpp
     codec/requests_test.cpp
     server/server_test.cpp
-    json/short_float_test.cpp
     codec/monitoring/telemetry_test.cpp
   BENCHES rest_bench.cpp
   FUZZ
     body_fuzz.cpp
     content_coding_fuzz.cpp
-    json_fuzz.cpp
     multipart_fuzz.cpp
     query_params_fuzz.cpp
   FUZZED
     http/content_coding.cpp
-    codec/collection/decode_alias.cpp
     codec/collection/decode_cluster.cpp
     codec/collection/decode_collection.cpp
     codec/decode_common.cpp
-    codec/collection/decode_config.cpp
-    codec/collection/decode_field_index.cpp
     codec/query/decode_filter.cpp
-    codec/query/decode_geo.cpp
     codec/query/decode_formula.cpp
-    codec/query/decode_match.cpp
+    codec/query/decode_field_condition.cpp
     codec/query/decode_query.cpp
     codec/query/decode_query_input.cpp
     codec/query/decode_query_options.cpp
@@ -118,12 +101,7 @@ qd_module(api/rest
     codec/point/decode_update.cpp
     codec/point/decode_upsert.cpp
     codec/point/decode_vector.cpp
-    codec/collection/decode_vector_config.cpp
-    json/json_diagnostics.cpp
-    json/json_text.cpp
-    json/json_value.cpp
     http/multipart.cpp
     http/query_params.cpp
-    json/short_float.cpp
   TEST_LINK simdjson::simdjson ZLIB::ZLIB PkgConfig::libzstd
   LINK PRIVATE simdjson::simdjson ZLIB::ZLIB PkgConfig::libbrotli PkgConfig::libzstd Boost::boost)

@@ -5,12 +5,12 @@
 #include "api/rest/codec/collection/decode_cluster.hpp"
 #include "api/rest/codec/collection/decode_collection.hpp"
 #include "api/rest/codec/decode_common.hpp"
+#include "api/rest/codec/json.hpp"
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/point/decode_read.hpp"
 #include "api/rest/codec/query/decode_filter.hpp"
 #include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/query/decode_search.hpp"
-#include "api/rest/json/json_text.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::rest {

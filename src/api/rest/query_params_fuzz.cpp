@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/model/json/utf8.hpp>
+
 #include "api/rest/http/query_params.hpp"
-#include "api/rest/json/json_text.hpp"
 #include "tests/support/fuzzing.hpp"
 
 namespace qdrantd::rest {
 
 QD_FUZZ_TARGET(query_params_fuzz) {
-    if (const auto text = percent_decode(input)) QD_HOLDS(is_utf8(*text));
+    if (const auto text = percent_decode(input)) QD_HOLDS(model::is_utf8(*text));
     static_cast<void>(parse_shard_id(std::string(input)));
     const auto params = QueryParams::parse(input);
     if (!params.ok()) return;

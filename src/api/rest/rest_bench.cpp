@@ -7,22 +7,22 @@
 
 #include <qdrantd/base/random.hpp>
 
+#include "api/rest/codec/json.hpp"
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
 #include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 namespace {
 
 std::string floats(std::size_t count, Random& random) {
-    std::string out = "[";
-    for (std::size_t i = 0; i < count; ++i) {
-        if (i > 0) out.push_back(',');
-        append_f32(out, static_cast<float>(random.below(2'000'000)) / 1e6F - 1.0F);
-    }
-    return out + "]";
+    JsonWriter out;
+    out.begin_array();
+    for (std::size_t i = 0; i < count; ++i)
+        out.value(static_cast<float>(random.below(2'000'000)) / 1e6F - 1.0F);
+    out.end_array();
+    return out.take();
 }
 
 std::string upsert_body(std::size_t points, std::size_t dimension) {
@@ -95,7 +95,7 @@ void encode_hits(benchmark::State& state) {
         hits[i].payload_json = R"({"title":"some title","price":17.5,"tags":["a","b","c"]})";
     }
     for (auto _ : state) {
-        std::string out;
+        JsonWriter out;
         append_scored_points(out, hits);  // takes a copy, because it frees its argument
         benchmark::DoNotOptimize(out);
     }
@@ -108,7 +108,7 @@ void encode_vector(benchmark::State& state) {
         value = static_cast<float>(random.below(2'000'000)) / 1e6F - 1.0F;
     const model::NamedVectors vectors{{"", dense}};
     for (auto _ : state) {
-        std::string out;
+        JsonWriter out;
         append_vectors(out, vectors);
         benchmark::DoNotOptimize(out);
     }

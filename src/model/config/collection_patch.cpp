@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/model/config/collection_patch.hpp>
 
-#include "model/json/json_fields.hpp"
+#include <fmt/core.h>
+
+#include "model/json/stored_json.hpp"
 
 namespace qdrantd::model {
 

@@ -6,9 +6,9 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/model/json/json_value.hpp>
+#include <qdrantd/model/json/utf8.hpp>
 #include <qdrantd/model/query/query_rules.hpp>
-
-#include "model/json/utf8.hpp"
 
 namespace qdrantd::model {
 
@@ -88,6 +88,11 @@ void add_unique(std::vector<std::string>& list, std::string_view word) {
 }
 
 }  // namespace
+
+IssueSink issue_sink(const JsonValue& value) {
+    return
+        [&value](std::string_view path, std::string_view detail) { value.issue_at(path, detail); };
+}
 
 void check(const CreateCollection& request, const IssueSink& report) {
     const Section root{report};

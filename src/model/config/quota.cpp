@@ -2,10 +2,11 @@
 #include <qdrantd/model/config/quota.hpp>
 
 #include <algorithm>
-#include <array>
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
+
+#include <qdrantd/model/json/json_fields.hpp>
+#include <qdrantd/model/query/query_rules.hpp>
 
 namespace qdrantd::model {
 
@@ -13,15 +14,15 @@ namespace {
 
 constexpr std::uint32_t kDefaultMarginPercent = 5;
 
-struct QuotaField {
-    const char* name;
-    std::optional<std::uint32_t> QuotaConfig::*member;
-};
-constexpr std::array<QuotaField, 3> kQuotaFields{{
-    {"max_resident_memory_percent", &QuotaConfig::max_resident_memory_percent},
-    {"max_disk_usage_percent", &QuotaConfig::max_disk_usage_percent},
-    {"release_margin_percent", &QuotaConfig::release_margin_percent},
-}};
+template <std::uint64_t kMin>
+Result<std::uint32_t> decode_percent(const JsonValue& value) {
+    constexpr std::uint64_t kMax = 100;
+    QD_ASSIGN(const auto percent, value.u64());
+    if (percent > kMax && !value.is_request())
+        return value.fail("expected an integer from 0 to 100");
+    if (const auto issue = validation_issue(percent, CountBounds{kMin, kMax})) value.issue(*issue);
+    return static_cast<std::uint32_t>(std::min(percent, kMax));
+}
 
 /// Returns the usage below which writes are accepted again.
 std::uint32_t release_at(const QuotaConfig& config, std::uint32_t limit) {
@@ -67,30 +68,27 @@ Error quota_rejection(const Resource& resource, std::uint32_t used, std::uint32_
 }  // namespace
 
 std::string encode_quotas(const QuotaConfig& config) {
-    auto text = fmt::format(R"({{"enabled":{})", config.enabled);
-    for (const auto& [name, member] : kQuotaFields) {
-        if (const auto& value = config.*member) text += fmt::format(R"(,"{}":{})", name, *value);
-    }
-    text.push_back('}');
-    return text;
+    return json_text({{"enabled", config.enabled},
+                      {"max_resident_memory_percent", config.max_resident_memory_percent},
+                      {"max_disk_usage_percent", config.max_disk_usage_percent},
+                      {"release_margin_percent", config.release_margin_percent}});
 }
 
-Result<QuotaConfig> decode_quotas(std::string_view text) {
-    const auto json = nlohmann::json::parse(text, nullptr, false);
-    const auto enabled = json.find("enabled");
-    if (!json.is_object() || enabled == json.end() || !enabled->is_boolean())
-        return Error{ErrorCode::kFormat, "malformed quota config"};
+Result<QuotaConfig> decode_quota_config(const JsonValue& value) {
     QuotaConfig config;
-    config.enabled = enabled->get<bool>();
-    for (const auto& [name, member] : kQuotaFields) {
-        const auto value = json.find(name);
-        if (value == json.end() || value->is_null()) continue;
-        if (!value->is_number_unsigned() || value->get<std::uint64_t>() > 100)
-            return Error{
-                ErrorCode::kFormat,
-                fmt::format("malformed quota config: `{}` must be an integer from 0 to 100", name)};
-        config.*member = value->get<std::uint32_t>();
-    }
+    QD_TRY(read_object(
+        value, "struct QuotaConfig",
+        {{"enabled", config.enabled,
+          value.is_request() ? Presence::kOptionalKey : Presence::kRequiredKey},
+         {"max_resident_memory_percent", config.max_resident_memory_percent, decode_percent<1>},
+         {"max_disk_usage_percent", config.max_disk_usage_percent, decode_percent<1>},
+         {"release_margin_percent", config.release_margin_percent, decode_percent<0>}}));
+    return config;
+}
+
+Result<QuotaConfig> decode_quotas(std::string_view json) {
+    auto config = decode_stored(json, decode_quota_config);
+    if (!config.ok()) return with_context("malformed quota config", std::move(config).error());
     return config;
 }
 

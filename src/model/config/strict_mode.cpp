@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/core.h>
+
 #include <qdrantd/model/config/effective_config.hpp>
 
-#include "model/json/json_fields.hpp"
+#include "model/json/stored_json.hpp"
 
 namespace qdrantd::model {
 

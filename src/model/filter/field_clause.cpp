@@ -94,14 +94,14 @@ struct ValueMatcher {
     bool operator()(const FieldIsNull& /*clause*/) const { return false; }
 
   private:
-    [[nodiscard]] bool equals(const std::variant<std::string, std::int64_t, bool>& wanted) const {
-        if (const auto* text = std::get_if<std::string>(&wanted)) {
+    [[nodiscard]] bool equals(const std::variant<std::string, std::int64_t, bool>& expected) const {
+        if (const auto* text = std::get_if<std::string>(&expected)) {
             return item.is_string() && unwrap(item.get_string()) == *text;
         }
-        if (const auto* number = std::get_if<std::int64_t>(&wanted)) {
+        if (const auto* number = std::get_if<std::int64_t>(&expected)) {
             return item.type() == element_type::INT64 && unwrap(item.get_int64()) == *number;
         }
-        return item.is_bool() && unwrap(item.get_bool()) == std::get<bool>(wanted);
+        return item.is_bool() && unwrap(item.get_bool()) == std::get<bool>(expected);
     }
 
     template <typename Bounds>
@@ -230,9 +230,9 @@ bool FieldClause::holds(const element& root) {
     });
 }
 
-PresenceClause::PresenceClause(const JsonPath& key, Predicate predicate, bool wanted,
+PresenceClause::PresenceClause(const JsonPath& key, Predicate predicate, bool expected,
                                const IndexedFields* indexed, const JsonPath* outer)
-    : steps_(key.steps()), predicate_(predicate), wanted_(wanted) {
+    : steps_(key.steps()), predicate_(predicate), expected_(expected) {
     const auto* field = outer == nullptr ? find_field(indexed, key, outer) : nullptr;
     if (field && field->nested) array_steps_ = field->nested->steps().size();
 }
@@ -240,7 +240,7 @@ PresenceClause::PresenceClause(const JsonPath& key, Predicate predicate, bool wa
 bool PresenceClause::holds_for(const element& object, PathSteps steps) const {
     const bool found =
         predicate_ == Predicate::kEmpty ? is_empty_at(object, steps) : is_null_at(object, steps);
-    return found == wanted_;
+    return found == expected_;
 }
 
 bool PresenceClause::holds(const element& root) const {

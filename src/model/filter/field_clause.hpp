@@ -40,7 +40,7 @@ class PresenceClause {
   public:
     enum class Predicate : std::uint8_t { kEmpty, kNull };
     /// For `indexed` and `outer`, see FieldClause.
-    PresenceClause(const JsonPath& key, Predicate predicate, bool wanted,
+    PresenceClause(const JsonPath& key, Predicate predicate, bool expected,
                    const IndexedFields* indexed, const JsonPath* outer);
     [[nodiscard]] bool holds(const simdjson::dom::element& root) const;
 
@@ -51,7 +51,7 @@ class PresenceClause {
     /// If non-zero, this many steps lead to an array, one element of which must satisfy the clause.
     std::size_t array_steps_ = 0;
     Predicate predicate_;
-    bool wanted_;
+    bool expected_;
 };
 
 /// A text clause on one field, which follows the rules of the field's text index if it has one.

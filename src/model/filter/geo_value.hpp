@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a geo point from a payload value. Thread safety: pure function.
+// Reads a geo point from a payload value.
 #pragma once
 
 #include <optional>

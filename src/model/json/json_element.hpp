@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes parsed JSON in the canonical form in which payloads are stored.
-// Thread safety: free functions without shared state.
 #pragma once
 
 #include <simdjson.h>

@@ -8,8 +8,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/base/assert.hpp>
-
-#include "model/json/utf8.hpp"
+#include <qdrantd/model/json/utf8.hpp>
 
 namespace qdrantd::model {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the values at a JSON path. Thread safety: pure function.
+// Finds the values at a JSON path.
 #pragma once
 
 #include <span>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses the options of the built-in BM25 model.
-#include <array>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include <qdrantd/model/query/inference_json.hpp>
 
+#include "model/config/config_names.hpp"
 #include "model/json/json_document.hpp"
 
 namespace qdrantd::model {
@@ -72,19 +72,11 @@ class Options {
 };
 
 Status read_tokenizer(const Options& options, text::Tokenizer& tokenizer) {
-    using text::Tokenizer;
-    constexpr std::array<std::pair<std::string_view, Tokenizer>, 5> kNames{{
-        {"word", Tokenizer::kWord},
-        {"whitespace", Tokenizer::kWhitespace},
-        {"prefix", Tokenizer::kPrefix},
-        {"multilingual", Tokenizer::kMultilingual},
-        {"code", Tokenizer::kCode},
-    }};
     std::string name = "word";
     QD_TRY(options.read("tokenizer", name));
-    for (const auto& [known, value] : kNames) {
-        if (name != known) continue;
-        tokenizer = value;
+    for (const auto& known : kTokenizerNames) {
+        if (name != known.name) continue;
+        tokenizer = static_cast<text::Tokenizer>(known.value);
         return {};
     }
     return bad_option("tokenizer", "one of word, whitespace, prefix, multilingual, code");

@@ -93,30 +93,20 @@ Result<VectorValue> read_embedding(const element& value) {
 std::string inference_request_json(const std::vector<PendingVector>& objects,
                                    InferencePurpose purpose, std::string_view token) {
     JsonWriter out;
-    out.text(R"({"inputs":[)");
-    for (std::size_t i = 0; i < objects.size(); ++i) {
-        const auto& object = *objects[i];
-        if (i > 0) out.character(',');
-        out.text(R"({"data":)");
-        out.text(object.input_json);
-        out.text(R"(,"data_type":)");
-        out.string(name_of(object.kind));
-        out.text(R"(,"model":)");
-        out.string(object.model);
-        if (!object.options_json.empty()) {
-            out.text(R"(,"options":)");
-            out.text(object.options_json);
-        }
-        out.character('}');
+    out.begin_object();
+    out.key("inputs").begin_array();
+    for (const auto& object : objects) {
+        out.value(
+            {{"data", RawJson{object->input_json}},
+             {"data_type", name_of(object->kind)},
+             {"model", object->model},
+             {"options", only_if(!object->options_json.empty(), RawJson{object->options_json})}});
     }
-    out.text(R"(],"inference":)");
-    out.string(purpose == InferencePurpose::kSearch ? "search" : "update");
-    if (!token.empty()) {
-        out.text(R"(,"token":)");
-        out.string(token);
-    }
-    out.character('}');
-    return std::string(out.text());
+    out.end_array();
+    out.member("inference", purpose == InferencePurpose::kSearch ? "search" : "update");
+    out.member("token", unless_empty(token));
+    out.end_object();
+    return out.take();
 }
 
 Result<InferenceResponse> parse_inference_response(std::string_view json) {

@@ -8,7 +8,7 @@ namespace qdrantd::model {
 std::uint64_t TermStatistics::frequency_of(const Term& term) const {
     const auto found = std::lower_bound(
         frequencies.begin(), frequencies.end(), term,
-        [](const Frequency& frequency, const Term& wanted) { return frequency.term < wanted; });
+        [](const Frequency& frequency, const Term& sought) { return frequency.term < sought; });
     if (found == frequencies.end() || found->term != term) return 0;
     // A write between a shard's two counts can make the frequency exceed the document count.
     return std::min(found->documents, documents);

@@ -31,83 +31,45 @@ std::string with_separators(std::uint64_t number) {
     return text;
 }
 
-void write_number(JsonWriter& out, std::string_view name, std::uint64_t value) {
-    out.character(',');
-    out.string(name);
-    out.character(':');
-    out.integer(value);
-}
-
-void write_seconds(JsonWriter& out, double seconds) {
-    out.text(R"(,"time":)");
-    out.real(seconds);
-}
-
-template <typename List, typename Write>
-void write_list(JsonWriter& out, const List& list, Write write) {
-    out.character('[');
-    for (bool first = true; const auto& item : list) {
-        if (!std::exchange(first, false)) out.character(',');
-        write(item);
-    }
-    out.character(']');
-}
-
 void write_read(JsonWriter& out, const ReadReport& read) {
-    out.string(name_of(read.strategy));
-    write_number(out, "points", read.points);
+    out.members({{"strategy", name_of(read.strategy)}, {"points", read.points}});
     if (read.estimated) {
-        out.text(R"(,"matches":{"estimated":)");
-        out.integer(*read.estimated);
-        write_number(out, "found", read.matched);
-        out.text(read.matched_all ? R"(,"complete":true})" : R"(,"complete":false})");
+        out.member("matches", {{"estimated", read.estimated},
+                               {"found", read.matched},
+                               {"complete", read.matched_all}});
     }
-    out.text(R"(,"indexes":)");
-    write_list(out, read.indexes, [&out](const auto& index) {
-        out.text(R"({"field":)");
-        out.string(index.field);
-        out.text(R"(,"type":)");
-        out.string(index.type);
-        out.character('}');
-    });
-    out.text(R"(,"without_index":)");
-    write_list(out, read.missing, [&out](const auto& field) { out.string(field); });
-    if (read.hnsw_ef != 0) write_number(out, "hnsw_ef", read.hnsw_ef);
-    write_number(out, "points_scored", read.points_scored);
-    write_number(out, "vectors_read", read.vectors_read);
-    write_number(out, "payloads_read", read.payloads_read);
-    write_seconds(out, static_cast<double>(read.microseconds) / 1e6);
+    out.key("indexes").begin_array();
+    for (const auto& index : read.indexes)
+        out.value({{"field", index.field}, {"type", index.type}});
+    out.end_array();
+    out.key("without_index").array(read.missing);
+    out.members({{"hnsw_ef", only_if(read.hnsw_ef != 0, read.hnsw_ef)},
+                 {"points_scored", read.points_scored},
+                 {"vectors_read", read.vectors_read},
+                 {"payloads_read", read.payloads_read}});
+    out.key("time").real(static_cast<double>(read.microseconds) / 1e6);
 }
 
 std::string shard_json(const ShardReport& shard) {
     JsonWriter out;
-    out.character('{');
-    if (shard.peer) {
-        out.text(R"("peer_id":)");
-        out.integer(shard.peer->value);
-        out.character(',');
-    }
-    out.text(R"("shard_id":)");
-    out.integer(std::uint64_t{shard.shard.value});
-    out.text(R"(,"strategy":)");
+    out.begin_object({{"peer_id", shard.peer}, {"shard_id", shard.shard}});
     if (shard.read) {
         write_read(out, *shard.read);
     } else {
-        out.text("null");
+        out.member("strategy", nullptr);
     }
-    out.character('}');
-    return std::string(out.text());
+    out.end_object();
+    return out.take();
 }
 
 /// Returns a stage with an empty shard list. The caller inserts shards before the last two bytes.
 std::string stage_json(const StageReport& stage) {
     JsonWriter out;
-    out.text(R"({"name":)");
-    out.string(stage.name());
-    write_number(out, "query", stage.query());
-    write_seconds(out, std::chrono::duration<double>(stage.elapsed()).count());
-    out.text(R"(,"shards":[]})");
-    return std::string(out.text());
+    out.begin_object({{"name", stage.name()}, {"query", stage.query()}});
+    out.key("time").real(std::chrono::duration<double>(stage.elapsed()).count());
+    out.member("shards", RawJson{"[]"});
+    out.end_object();
+    return out.take();
 }
 
 /// Appends items to JSON lists within a byte budget.
@@ -182,11 +144,8 @@ std::vector<std::string> explain_advice(const RequestReport& report) {
 std::string explain_json(const RequestReport& report, std::size_t bytes_max) {
     BoundedListWriter writer(bytes_max - kFrameBytes);
     std::string out = R"({"advice":[)";
-    for (const auto& sentence : explain_advice(report)) {
-        JsonWriter quoted;
-        quoted.string(sentence);
-        writer.add(out, quoted.text());
-    }
+    for (const auto& sentence : explain_advice(report))
+        writer.add(out, json_text(sentence));
     out += R"(],"stages":[)";
     for (const auto& stage : report.stages()) {
         if (!writer.add(out, stage_json(*stage))) continue;

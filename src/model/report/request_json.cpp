@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "model/json/json_fields.hpp"
+#include "model/json/stored_json.hpp"
 
 namespace qdrantd::model {
 

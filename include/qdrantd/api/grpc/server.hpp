@@ -8,6 +8,7 @@
 // Limits: Options bounds the size of requests and responses, and the number of calls.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include <qdrantd/access/authenticator.hpp>
 #include <qdrantd/audit/audit_log.hpp>
 #include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/process_limits.hpp>
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/cluster/services/cluster_service.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
@@ -43,7 +45,7 @@ struct Options {
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;
     /// Larger messages are decoded on a separate pool, so that they do not delay small ones.
     std::size_t inline_decode_bytes = std::size_t{256} * 1024;
-    std::size_t decode_threads = 2;
+    std::size_t decode_threads = std::max<std::size_t>(2, available_cpus());
     /// Memory budget for the points in responses, from the first read until the response is sent.
     ResponseReservation::Limits response_budget;
     /// Concurrent calls per connection. The client queues further calls.

@@ -8,6 +8,7 @@
 // Limits: Options bounds every buffer, every wait and the number of connections.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -19,6 +20,7 @@
 #include <qdrantd/api/rest/log_control.hpp>
 #include <qdrantd/audit/audit_log.hpp>
 #include <qdrantd/base/memory/response_budget.hpp>
+#include <qdrantd/base/process_limits.hpp>
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/cluster/services/audit_service.hpp>
 #include <qdrantd/cluster/services/backup_service.hpp>
@@ -75,7 +77,7 @@ struct Options {
     /// its text, so max_parsing_bytes limits how many are decoded at once. A single document may
     /// exceed that limit.
     std::size_t inline_decode_bytes = std::size_t{256} * 1024;
-    std::size_t decode_threads = 2;
+    std::size_t decode_threads = std::max<std::size_t>(2, available_cpus());
     std::size_t max_parsing_bytes = std::size_t{512} * 1024 * 1024;
     /// Memory budget for all decoded requests in progress. A request beyond it gets 503.
     std::size_t max_decoded_bytes = std::size_t{1024} * 1024 * 1024;

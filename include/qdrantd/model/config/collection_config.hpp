@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The configuration of a collection: what a create request sets, what is stored, and what the
 // collection info returns. An absent option was not given and is not echoed.
-// Thread safety: value types.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON form of a collection's configuration, as it is stored, replicated and shown in the
-// collection info. Equal configurations give equal texts, and a configuration that an older version
-// can express gives the text that this version wrote.
-// Thread safety: pure functions. Errors: decoding returns kFormat for malformed input.
+// The JSON form of a collection's configuration: in requests, as it is stored and replicated, and
+// in the collection info. One field table for each struct serves all of them. Equal configurations
+// give equal texts, and a configuration that an older version can express gives the text that this
+// version wrote.
+// Errors: decoding returns kFormat for malformed input.
 #pragma once
 
 #include <set>
@@ -11,11 +12,23 @@
 
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/config/collection_patch.hpp>
 
 namespace qdrantd::model {
 
+class JsonValue;
+
+/// Decode the bodies of requests, and record out-of-range values as validation issues.
+Result<CreateCollection> decode_create_collection(const JsonValue& value);
+Result<CollectionPatch> decode_collection_patch(const JsonValue& value);
+/// Accepts `{"dense": {…}}` or `{"sparse": {…}}`.
+Result<NewVector> decode_new_vector(const JsonValue& value);
+Result<FieldSchema> decode_index_schema(const JsonValue& value);
+
 /// Returns the `config` object of GET /collections/{name}.
 std::string collection_config_api_json(const CollectionConfig& config);
+/// Returns the `params` of that object.
+std::string collection_params_api_json(const CollectionParams& params);
 /// Returns the `config` of a segment in GET /telemetry. `indexed` names the vectors that have an
 /// HNSW graph.
 std::string segment_config_api_json(const CollectionConfig& config,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Changes to the configuration of an existing collection.
 // How to use: apply a change to the newest configuration, then check it with validate_config().
-// Thread safety: pure functions. Errors: kBadInput for unknown or conflicting vector names.
+// Errors: kBadInput for unknown or conflicting vector names.
 #pragma once
 
 #include <string>

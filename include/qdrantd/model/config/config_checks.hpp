@@ -2,7 +2,6 @@
 // The checks that the API front ends apply to a decoded configuration: ranges that do not depend on
 // a collection, and warnings.
 // How to use: check() reports all issues, and the front end combines them into one response.
-// Thread safety: pure functions.
 #pragma once
 
 #include <functional>
@@ -18,6 +17,10 @@ namespace qdrantd::model {
 /// Receives the path of a field within the checked value (empty for the value itself) and a
 /// description of the issue.
 using IssueSink = std::function<void(std::string_view path, std::string_view detail)>;
+
+class JsonValue;
+/// Returns a sink that records issues at paths below `value`, which must outlive it.
+IssueSink issue_sink(const JsonValue& value);
 
 void check(const CreateCollection& request, const IssueSink& report);
 void check(const CollectionPatch& patch, const IssueSink& report);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Separates the settings of a collection that take effect from those that are only accepted, so
-// that no response suggests a limit or a tuning that does not apply. Thread safety: pure functions.
+// that no response suggests a limit or a tuning that does not apply.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes a standalone quantization config, as requests and settings files give it.
-// Thread safety: pure function. Errors: kFormat.
+// Errors: kFormat.
 #pragma once
 
 #include <string_view>

@@ -3,7 +3,7 @@
 // more are rejected. A quota trips at its limit and is released a margin below it (hysteresis), so
 // that writes are not accepted and rejected in quick alternation.
 // How to use: call evaluate_quotas() with each new measurement.
-// Thread safety: value types and pure functions. Units: whole percentages.
+// Units: whole percentages.
 // Errors: kFormat for malformed JSON. Rejected writes get kInsufficientStorage.
 #pragma once
 
@@ -28,6 +28,10 @@ struct QuotaConfig {
 /// Returns the JSON form that the API shows, which omits absent fields.
 std::string encode_quotas(const QuotaConfig& config);
 Result<QuotaConfig> decode_quotas(std::string_view json);
+
+class JsonValue;
+/// Decodes the body of PUT /quotas.
+Result<QuotaConfig> decode_quota_config(const JsonValue& value);
 
 /// A peer's current usage. A value is absent if the operating system does not report it.
 struct QuotaUsage {

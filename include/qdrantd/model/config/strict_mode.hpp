@@ -2,7 +2,6 @@
 // Strict mode: the limits that an operator sets for one collection, and the checks of requests
 // against them.
 // How to use: parse the limits once per configuration, then check requests if `enabled` is set.
-// Thread safety: pure functions.
 // Errors: parsing returns kFormat, or kValidation for a value that is out of range. The checks
 // return kBadRequest with Qdrant's texts.
 #pragma once

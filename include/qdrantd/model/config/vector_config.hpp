@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Describes how the vectors of a collection are stored, compared, indexed and quantized. An absent
-// option was not given and is not echoed. Thread safety: value types.
+// option was not given and is not echoed.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 // name, which includes the number of the change that added the vector. The names that a collection
 // was created with are stored unchanged.
 // How to use: change vector names only through add_vector() and remove_vector(). Shards call
-// stored_name() and vector_state(). Thread safety: free functions without shared state.
+// stored_name() and vector_state().
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses dates and times in every form that payloads and filters may use.
-// Thread safety: pure functions.
 // Units: microseconds since 1970-01-01T00:00:00 UTC. Finer fractions are truncated.
 // Errors: parse_filter_datetime() returns kFormat with Qdrant's text.
 #pragma once

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The condition tree of a filter, as plain data with one struct per condition. Evaluation is in
-// filter_eval.hpp. Thread safety: value types.
+// filter_eval.hpp.
 // Invariants after validation: the nesting depth is at most 64, and min_should.min_count >= 1.
 #pragma once
 

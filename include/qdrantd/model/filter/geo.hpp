@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Geo distances and the areas of geo conditions. Payload evaluation, indexes and formulas all use
-// these definitions. Thread safety: pure functions. Units: degrees and metres.
+// these definitions. Units: degrees and metres.
 // Sources: the haversine formula (Sinnott, 1984) and the winding number (Sunday, 2001).
 #pragma once
 

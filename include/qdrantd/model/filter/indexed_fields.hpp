@@ -2,7 +2,7 @@
 // Describes the fields whose index affects the meaning of conditions, so that payload evaluation
 // agrees with the index. Text conditions use the analyzer of a text index, and a UUID index
 // compares UUIDs regardless of how they are written. With a `nested` index, a point lacks a value
-// if one array element does. Thread safety: value types.
+// if one array element does.
 #pragma once
 
 #include <map>

@@ -2,7 +2,6 @@
 // Limits the nesting depth of untrusted JSON. Documents are processed recursively, so a text that
 // consists of brackets could overflow the stack.
 // How to use: check a text before parsing it with nlohmann::json. simdjson has its own limit.
-// Thread safety: pure function.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A path into a payload, such as `a.b[0].c[]."x.y"`. Thread safety: value type.
+// A path into a payload, such as `a.b[0].c[]."x.y"`.
 // Errors: parse() returns kBadInput with `Invalid json path: 'x'`, also for a path of more than
 // kMaxSteps steps.
 #pragma once

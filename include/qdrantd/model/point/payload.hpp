@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The payload of a point: a JSON object kept as bytes, so that it can be stored and spliced into
-// responses without parsing. Thread safety: value type.
+// responses without parsing.
 // Invariants: json() is a valid, minified JSON object with unique keys at every level. Its depth is
 // at most kMaxDepth, plus JsonPath::kMaxSteps after a merge at a path. Equal values have equal
 // bytes.

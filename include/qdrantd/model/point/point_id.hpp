@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The id of a point: an unsigned 64-bit integer or a UUID. Integers sort before UUIDs.
-// Thread safety: value type.
 #pragma once
 
 #include <array>

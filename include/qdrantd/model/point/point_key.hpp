@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The identity of a point within a collection. With custom sharding an id is unique only within its
 // shard key, so whatever combines the results of several shards compares both.
-// Thread safety: values and pure functions.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shard keys, which clients choose with custom sharding. A key is a string or an integer, and `1`
-// differs from `"1"`. Thread safety: value types.
+// differs from `"1"`.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Update operations as clients request them. A shard's primary resolves them into mutations.
-// Thread safety: value types.
 // Ownership: operations own their data. Vectors and payloads are moved rather than copied.
 #pragma once
 

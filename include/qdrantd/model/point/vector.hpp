@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Vectors as they appear in requests and records. The unnamed vector has the name "".
-// Thread safety: value types.
 #pragma once
 
 #include <cstdint>

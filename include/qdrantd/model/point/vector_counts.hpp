@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Counts the vectors of one name. Thread safety: value type.
+// Counts the vectors of one name.
 #pragma once
 
 #include <cstdint>

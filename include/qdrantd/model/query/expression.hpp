@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The expression tree of a formula query, as plain data. Evaluation is in query/formula.hpp.
-// Thread safety: value types. Invariants after decoding: the nesting depth is at most 64.
+// Invariants after decoding: the nesting depth is at most 64.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The variables of formulas (`$score`, `$score[1]` or a payload path) and their defaults.
-// Thread safety: pure functions. Errors: kBadInput for an invalid name.
+// Errors: kBadInput for an invalid name.
 #pragma once
 
 #include <string>

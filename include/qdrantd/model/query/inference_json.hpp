@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The JSON protocol of the inference service, which turns texts, images and objects into vectors,
-// and the options of the built-in BM25 model. Thread safety: pure functions.
+// and the options of the built-in BM25 model.
 // Errors: kInternal for a malformed response, and kBadInput for invalid options.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Read requests and their results. Thread safety: value types.
+// Read requests and their results.
 // Units: limits and offsets count points. They come from clients, so they must not size
 // allocations.
 #pragma once

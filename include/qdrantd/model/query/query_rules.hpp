@@ -2,7 +2,7 @@
 // The validation rules for queries that all API front ends share. The defaults are those of the
 // structs in query.hpp and query_tree.hpp.
 // How to use: a decoder calls validation_issue() for a value and prefixes the text with the field.
-// Thread safety: pure functions. Errors: kBadInput unless a function says otherwise.
+// Errors: kBadInput unless a function says otherwise.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Queries as clients send them: a tree of stages whose ids, inference objects and references to
 // other collections are not yet resolved. The API front ends decode into these types, and the query
-// module plans them. Thread safety: value types.
+// module plans them.
 // Units: limits and offsets count points. They come from clients, so they must not size
 // allocations.
 // Invariants after decoding: prefetches nest at most kPrefetchDepthMax deep, and limits are >= 1.

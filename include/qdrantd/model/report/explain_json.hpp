@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Formats the cost of a request for the response (docs/guides/query-profiling.md).
-// Thread safety: free functions without shared state.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The memory and disk usage of the components of a collection.
 // How to use: segment::Segment::memory() creates a report, and add() sums those of several shards.
-// Thread safety: value types. Units: bytes.
+// Units: bytes.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A finished background optimization of a shard, as the API reports it.
-// Thread safety: value type. Units: microseconds since 1970-01-01T00:00:00 UTC.
+// Units: microseconds since 1970-01-01T00:00:00 UTC.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Formats requests as JSON for diagnosing slow requests, using the field names of the public API
-// and truncating long lists. A call takes microseconds or more. Thread safety: pure functions.
+// and truncating long lists. A call takes microseconds or more.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Codecs for the types that all messages share: ids, payloads, vectors, filters and selectors.
-// Thread safety: all functions are stateless.
 // Ownership: decoded values own their data; floats are copied once.
 // Errors: those of decode_errors.hpp, with Qdrant's texts. Checks that REST also performs use the
 // same texts as REST.

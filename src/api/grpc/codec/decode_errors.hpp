@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds decoding errors in the wording that Qdrant's clients expect.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <string>

@@ -7,15 +7,14 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/model/point/point_rules.hpp>
+
 #include "api/grpc/codec/codec.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
 
 namespace qdrantd::grpc_api {
 
 namespace {
-
-/// A stored multivector must have fewer floats than this in total.
-constexpr std::size_t kMultivectorFloatsMax = 1'048'576;
 
 using Floats = google::protobuf::RepeatedField<float>;
 using Indices = google::protobuf::RepeatedField<std::uint32_t>;
@@ -26,38 +25,19 @@ Result<model::VectorValue> dense_of(const Floats& data) {
 }
 
 Result<model::SparseVector> sparse_of(const Indices& indices, const Floats& values) {
-    if (indices.size() != values.size()) {
-        return invalid("vector.values",
-                       "Validation error: must be the same length as indices [{}]");
-    }
     model::SparseVector sparse{{indices.begin(), indices.end()}, {values.begin(), values.end()}};
-    if (!std::is_sorted(indices.begin(), indices.end())) {
-        std::vector<std::pair<std::uint32_t, float>> entries;
-        entries.reserve(sparse.indices.size());
-        for (std::size_t i = 0; i < sparse.indices.size(); ++i)
-            entries.emplace_back(sparse.indices[i], sparse.values[i]);
-        std::sort(entries.begin(), entries.end(),
-                  [](const auto& a, const auto& b) { return a.first < b.first; });
-        for (std::size_t i = 0; i < entries.size(); ++i)
-            std::tie(sparse.indices[i], sparse.values[i]) = entries[i];
-    }
-    if (std::adjacent_find(sparse.indices.begin(), sparse.indices.end()) != sparse.indices.end()) {
-        return invalid("vector.indices", "Validation error: must be unique [{}]");
-    }
+    if (const auto issue = model::normalize_sparse(sparse))
+        return invalid(fmt::format("vector.{}", issue->field), issue->detail);
     return sparse;
 }
 
-Error dimension_mismatch(std::size_t dimension_found) {
-    if (dimension_found == 0) return invalid("vector", "all vectors must be non-empty");
-    return invalid("vector", fmt::format("all vectors must have the same dimension, found vector "
-                                         "with dimension {}",
-                                         dimension_found));
+Error dimension_mismatch(std::size_t size) {
+    return invalid("vector", model::row_size_issue(size));
 }
 
 Status check_multivector_size(std::size_t count) {
-    if (count < kMultivectorFloatsMax) return {};
-    return invalid("vector", fmt::format("total number of values must be less than {}, found {}",
-                                         kMultivectorFloatsMax, count));
+    if (const auto issue = model::multivector_size_issue(count)) return invalid("vector", *issue);
+    return {};
 }
 
 Result<model::MultiVector> multivector_of(const Floats& data, std::uint32_t count) {

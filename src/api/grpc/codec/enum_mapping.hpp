@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Maps between Protobuf enumerators and model enumerators, with one table for both directions.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <array>

@@ -6,6 +6,8 @@
 
 #include <simdjson.h>
 
+#include <fmt/core.h>
+
 #include <qdrantd/model/json/json_writer.hpp>
 
 #include "api/grpc/codec/codec.hpp"
@@ -66,7 +68,7 @@ class ValueWriter {
         const auto end = fields_.size();
         out_.character('{');
         for (auto at = base; at < end; ++at) {
-            if (at > base) out_.character(',');
+            out_.separate();
             const auto& field = *fields_[at];
             out_.string(field.first);
             out_.character(':');
@@ -81,10 +83,8 @@ class ValueWriter {
     Status array(const qdrant::ListValue& list, std::size_t depth) {
         QD_TRY(check_depth(depth));
         out_.character('[');
-        bool first = true;
         for (const auto& item : list.values()) {
-            if (!first) out_.character(',');
-            first = false;
+            out_.separate();
             QD_TRY(value(item, depth));
         }
         out_.character(']');

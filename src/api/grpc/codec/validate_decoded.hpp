@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Runs the validation that gRPC shares with REST, and reports all issues in one error.
-// Thread safety: all functions are stateless.
 // Errors: kValidation, as `Validation error in body: [a; b]`.
 #pragma once
 

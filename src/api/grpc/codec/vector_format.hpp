@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the fields in which a response carries vectors. Older clients read only the deprecated
 // flat fields (`data`, `indices`, `vectors_count`) and take their absence for an empty vector.
-// Thread safety: the function is stateless.
 #pragma once
 
 #include <cstdint>

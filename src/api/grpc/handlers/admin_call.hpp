@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Helpers for the calls that change collections.
-// Thread safety: all functions are stateless.
+// The deadline of calls that change collections, and the response callbacks that handlers share.
 #pragma once
 
 #include <utility>

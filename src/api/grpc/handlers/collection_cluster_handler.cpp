@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handlers that report and change the placement of a collection's replicas.
+#include <fmt/core.h>
+
 #include "api/grpc/codec/codec.hpp"
 #include "api/grpc/codec/collection/decode_cluster.hpp"
 #include "api/grpc/handlers/admin_call.hpp"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds read and write contexts from the fields that requests share: `timeout`, `wait`,
 // `read_consistency`, `ordering` and `shard_key_selector`.
-// Thread safety: all functions are stateless.
 // Errors: the same as for the corresponding query parameters of the REST API.
 #pragma once
 

@@ -4,7 +4,7 @@
 
 #include "api/grpc/codec/codec.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
-#include "api/grpc/handlers/contexts.hpp"
+#include "api/grpc/handlers/admin_call.hpp"
 #include "api/grpc/server/method_registry.hpp"
 
 namespace qdrantd::grpc_api {
@@ -80,15 +80,11 @@ void get(const Services& services, const CallContext& call, qdrant::GetPoints& r
     if (!context.ok()) return responder.error(std::move(context).error());
     auto decoded = decode_get(request);
     if (!decoded.ok()) return responder.error(std::move(decoded).error());
+    const auto fill = [format = call.vector_format](auto& records, qdrant::GetResponse& response) {
+        return put_records(records, response, format);
+    };
     services.points.retrieve(request.collection_name(), *std::move(decoded), *std::move(context),
-                             [responder = std::move(responder), format = call.vector_format](
-                                 Result<std::vector<model::Record>> records) mutable {
-                                 if (!records.ok())
-                                     return responder.error(std::move(records).error());
-                                 responder.ok([&](qdrant::GetResponse& response) {
-                                     return put_records(*records, response, format);
-                                 });
-                             });
+                             reply_with<std::vector<model::Record>>(std::move(responder), fill));
 }
 
 void scroll(const Services& services, const CallContext& call, qdrant::ScrollPoints& request,
@@ -98,17 +94,12 @@ void scroll(const Services& services, const CallContext& call, qdrant::ScrollPoi
     if (call.explain_requested) context->report = report_of(services, true, responder);
     auto decoded = decode_scroll(request);
     if (!decoded.ok()) return responder.error(std::move(decoded).error());
+    const auto fill = [format = call.vector_format](auto& page, qdrant::ScrollResponse& response) {
+        if (page.next_offset) encode(*page.next_offset, *response.mutable_next_page_offset());
+        return put_records(page.points, response, format);
+    };
     services.points.scroll(request.collection_name(), *std::move(decoded), *std::move(context),
-                           [responder = std::move(responder),
-                            format = call.vector_format](Result<model::ScrollPage> page) mutable {
-                               if (!page.ok()) return responder.error(std::move(page).error());
-                               responder.ok([&](qdrant::ScrollResponse& response) {
-                                   if (page->next_offset)
-                                       encode(*page->next_offset,
-                                              *response.mutable_next_page_offset());
-                                   return put_records(page->points, response, format);
-                               });
-                           });
+                           reply_with<model::ScrollPage>(std::move(responder), fill));
 }
 
 void count(const Services& services, const CallContext& call, qdrant::CountPoints& request,
@@ -118,13 +109,11 @@ void count(const Services& services, const CallContext& call, qdrant::CountPoint
     if (call.explain_requested) context->report = report_of(services, true, responder);
     auto decoded = decode_count(request);
     if (!decoded.ok()) return responder.error(std::move(decoded).error());
+    const auto fill = [](std::uint64_t points, qdrant::CountResponse& response) {
+        response.mutable_result()->set_count(points);
+    };
     services.points.count(request.collection_name(), *std::move(decoded), *std::move(context),
-                          [responder = std::move(responder)](Result<std::uint64_t> points) mutable {
-                              if (!points.ok()) return responder.error(std::move(points).error());
-                              responder.ok([&](qdrant::CountResponse& response) {
-                                  response.mutable_result()->set_count(*points);
-                              });
-                          });
+                          reply_with<std::uint64_t>(std::move(responder), fill));
 }
 
 }  // namespace

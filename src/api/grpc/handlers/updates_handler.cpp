@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handlers that update points. Each operation has one message for its own call and another for use
 // in a batch. Both have the same fields, so one template decodes both.
+#include <fmt/core.h>
+
+#include <qdrantd/model/point/point_rules.hpp>
+
 #include "api/grpc/codec/codec.hpp"
 #include "api/grpc/codec/decode_errors.hpp"
 #include "api/grpc/handlers/contexts.hpp"
@@ -206,11 +210,6 @@ Result<KeyedOperation> decode_operation(const qdrant::PointsUpdateOperation& mes
     return malformed("Operation is missing");
 }
 
-bool is_delete_by_filter(const model::UpdateOperation& operation) {
-    const auto* removal = std::get_if<model::DeletePoints>(&operation);
-    return removal != nullptr && std::holds_alternative<model::Filter>(removal->selector);
-}
-
 /// Handles a call that consists of one operation.
 template <typename Request, Operation (*kDecode)(const Request&)>
 void update_one(const Services& services, const CallContext& call, Request& request,
@@ -219,8 +218,7 @@ void update_one(const Services& services, const CallContext& call, Request& requ
     if (!context.ok()) return responder.error(std::move(context).error());
     auto operation = kDecode(request);
     if (!operation.ok()) return responder.error(std::move(operation).error());
-    // Only a deletion by filter can explain how its points were selected.
-    const bool explain_requested = call.explain_requested && is_delete_by_filter(*operation);
+    const bool explain_requested = call.explain_requested && model::is_explainable(*operation);
     if (explain_requested || context->wait)
         context->report = report_of(services, explain_requested, responder);
     std::vector<model::UpdateOperation> operations;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Authenticates a call from its metadata.
-// Thread safety: the function is stateless.
 // Errors: those of access::Authenticator.
 #pragma once
 

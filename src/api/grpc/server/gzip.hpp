@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decompresses gzip messages within a size limit, which gRPC's own decompression lacks. Disable
 // per-message decompression in gRPC, and pass compressed messages to inflate_message().
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstddef>

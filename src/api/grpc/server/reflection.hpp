@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // gRPC server reflection (v1 and the identical v1alpha), which lets tools list and call the
 // services without the .proto files.
-// Thread safety: the function is stateless.
 #pragma once
 
 #include "standard/reflection.pb.h"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The two bounds on the memory of gRPC requests. The receive quota covers messages that gRPC is
 // still receiving. The request budget covers them from their arrival until the response is ready.
-// Thread safety: all functions are stateless.
 // Units: bytes.
 #pragma once
 

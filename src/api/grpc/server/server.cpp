@@ -11,6 +11,7 @@
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/base/resource_gauges.hpp>
 #include <qdrantd/net/grpc/port.hpp>
 
@@ -119,8 +120,9 @@ struct Server::Impl {
           response_budget(options.response_budget),
           services{points, queries, collections, snapshots, options, response_budget},
           methods(services),
-          decoders(
-              {.name = "grpc-decode", .threads = options.decode_threads, .queue_capacity = 256}),
+          decoders({.name = "grpc-decode",
+                    .concurrency = options.decode_threads,
+                    .queue_capacity = 256}),
           state{options,  methods,     points, ByteBudget::make(options.max_decoded_bytes),
                 decoders, active_calls},
           readiness(std::make_shared<ReadinessMonitor>(cluster)),
@@ -144,7 +146,7 @@ struct Server::Impl {
     const ResponseBudget response_budget;
     const Services services;
     MethodRegistry methods;
-    ThreadPool decoders;
+    TaskQueue decoders;
     std::atomic<std::size_t> active_calls{0};
     const ServerState state;
     const QueueGauge queue{"grpc_decode", decoders};

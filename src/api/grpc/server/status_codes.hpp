@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Converts an error into a gRPC status, and into trailing metadata that says when to retry.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <grpcpp/server_context.h>

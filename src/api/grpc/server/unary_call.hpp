@@ -22,7 +22,7 @@ struct ServerState {
     const MethodRegistry& methods;
     cluster::PointService& points;
     std::shared_ptr<ByteBudget> decoded;
-    ThreadPool& decoders;
+    Executor& decoders;
     std::atomic<std::size_t>& active_calls;
 };
 

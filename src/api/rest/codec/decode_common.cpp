@@ -3,19 +3,20 @@
 
 #include <cmath>
 
+#include <fmt/core.h>
+
+#include <qdrantd/model/filter/datetime.hpp>
+
 namespace qdrantd::rest {
 
-using Kind = JsonValue::Kind;
-
 Result<model::PointId> decode_point_id(const JsonValue& value) {
-    if (value.is(Kind::kInteger)) {
+    if (value.is(JsonKind::kInteger)) {
         if (auto number = value.u64(); number.ok()) return model::PointId(*number);
-    } else if (value.is(Kind::kString)) {
+    } else if (value.is(JsonKind::kString)) {
         QD_ASSIGN(const auto text, value.string());
         if (auto id = model::PointId::parse_uuid(text); id.ok()) return *id;
     }
-    std::string text;
-    value.append_text(text);
+    auto text = value.text();
     constexpr std::size_t kQuotedBytesMax = 128;
     if (text.size() > kQuotedBytesMax) text.resize(kQuotedBytesMax);
     return value.fail("value " + text +
@@ -24,60 +25,31 @@ Result<model::PointId> decode_point_id(const JsonValue& value) {
 }
 
 Result<std::vector<model::PointId>> decode_point_ids(const JsonValue& value) {
-    if (!value.is(Kind::kArray)) return value.wrong_type("a list of point ids");
-    std::vector<model::PointId> ids;
-    ids.reserve(value.size());
-    JsonValue element;
-    for (JsonArray array(value); array.next(element);) {
-        QD_ASSIGN(const auto id, decode_point_id(element));
-        ids.push_back(id);
-    }
-    return ids;
-}
-
-Result<model::JsonPath> decode_path(const JsonValue& value) {
-    QD_ASSIGN(const auto text, value.string());
-    auto path = model::JsonPath::parse(text);
-    if (!path.ok()) return value.fail(path.error().message);
-    return path;
+    return decode_list(value, "a list of point ids", decode_point_id);
 }
 
 Result<std::vector<model::JsonPath>> decode_paths(const JsonValue& value) {
-    if (!value.is(Kind::kArray)) return value.wrong_type("a list of paths");
-    std::vector<model::JsonPath> paths;
-    JsonValue element;
-    for (JsonArray array(value); array.next(element);) {
-        QD_ASSIGN(auto path, decode_path(element));
-        paths.push_back(std::move(path));
-    }
-    return paths;
+    return decode_list(value, "a list of paths", decode_value<model::JsonPath>);
 }
 
 Result<model::Payload> decode_payload(const JsonValue& value) { return value.payload(); }
 
 Result<model::PayloadSelector> decode_payload_selector(const JsonValue& value) {
     using model::PayloadSelector;
-    if (value.is(Kind::kBool)) {
-        QD_ASSIGN(const bool all, value.boolean());
-        return all ? PayloadSelector::all() : PayloadSelector::none();
-    }
-    if (value.is(Kind::kArray)) {
+    if (value.is(JsonKind::kBool))
+        return *value.boolean() ? PayloadSelector::all() : PayloadSelector::none();
+    if (value.is(JsonKind::kArray)) {
         QD_ASSIGN(auto paths, decode_paths(value));
         return PayloadSelector{PayloadSelector::Kind::kInclude, std::move(paths)};
     }
-    if (!value.is(Kind::kObject)) {
-        return value.wrong_type(
-            "a boolean, a list of paths, or an object with `include` or "
-            "`exclude`");
-    }
-    QD_ASSIGN(const auto fields,
-              read_fields(value, std::array<Field, 2>{{{"include"}, {"exclude"}}},
-                          "payload selector", UnknownFields::kReject));
-    if ((fields.given(0) == nullptr) == (fields.given(1) == nullptr)) {
+    std::optional<JsonValue> include, exclude;
+    QD_TRY(read_object(value,
+                       "a boolean, a list of paths, or an object with `include` or `exclude`",
+                       {{"include", include, kOptionalKey}, {"exclude", exclude, kOptionalKey}},
+                       UnknownFields::kReject));
+    if (include.has_value() == exclude.has_value())
         return value.fail("expected exactly one of `include` and `exclude`");
-    }
-    const bool include = fields.given(0) != nullptr;
-    QD_ASSIGN(auto paths, decode_paths(*fields.given(include ? 0 : 1)));
+    QD_ASSIGN(auto paths, decode_paths(include ? *include : *exclude));
     return PayloadSelector{
         include ? PayloadSelector::Kind::kInclude : PayloadSelector::Kind::kExclude,
         std::move(paths)};
@@ -85,33 +57,24 @@ Result<model::PayloadSelector> decode_payload_selector(const JsonValue& value) {
 
 Result<model::VectorSelector> decode_vector_selector(const JsonValue& value) {
     using model::VectorSelector;
-    if (value.is(Kind::kBool)) {
-        QD_ASSIGN(const bool all, value.boolean());
-        return all ? VectorSelector::all() : VectorSelector{};
-    }
-    if (!value.is(Kind::kArray)) return value.wrong_type("a boolean or a list of vector names");
-    VectorSelector selector{VectorSelector::Kind::kNames, {}};
-    JsonValue element;
-    for (JsonArray array(value); array.next(element);) {
-        QD_ASSIGN(auto name, decode_string(element));
-        selector.names.push_back(std::move(name));
-    }
-    return selector;
+    if (value.is(JsonKind::kBool))
+        return *value.boolean() ? VectorSelector::all() : VectorSelector{};
+    QD_ASSIGN(auto names,
+              decode_list(value, "a boolean or a list of vector names", decode_value<std::string>));
+    return VectorSelector{VectorSelector::Kind::kNames, std::move(names)};
 }
 
-Result<std::string> decode_string(const JsonValue& value) {
+Result<std::int64_t> decode_datetime(const JsonValue& value) {
     QD_ASSIGN(const auto text, value.string());
-    return std::string(text);
+    auto micros = model::parse_filter_datetime(text);
+    if (!micros.ok()) return value.fail(micros.error().message);
+    return micros;
 }
 
 Result<model::GeoPoint> decode_geo_point(const JsonValue& value) {
-    QD_ASSIGN(const auto fields,
-              read_fields(value, std::array<Field, 2>{{{"lon"}, {"lat"}}}, "struct GeoPoint"));
-    if (fields[0] == nullptr) return missing_field(value, "lon");
-    if (fields[1] == nullptr) return missing_field(value, "lat");
     model::GeoPoint point;
-    QD_ASSIGN(point.lon, fields[0]->number());
-    QD_ASSIGN(point.lat, fields[1]->number());
+    QD_TRY(read_object(value, "struct GeoPoint",
+                       {{"lon", point.lon, kRequired}, {"lat", point.lat, kRequired}}));
     if (std::abs(point.lon) <= 180 && std::abs(point.lat) <= 90) return point;
     return value.fail(
         fmt::format("Wrong format of GeoPoint payload: expected `lat` = {} within [-90;90] and "
@@ -119,155 +82,69 @@ Result<model::GeoPoint> decode_geo_point(const JsonValue& value) {
                     point.lat, point.lon));
 }
 
-Result<std::size_t> decode_enum(const JsonValue& value, std::span<const std::string_view> words) {
-    QD_ASSIGN(const auto given, value.string());
-    const auto found = std::find(words.begin(), words.end(), given);
-    if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
-    std::string expected = words.size() > 2 ? "one of " : "";
-    for (std::size_t i = 0; i < words.size(); ++i) {
-        if (i > 0) expected += words.size() > 2 ? ", " : " or ";
-        expected += fmt::format("`{}`", words[i]);
-    }
-    return value.fail(fmt::format("unknown variant `{}`, expected {}", given, expected));
-}
-
-Result<std::optional<bool>> optional_bool(const JsonValue* value) {
-    if (value == nullptr) return std::optional<bool>();
-    QD_ASSIGN(const bool flag, value->boolean());
-    return std::optional<bool>(flag);
-}
-
-Result<std::optional<std::uint64_t>> optional_u64(const JsonValue* value) {
-    if (value == nullptr) return std::optional<std::uint64_t>();
-    QD_ASSIGN(const auto number, value->u64());
-    return std::optional<std::uint64_t>(number);
-}
-
-Result<std::optional<std::uint64_t>> optional_u64_at_least(const JsonValue* value,
-                                                           std::uint64_t minimum) {
-    return optional_within(value, model::CountBounds{minimum});
-}
-
-Result<std::optional<double>> optional_number(const JsonValue* value) {
-    if (value == nullptr) return std::optional<double>();
-    QD_ASSIGN(const auto number, value->number());
-    return std::optional<double>(number);
-}
-
-Result<std::optional<std::uint64_t>> optional_within(const JsonValue* value,
-                                                     const model::CountBounds& bounds) {
-    QD_ASSIGN(const auto number, optional_u64(value));
-    if (!number) return number;
-    if (const auto issue = model::validation_issue(*number, bounds)) value->issue(*issue);
-    return number;
-}
-
-Result<std::optional<double>> optional_within(const JsonValue* value,
-                                              const model::NumberBounds& bounds) {
-    QD_ASSIGN(const auto number, optional_number(value));
-    if (!number) return number;
-    if (const auto issue = model::validation_issue(*number, bounds)) value->issue(*issue);
-    return number;
-}
-
-Error unknown_variant(const JsonValue& value, std::string_view word,
-                      std::span<const std::string_view> known) {
-    auto text = fmt::format("unknown variant `{}`, expected ", word);
-    if (known.size() == 2)
-        return value.fail(text + fmt::format("`{}` or `{}`", known[0], known[1]));
-    if (known.size() > 2) text += "one of ";
-    for (std::size_t i = 0; i < known.size(); ++i)
-        text += fmt::format("{}`{}`", i == 0 ? "" : ", ", known[i]);
-    return value.fail(text);
-}
-
-Error missing_field(const JsonValue& object, std::string_view name) {
-    return object.fail(fmt::format("missing field `{}`", name));
-}
-
 Error unsupported(std::string_view feature) {
     return {ErrorCode::kUnsupported, fmt::format("{} is not supported by this version", feature)};
 }
 
 Result<model::ShardKey> decode_shard_key(const JsonValue& value) {
-    if (value.is(JsonValue::Kind::kString)) {
-        QD_ASSIGN(auto word, decode_string(value));
-        return model::ShardKey(std::move(word));
-    }
+    if (value.is(JsonKind::kString)) return model::ShardKey(std::string(*value.string()));
     const auto number = value.u64();
     if (!number.ok()) return value.fail("data did not match any variant of untagged enum ShardKey");
     return model::ShardKey(*number);
 }
 
-Result<model::ShardKeySelector> optional_shard_keys(const JsonValue* value) {
+Result<model::ShardKeySelector> decode_shard_keys(const JsonValue& value) {
     model::ShardKeySelector selector;
-    if (value == nullptr) return selector;
-    if (value->is(JsonValue::Kind::kArray)) {
-        JsonValue element;
-        for (JsonArray array(*value); array.next(element);) {
-            QD_ASSIGN(auto key, decode_shard_key(element));
-            selector.keys.push_back(std::move(key));
-        }
-        return selector;
+    if (value.is(JsonKind::kArray)) {
+        QD_ASSIGN(selector.keys, decode_list(value, "a list of shard keys", decode_shard_key));
+    } else if (value.is(JsonKind::kObject)) {
+        QD_TRY(read_object(value, "struct ShardKeyWithFallback",
+                           {{"target", selector.keys.emplace_back(), decode_shard_key, kRequired},
+                            {"fallback", selector.fallback, decode_shard_key, kRequired}}));
+    } else {
+        QD_ASSIGN(selector.keys.emplace_back(), decode_shard_key(value));
     }
-    if (!value->is(JsonValue::Kind::kObject)) {
-        QD_ASSIGN(auto key, decode_shard_key(*value));
-        selector.keys.push_back(std::move(key));
-        return selector;
-    }
-    constexpr std::array<Field, 2> kFields{{{"target"}, {"fallback"}}};
-    QD_ASSIGN(const auto fields, read_fields(*value, kFields, "struct ShardKeyWithFallback"));
-    if (fields[0] == nullptr) return missing_field(*value, "target");
-    if (fields[1] == nullptr) return missing_field(*value, "fallback");
-    QD_ASSIGN(auto target, decode_shard_key(*fields[0]));
-    QD_ASSIGN(selector.fallback, decode_shard_key(*fields[1]));
-    selector.keys.push_back(std::move(target));
     return selector;
 }
 
 Result<bool> is_explain_requested(const JsonValue& root) {
-    constexpr std::array<Field, 1> kFields{{{"explain"}}};
-    QD_ASSIGN(const auto fields, read_fields(root, kFields, "a request"));
-    QD_ASSIGN(const auto explain, optional_bool(fields[0]));
-    return explain.value_or(false);
+    bool explain = false;
+    QD_TRY(read_object(root, "a request", {{"explain", explain}}));
+    return explain;
 }
 
+namespace {
+
+Result<model::ShardKeySelector> shard_keys_in(const JsonValue& request) {
+    model::ShardKeySelector keys;
+    QD_TRY(read_object(request, "a request", {{"shard_key", keys, decode_shard_keys}}));
+    return keys;
+}
+
+/// The operation is one of the element's members.
+Result<model::ShardKeySelector> shard_keys_in_operation(const JsonValue& element) {
+    model::ShardKeySelector keys;
+    for (const auto& body : element.members()) {
+        if (!body.is(JsonKind::kObject)) continue;
+        QD_ASSIGN(auto found, shard_keys_in(body));
+        if (!found.empty()) keys = std::move(found);
+    }
+    return keys;
+}
+
+}  // namespace
+
 Result<std::vector<model::ShardKeySelector>> shard_keys_of_request(const JsonValue& root) {
-    constexpr std::array<Field, 1> kFields{{{"shard_key"}}};
-    QD_ASSIGN(const auto fields, read_fields(root, kFields, "a request"));
-    QD_ASSIGN(auto keys, optional_shard_keys(fields[0]));
+    QD_ASSIGN(auto keys, shard_keys_in(root));
     return std::vector<model::ShardKeySelector>{std::move(keys)};
 }
 
 Result<std::vector<model::ShardKeySelector>> shard_keys_of_searches(const JsonValue& root) {
-    constexpr std::array<Field, 1> kFields{{{"searches"}}};
-    QD_ASSIGN(const auto fields, read_fields(root, kFields, "a batch"));
-    std::vector<model::ShardKeySelector> all;
-    JsonValue element;
-    for (JsonArray array(*fields[0]); array.next(element);) {
-        QD_ASSIGN(auto keys, shard_keys_of_request(element));
-        all.push_back(std::move(keys.front()));
-    }
-    return all;
+    return decode_list(*root.find("searches"), "a list of searches", shard_keys_in);
 }
 
 Result<std::vector<model::ShardKeySelector>> shard_keys_of_operations(const JsonValue& root) {
-    constexpr std::array<Field, 1> kFields{{{"operations"}}};
-    QD_ASSIGN(const auto fields, read_fields(root, kFields, "a batch"));
-    std::vector<model::ShardKeySelector> all;
-    JsonValue element;
-    for (JsonArray array(*fields[0]); array.next(element);) {
-        auto& keys = all.emplace_back();
-        std::string_view name;
-        JsonValue body;
-        // The operation is one of the element's fields.
-        for (JsonObject object(element); object.next(name, body);) {
-            if (!body.is(JsonValue::Kind::kObject)) continue;
-            QD_ASSIGN(auto found, shard_keys_of_request(body));
-            if (!found.front().empty()) keys = std::move(found.front());
-        }
-    }
-    return all;
+    return decode_list(*root.find("operations"), "a list of operations", shard_keys_in_operation);
 }
 
 }  // namespace qdrantd::rest

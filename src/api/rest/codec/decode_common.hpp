@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decoders for the types that all request bodies share: ids, paths, selectors and optional fields.
-// Thread safety: all functions are stateless.
+// Decoders for the types that all request bodies share: ids, paths, selectors and vectors.
 // Errors: kFormat as in json_value.hpp, and kUnsupported for a feature that this build lacks.
 // Out-of-range values are recorded in the document's ValidationIssues instead.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,69 +20,25 @@
 #include <qdrantd/model/query/query.hpp>
 #include <qdrantd/model/query/query_rules.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
 Result<model::PointId> decode_point_id(const JsonValue& value);
 Result<std::vector<model::PointId>> decode_point_ids(const JsonValue& value);
-Result<model::JsonPath> decode_path(const JsonValue& value);
 Result<std::vector<model::JsonPath>> decode_paths(const JsonValue& value);
 Result<model::Payload> decode_payload(const JsonValue& value);
 Result<model::PayloadSelector> decode_payload_selector(const JsonValue& value);
 Result<model::VectorSelector> decode_vector_selector(const JsonValue& value);
-Result<std::string> decode_string(const JsonValue& value);
+/// Decodes an RFC 3339 date and time, or one of its shorter forms, to microseconds since the epoch.
+Result<std::int64_t> decode_datetime(const JsonValue& value);
 /// Decodes `{"lon", "lat"}` in degrees, and checks the ranges.
 Result<model::GeoPoint> decode_geo_point(const JsonValue& value);
 
-/// Returns the index of the string among the allowed `words`.
-Result<std::size_t> decode_enum(const JsonValue& value, std::span<const std::string_view> words);
-
-/// The optional_*() decoders return nullopt for an absent or null field.
-Result<std::optional<bool>> optional_bool(const JsonValue* value);
-Result<std::optional<std::uint64_t>> optional_u64(const JsonValue* value);
-Result<std::optional<double>> optional_number(const JsonValue* value);
-/// Records `value V invalid, must be N or larger` if the value is below the minimum.
-Result<std::optional<std::uint64_t>> optional_u64_at_least(const JsonValue* value,
-                                                           std::uint64_t minimum);
-
-/// Records `value V invalid, …` if the value is out of bounds.
-Result<std::optional<std::uint64_t>> optional_within(const JsonValue* value,
-                                                     const model::CountBounds& bounds);
-Result<std::optional<double>> optional_within(const JsonValue* value,
-                                              const model::NumberBounds& bounds);
-/// An enumerator and its name in requests.
-template <typename T>
-struct EnumName {
-    std::string_view name;
-    T value;
-};
-/// Returns the error "unknown variant `x`, expected one of …".
-Error unknown_variant(const JsonValue& value, std::string_view word,
-                      std::span<const std::string_view> known);
-template <typename T, std::size_t N>
-Result<T> decode_enum(const JsonValue& value, const std::array<EnumName<T>, N>& words) {
-    QD_ASSIGN(const auto text, value.string());
-    std::array<std::string_view, N> known;
-    for (std::size_t i = 0; i < N; ++i) {
-        if (words[i].name == text) return words[i].value;
-        known[i] = words[i].name;
-    }
-    return unknown_variant(value, text, known);
-}
-template <typename T, std::size_t N>
-Result<std::optional<T>> optional_enum(const JsonValue* value,
-                                       const std::array<EnumName<T>, N>& words) {
-    if (value == nullptr) return std::optional<T>();
-    QD_ASSIGN(const auto found, decode_enum(*value, words));
-    return std::optional<T>(found);
-}
-
-Error missing_field(const JsonValue& object, std::string_view name);
 Error unsupported(std::string_view feature);
 Result<model::ShardKey> decode_shard_key(const JsonValue& value);
-/// Accepts a key, a list of keys or `{"target", "fallback"}`. Null selects no key.
-Result<model::ShardKeySelector> optional_shard_keys(const JsonValue* value);
+/// Accepts a key, a list of keys or `{"target", "fallback"}`.
+Result<model::ShardKeySelector> decode_shard_keys(const JsonValue& value);
 /// Returns the `explain` flag of a request, which is a qdrantd extension.
 Result<bool> is_explain_requested(const JsonValue& root);
 

@@ -8,7 +8,6 @@
 #include "api/rest/handlers/metadata_read.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -19,93 +18,72 @@ namespace {
 constexpr std::size_t kMetadataValueMax = std::size_t{2} * 1024 * 1024;
 
 void cluster_info(const Services& services, Request&, Responder responder) {
-    responder.ok([&](std::string& out) { append_cluster_info(out, services.cluster.info()); });
+    responder.ok([&](JsonWriter& out) { append_cluster_info(out, services.cluster.info()); });
 }
 
 void recover_cluster(const Services& services, Request&, Responder responder) {
     services.cluster.recover(reply_bool(std::move(responder)));
 }
 
-void remove_peer(const Services& services, Request& request, Responder responder) {
-    const auto peer = parse_peer_id(request.params[0]);
-    if (!peer.ok()) return responder.reject(peer.error());
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto force = params->flag("force", false);
-    if (!force.ok()) return responder.reject(force.error());
-    const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    services.cluster.remove_peer(*peer, *force, *deadline, reply_bool(std::move(responder)));
+Status remove_peer(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto peer, parse_peer_id(request.params[0]));
+    QD_ASSIGN(const bool force, query_flag(request, "force", false));
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    services.cluster.remove_peer(peer, force, deadline, reply_bool(std::move(responder)));
+    return {};
+}
+
+void append_metadata_keys(JsonWriter& out, const std::vector<std::string>& keys) {
+    out.array(keys);
+}
+
+void append_metadata_value(JsonWriter& out, const std::optional<std::string>& json) {
+    out.value(RawJson{json.value_or("null")});
 }
 
 void list_metadata_keys(const Services& services, Request& request, Responder responder) {
     read_metadata(services, request, std::move(responder), [&services](Responder reply) {
-        services.cluster.list_keys(
-            [reply = std::move(reply)](Result<std::vector<std::string>> keys) mutable {
-                if (!keys.ok()) return reply.error(keys.error());
-                reply.ok([&](std::string& out) {
-                    out.push_back('[');
-                    for (std::size_t i = 0; i < keys->size(); ++i) {
-                        if (i > 0) out.push_back(',');
-                        append_json_string(out, (*keys)[i]);
-                    }
-                    out.push_back(']');
-                });
-            });
+        services.cluster.list_keys(reply_with(std::move(reply), append_metadata_keys));
     });
 }
 
 void get_metadata_key(const Services& services, Request& request, Responder responder) {
-    read_metadata(services, request, std::move(responder),
-                  [&services, key = std::move(request.params[0])](Responder reply) mutable {
-                      services.cluster.get_key(
-                          std::move(key), [reply = std::move(reply)](
-                                              Result<std::optional<std::string>> value) mutable {
-                              if (!value.ok()) return reply.error(value.error());
-                              reply.ok([&](std::string& out) { out += value->value_or("null"); });
-                          });
-                  });
+    const auto read = [&services, key = request.params[0]](Responder reply) {
+        services.cluster.get_key(key, reply_with(std::move(reply), append_metadata_value));
+    };
+    read_metadata(services, request, std::move(responder), read);
 }
 
 /// Sets a key, or removes it when there is no value.
-void change_metadata_key(const Services& services, Request& request, Responder responder,
-                         std::optional<std::string> value) {
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto wait = params->flag("wait", false);
-    if (!wait.ok()) return responder.reject(wait.error());
-    const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    services.cluster.set_key(std::move(request.params[0]), std::move(value), *wait, *deadline,
+Status change_metadata_key(const Services& services, Request& request, Responder& responder,
+                           std::optional<std::string> value) {
+    QD_ASSIGN(const bool wait, query_flag(request, "wait", false));
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    services.cluster.set_key(std::move(request.params[0]), std::move(value), wait, deadline,
                              reply_bool(std::move(responder)));
+    return {};
 }
 
 /// Like Qdrant, this endpoint reports errors in its body as plain text.
-void reject_value(Responder& responder, std::uint32_t status, std::string text) {
-    Response response;
-    response.status = status;
-    response.content_type = "text/plain; charset=utf-8";
-    response.body = std::move(text);
-    responder.send(std::move(response));
-}
-
-void put_metadata_key(const Services& services, Request& request, Responder responder) {
+Status put_metadata_key(const Services& services, Request& request, Responder& responder) {
     if (request.body.size() > kMetadataValueMax) {
-        return reject_value(responder, 413,
-                            fmt::format("JSON payload ({} bytes) is larger than allowed (limit: {} "
-                                        "bytes).",
-                                        request.body.size(), kMetadataValueMax));
+        responder.send_text(
+            413, fmt::format("JSON payload ({} bytes) is larger than allowed (limit: {} bytes).",
+                             request.body.size(), kMetadataValueMax));
+        return {};
     }
     ValidationIssues issues;
     const auto root = request.parser->parse(request.body, issues);
-    if (!root.ok()) return reject_value(responder, 400, root.error().message);
-    std::optional<std::string> value;
-    if (!root->is_null()) root->append_text(value.emplace());
-    change_metadata_key(services, request, std::move(responder), std::move(value));
+    if (!root.ok()) {
+        responder.send_text(400, root.error().message);
+        return {};
+    }
+    return change_metadata_key(services, request, responder,
+                               root->is_null() ? std::nullopt : std::optional(root->text()));
 }
 
-void delete_metadata_key(const Services& services, Request& request, Responder responder) {
-    change_metadata_key(services, request, std::move(responder), std::nullopt);
+Status delete_metadata_key(const Services& services, Request& request, Responder& responder) {
+    return change_metadata_key(services, request, responder, std::nullopt);
 }
 
 /// Returns the lowest verdict that makes the response a 503, or nullopt if none does.
@@ -122,18 +100,17 @@ Result<std::optional<cluster::Severity>> parse_fail_on(const QueryParams& params
                                   *word));
 }
 
-void cluster_health(const Services& services, Request& request, Responder responder) {
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto limit = parse_fail_on(*params);
-    if (!limit.ok()) return responder.reject(limit.error());
-    services.health->ask([limit = *limit, responder = std::move(responder)](
+Status cluster_health(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto params, QueryParams::parse(request.query));
+    QD_ASSIGN(const auto limit, parse_fail_on(params));
+    services.health->ask([limit, responder = std::move(responder)](
                              const Result<cluster::ClusterHealthPtr>& health) mutable {
         if (!health.ok()) return responder.error(health.error());
         const auto& report = **health;
-        responder.ok([&](std::string& out) { append_health(out, report); },
+        responder.ok([&](JsonWriter& out) { append_health(out, report); },
                      limit && report.verdict >= *limit ? 503 : 200);
     });
+    return {};
 }
 
 }  // namespace
@@ -149,7 +126,7 @@ Result<PeerId> parse_peer_id(const std::string& text) {
 }
 
 void add_cluster_routes(Router& router, const Services& services) {
-    const auto add = [&](Method method, std::string_view pattern, ServiceHandler handler) {
+    const auto add = [&](Method method, std::string_view pattern, auto handler) {
         add_route(router, services, method, pattern, handler);
     };
     add(Method::kGet, "/cluster", cluster_info);

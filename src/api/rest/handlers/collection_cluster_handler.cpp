@@ -10,71 +10,48 @@ namespace qdrantd::rest {
 
 namespace {
 
-void get_cluster(const Services& services, Request& request, Responder responder) {
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto digests = params->flag("digests", false);
-    if (!digests.ok()) return responder.reject(digests.error());
-    const auto read = [&services, name = request.params[0], digests = *digests](Responder reply) {
-        services.collections.cluster_info(
-            name, digests, Deadline::after(services.options.read_timeout),
-            [reply = std::move(reply)](Result<cluster::CollectionClusterInfo> info) mutable {
-                if (!info.ok()) return reply.error(info.error());
-                reply.ok([&](std::string& out) { append_collection_cluster(out, *info); });
-            });
+Status get_cluster(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const bool digests, query_flag(request, "digests", false));
+    const auto read = [&services, name = request.params[0], digests](Responder reply) {
+        services.collections.cluster_info(name, digests,
+                                          Deadline::after(services.options.read_timeout),
+                                          reply_with(std::move(reply), append_collection_cluster));
     };
     read_metadata(services, request, std::move(responder), read);
+    return {};
 }
 
 void list_shard_keys(const Services& services, Request& request, Responder responder) {
     const auto read = [&services, name = request.params[0]](Responder reply) {
-        services.collections.shard_keys(
-            name, [reply = std::move(reply)](
-                      Result<std::optional<std::vector<model::ShardKey>>> keys) mutable {
-                if (!keys.ok()) return reply.error(keys.error());
-                reply.ok([&](std::string& out) { append_shard_keys(out, *keys); });
-            });
+        services.collections.shard_keys(name, reply_with(std::move(reply), append_shard_keys));
     };
     read_metadata(services, request, std::move(responder), read);
 }
 
 /// Decodes the body and proposes the operation to the cluster.
-template <typename T>
-void propose_cluster_change(const Services& services, Request& request, Responder responder,
-                            Result<T> (*decode)(const JsonValue&)) {
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto deadline = params->admin_deadline();
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    auto decoded = decode_body(request, decode);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    services.collections.change_cluster(std::move(request.params[0]), *std::move(decoded),
-                                        *deadline, reply_bool(std::move(responder)));
-}
-
-void post_cluster(const Services& services, Request& request, Responder responder) {
-    propose_cluster_change(services, request, std::move(responder), decode_cluster_operation);
-}
-
-void create_shard_key(const Services& services, Request& request, Responder responder) {
-    propose_cluster_change(services, request, std::move(responder), decode_create_sharding_key);
-}
-
-void delete_shard_key(const Services& services, Request& request, Responder responder) {
-    propose_cluster_change(services, request, std::move(responder), decode_drop_sharding_key);
+template <auto kDecode>
+Status change_cluster(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    QD_ASSIGN(auto operation, decode_body(request, kDecode));
+    services.collections.change_cluster(std::move(request.params[0]), std::move(operation),
+                                        deadline, reply_bool(std::move(responder)));
+    return {};
 }
 
 }  // namespace
 
 void add_collection_cluster_routes(Router& router, const Services& services) {
-    const auto add = [&](Method method, std::string_view pattern, ServiceHandler handler) {
+    const auto add = [&](Method method, std::string_view pattern, auto handler) {
         add_route(router, services, method, pattern, handler);
     };
     add(Method::kGet, "/collections/{collection_name}/cluster", get_cluster);
-    add(Method::kPost, "/collections/{collection_name}/cluster", post_cluster);
+    add(Method::kPost, "/collections/{collection_name}/cluster",
+        change_cluster<decode_cluster_operation>);
     add(Method::kGet, "/collections/{collection_name}/shards", list_shard_keys);
-    add(Method::kPut, "/collections/{collection_name}/shards", create_shard_key);
-    add(Method::kPost, "/collections/{collection_name}/shards/delete", delete_shard_key);
+    add(Method::kPut, "/collections/{collection_name}/shards",
+        change_cluster<decode_create_sharding_key>);
+    add(Method::kPost, "/collections/{collection_name}/shards/delete",
+        change_cluster<decode_drop_sharding_key>);
 }
 
 }  // namespace qdrantd::rest

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <qdrantd/model/config/config_checks.hpp>
+#include <qdrantd/model/json/json_diagnostics.hpp>
 #include <qdrantd/model/json/json_path.hpp>
 #include <qdrantd/model/validate.hpp>
 
 #include "api/rest/codec/collection/decode_collection.hpp"
-#include "api/rest/codec/collection/decode_vector_config.hpp"
 #include "api/rest/codec/collection/encode_collection.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
 #include "api/rest/handlers/metadata_read.hpp"
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_diagnostics.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -27,21 +25,15 @@ Reply<std::vector<cluster::AliasInfo>> reply_aliases(access::CallerPtr caller,
             return !access::can_see(*caller, alias.alias_name) ||
                    !access::can_see(*caller, alias.collection_name);
         });
-        responder.ok([&](std::string& out) { append_aliases(out, *aliases); });
+        responder.ok([&](JsonWriter& out) { append_aliases(out, *aliases); });
     };
 }
 
 Reply<model::UpdateResult> reply_update(Responder responder) {
-    return [responder = std::move(responder)](Result<model::UpdateResult> result) mutable {
-        if (!result.ok()) return responder.error(result.error());
-        responder.ok([&](std::string& out) { append_update_result(out, *result); });
-    };
+    return reply_with(std::move(responder), append_update_result);
 }
 
-Result<Deadline> admin_deadline(const Request& request) {
-    QD_ASSIGN(const auto params, QueryParams::parse(request.query));
-    return params.admin_deadline();
-}
+void append_exists(JsonWriter& out, bool exists) { out.value({{"exists", exists}}); }
 
 void list_collections(const Services& services, Request& request, Responder responder) {
     const auto read = [&services, caller = request.caller](Responder reply) {
@@ -50,7 +42,7 @@ void list_collections(const Services& services, Request& request, Responder resp
                 if (!names.ok()) return reply.error(names.error());
                 std::erase_if(*names,
                               [&](const auto& name) { return !access::can_see(*caller, name); });
-                reply.ok([&](std::string& out) { append_collection_list(out, *names); });
+                reply.ok([&](JsonWriter& out) { append_collection_list(out, *names); });
             });
     };
     read_metadata(services, request, std::move(responder), read);
@@ -58,23 +50,14 @@ void list_collections(const Services& services, Request& request, Responder resp
 
 void get_collection(const Services& services, Request& request, Responder responder) {
     const auto read = [&services, name = request.params[0]](Responder reply) {
-        services.collections.get(
-            name, [reply = std::move(reply)](Result<cluster::CollectionInfo> info) mutable {
-                if (!info.ok()) return reply.error(info.error());
-                reply.ok([&](std::string& out) { append_collection_info(out, *info); });
-            });
+        services.collections.get(name, reply_with(std::move(reply), append_collection_info));
     };
     read_metadata(services, request, std::move(responder), read);
 }
 
 void collection_exists(const Services& services, Request& request, Responder responder) {
     const auto read = [&services, name = request.params[0]](Responder reply) {
-        services.collections.exists(name, [reply = std::move(reply)](Result<bool> found) mutable {
-            if (!found.ok()) return reply.error(found.error());
-            reply.ok([&](std::string& out) {
-                out += *found ? R"({"exists":true})" : R"({"exists":false})";
-            });
-        });
+        services.collections.exists(name, reply_with(std::move(reply), append_exists));
     };
     read_metadata(services, request, std::move(responder), read);
 }
@@ -94,44 +77,40 @@ void list_collection_aliases(const Services& services, Request& request, Respond
     read_metadata(services, request, std::move(responder), read);
 }
 
-void create_collection(const Services& services, Request& request, Responder responder) {
-    const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    if (const auto name = model::validate_collection_name(request.params[0]); !name.ok()) {
-        return responder.reject(name.error());
-    }
+Status create_collection(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    QD_TRY(model::validate_collection_name(request.params[0]));
     auto decoded = decode_body(request, decode_create_collection);
     // Published examples contain trailing commas, and users paste them unchanged.
-    if (!decoded.ok() && blank_trailing_commas(request.body))
+    if (!decoded.ok() && model::blank_trailing_commas(request.body))
         decoded = decode_body(request, decode_create_collection);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    services.collections.create(std::move(request.params[0]), *std::move(decoded), *deadline,
+    if (!decoded.ok()) return std::move(decoded).error();
+    services.collections.create(std::move(request.params[0]), *std::move(decoded), deadline,
                                 reply_bool(std::move(responder)));
+    return {};
 }
 
-void patch_collection(const Services& services, Request& request, Responder responder) {
-    const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    auto decoded = decode_body(request, decode_collection_patch);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    services.collections.patch(std::move(request.params[0]), *std::move(decoded), *deadline,
+Status patch_collection(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    QD_ASSIGN(auto patch, decode_body(request, decode_collection_patch));
+    services.collections.patch(std::move(request.params[0]), std::move(patch), deadline,
                                reply_bool(std::move(responder)));
+    return {};
 }
 
-void delete_collection(const Services& services, Request& request, Responder responder) {
-    const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    services.collections.remove(std::move(request.params[0]), *deadline,
+Status delete_collection(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    services.collections.remove(std::move(request.params[0]), deadline,
                                 reply_bool(std::move(responder)));
+    return {};
 }
 
-void update_aliases(const Services& services, Request& request, Responder responder) {
-    const auto deadline = admin_deadline(request);
-    if (!deadline.ok()) return responder.reject(deadline.error());
-    auto decoded = decode_body(request, decode_alias_actions);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    services.collections.update_aliases(*std::move(decoded), *deadline,
+Status update_aliases(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto deadline, admin_deadline(request));
+    QD_ASSIGN(auto actions, decode_body(request, decode_alias_actions));
+    services.collections.update_aliases(std::move(actions), deadline,
                                         reply_bool(std::move(responder)));
+    return {};
 }
 
 Result<cluster::WriteContext> schema_write_context(const Request& request) {
@@ -139,56 +118,51 @@ Result<cluster::WriteContext> schema_write_context(const Request& request) {
     return params.write_context();
 }
 
-void create_index(const Services& services, Request& request, Responder responder) {
-    const auto context = schema_write_context(request);
-    if (!context.ok()) return responder.reject(context.error());
-    auto decoded = decode_body(request, decode_field_index);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    services.collections.create_field_index(std::move(request.params[0]), std::move(decoded->path),
-                                            decoded->schema, context->wait, context->deadline,
+Status create_index(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto context, schema_write_context(request));
+    QD_ASSIGN(auto index, decode_body(request, decode_field_index));
+    services.collections.create_field_index(std::move(request.params[0]), std::move(index.path),
+                                            index.schema, context.wait, context.deadline,
                                             reply_update(std::move(responder)));
+    return {};
 }
 
-void delete_index(const Services& services, Request& request, Responder responder) {
-    const auto context = schema_write_context(request);
-    if (!context.ok()) return responder.reject(context.error());
+Status delete_index(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto context, schema_write_context(request));
     auto path = model::JsonPath::parse(request.params[1]);
     if (!path.ok()) {
-        return responder.reject(
-            make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
-                       "Deserialize error in path parameters: " + path.error().message));
+        return make_error(ErrorCode::kFormat, ErrorReason::kPreformatted,
+                          "Deserialize error in path parameters: " + path.error().message);
     }
     services.collections.delete_field_index(std::move(request.params[0]), *std::move(path),
-                                            context->wait, context->deadline,
+                                            context.wait, context.deadline,
                                             reply_update(std::move(responder)));
+    return {};
 }
 
-void create_vector(const Services& services, Request& request, Responder responder) {
-    const auto context = schema_write_context(request);
-    if (!context.ok()) return responder.reject(context.error());
-    if (const auto length = model::check_vector_name_length(request.params[1]); !length.ok())
-        return responder.reject(length.error());
-    auto decoded = decode_body(request, decode_new_vector);
-    if (!decoded.ok()) return responder.reject(decoded.error());
+Status create_vector(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto context, schema_write_context(request));
+    QD_TRY(model::check_vector_name_length(request.params[1]));
+    QD_ASSIGN(auto vector, decode_body(request, decode_new_vector));
     services.collections.create_vector(std::move(request.params[0]), std::move(request.params[1]),
-                                       *std::move(decoded), context->wait, context->deadline,
+                                       std::move(vector), context.wait, context.deadline,
                                        reply_update(std::move(responder)));
+    return {};
 }
 
-void delete_vector(const Services& services, Request& request, Responder responder) {
-    const auto context = schema_write_context(request);
-    if (!context.ok()) return responder.reject(context.error());
-    if (const auto length = model::check_vector_name_length(request.params[1]); !length.ok())
-        return responder.reject(length.error());
+Status delete_vector(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto context, schema_write_context(request));
+    QD_TRY(model::check_vector_name_length(request.params[1]));
     services.collections.delete_vector(std::move(request.params[0]), std::move(request.params[1]),
-                                       context->wait, context->deadline,
+                                       context.wait, context.deadline,
                                        reply_update(std::move(responder)));
+    return {};
 }
 
 }  // namespace
 
 void add_collection_routes(Router& router, const Services& services) {
-    const auto add = [&](Method method, std::string_view pattern, ServiceHandler handler) {
+    const auto add = [&](Method method, std::string_view pattern, auto handler) {
         add_route(router, services, method, pattern, handler);
     };
     add(Method::kGet, "/collections", list_collections);

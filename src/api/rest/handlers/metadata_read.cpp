@@ -5,12 +5,10 @@ namespace qdrantd::rest {
 
 void read_metadata(const Services& services, const Request& request, Responder responder,
                    UniqueFunction<void(Responder)> read) {
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto linearizable = params->flag("linearizable", false);
+    const auto linearizable = query_flag(request, "linearizable", false);
     if (!linearizable.ok()) return responder.reject(linearizable.error());
     if (!*linearizable) return read(std::move(responder));
-    const auto deadline = params->admin_deadline();
+    const auto deadline = admin_deadline(request);
     if (!deadline.ok()) return responder.reject(deadline.error());
     services.cluster.barrier(*deadline, [responder = std::move(responder), read = std::move(read)](
                                             Result<std::uint64_t> index) mutable {

@@ -2,7 +2,6 @@
 // Implements the qdrantd extension `linearizable=true` for reads of replicated metadata. With it,
 // the response reflects every change that any peer acknowledged before the request arrived. Without
 // it, a peer responds from the state that it has applied.
-// Thread safety: the function is stateless.
 #pragma once
 
 #include <qdrantd/base/unique_function.hpp>

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handlers for replica placement: draining a peer, and the autopilot
 // (docs/operations/placement.md).
+#include <fmt/core.h>
+
 #include <qdrantd/cluster/services/placement_service.hpp>
 
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -17,36 +18,16 @@ using cluster::PlacementStep;
 using cluster::StepKind;
 using cluster::StepReason;
 
-/// Returns the name of the cluster operation that performs the same step manually.
-std::string_view action_name(StepKind kind) {
-    switch (kind) {
-        case StepKind::kReplicate:
-            return "replicate_shard";
-        case StepKind::kMove:
-            return "move_shard";
-        case StepKind::kDrop:
-            return "drop_replica";
-    }
-    return "unknown";
-}
-
-std::string_view reason_name(StepReason reason) {
-    switch (reason) {
-        case StepReason::kDrain:
-            return "drain";
-        case StepReason::kPeerLost:
-            return "peer_lost";
-        case StepReason::kReplicaMissing:
-            return "copy_missing";
-        case StepReason::kZone:
-            return "zone";
-        case StepReason::kBalance:
-            return "balance";
-        case StepReason::kRequest:
-            return "request";
-    }
-    return "unknown";
-}
+/// The names of the cluster operations that perform the same steps manually.
+constexpr EnumName kStepActionNames[]{{"replicate_shard", StepKind::kReplicate},
+                                      {"move_shard", StepKind::kMove},
+                                      {"drop_replica", StepKind::kDrop}};
+constexpr EnumName kStepReasonNames[]{{"drain", StepReason::kDrain},
+                                      {"peer_lost", StepReason::kPeerLost},
+                                      {"copy_missing", StepReason::kReplicaMissing},
+                                      {"zone", StepReason::kZone},
+                                      {"balance", StepReason::kBalance},
+                                      {"request", StepReason::kRequest}};
 
 std::string_view status_name(const PlacementStep& step, const PlacementReport& report) {
     if (step.started) return "running";
@@ -56,114 +37,73 @@ std::string_view status_name(const PlacementStep& step, const PlacementReport& r
     return step.ready ? "next" : "later";
 }
 
-void append_peer_or_null(std::string& out, PeerId peer) {
-    if (peer == PeerId()) {
-        out += "null";
-    } else {
-        append_int(out, peer.value);
+model::JsonLiteral peer_or_null(PeerId peer) { return or_null(only_if(peer != PeerId(), peer)); }
+
+/// Adds the steps and obstacles: all of them, or only those of the drain of `peer`.
+void append_plan(JsonWriter& out, const PlacementReport& report,
+                 const cluster::PeerPlacement* peer) {
+    const auto is_shown = [peer](PeerId subject) {
+        return peer == nullptr || (peer->drain_since && subject == peer->peer);
+    };
+    out.key("plan").begin_array();
+    for (const auto& step : report.steps) {
+        if (!is_shown(step.leaving)) continue;
+        out.value({{"action", enum_name(kStepActionNames, step.kind)},
+                   {"collection", step.collection},
+                   {"shard_id", step.shard},
+                   {"from_peer_id", step.from},
+                   {"to_peer_id", peer_or_null(step.to)},
+                   {"status", status_name(step, report)},
+                   {"wait_sec", (step.wait_ms + 999) / 1000},
+                   {"reason", enum_name(kStepReasonNames, step.reason)},
+                   {"why", step.explanation}});
     }
-}
-
-void append_step(std::string& out, const PlacementStep& step, const PlacementReport& report) {
-    out += fmt::format(R"({{"action":"{}","collection":)", action_name(step.kind));
-    append_json_string(out, step.collection);
-    out += fmt::format(R"(,"shard_id":{},"from_peer_id":{},"to_peer_id":)", step.shard.value,
-                       step.from.value);
-    append_peer_or_null(out, step.to);
-    out += fmt::format(R"(,"status":"{}","wait_sec":{},"reason":"{}","why":)",
-                       status_name(step, report), (step.wait_ms + 999) / 1000,
-                       reason_name(step.reason));
-    append_json_string(out, step.explanation);
-    out.push_back('}');
-}
-
-void append_obstacle(std::string& out, const cluster::PlacementObstacle& obstacle) {
-    out += R"({"collection":)";
-    append_json_string(out, obstacle.collection);
-    out += fmt::format(R"(,"shard_id":{},"peer_id":)", obstacle.shard.value);
-    append_peer_or_null(out, obstacle.peer);
-    out += R"(,"why":)";
-    append_json_string(out, obstacle.explanation);
-    out.push_back('}');
-}
-
-/// Appends `"name":[…]` with the items for which `matches` is true.
-template <typename T, typename Predicate, typename Append>
-void append_matching(std::string& out, std::string_view name, const std::vector<T>& items,
-                     Predicate matches, Append append) {
-    out += fmt::format(R"("{}":[)", name);
-    std::string_view comma;
-    for (const auto& item : items) {
-        if (!matches(item)) continue;
-        out += comma;
-        append(item);
-        comma = ",";
+    out.end_array();
+    out.key("obstacles").begin_array();
+    for (const auto& obstacle : report.obstacles) {
+        if (!is_shown(obstacle.peer)) continue;
+        out.value({{"collection", obstacle.collection},
+                   {"shard_id", obstacle.shard},
+                   {"peer_id", peer_or_null(obstacle.peer)},
+                   {"why", obstacle.explanation}});
     }
-    out.push_back(']');
+    out.end_array();
 }
 
-void append_peer_placement(std::string& out, const cluster::PeerPlacement& peer) {
-    out += fmt::format(R"("{}":{{"zone":)", peer.peer.value);
-    if (peer.zone.empty()) {
-        out += "null";
-    } else {
-        append_json_string(out, peer.zone);
-    }
-    out += fmt::format(R"(,"draining":{},"silent_sec":{},"replicas":{},"replica_bytes":{},)",
-                       peer.drain_since.has_value(), (peer.unresponsive_ms + 999) / 1000,
-                       peer.replicas, peer.bytes);
-    out += R"("free_disk_bytes":)";
-    out += peer.free_bytes ? std::to_string(*peer.free_bytes) : "null";
-    out.push_back('}');
-}
-
-void append_report(std::string& out, const PlacementReport& report) {
-    out += fmt::format(
-        R"({{"enabled":{},"paused":{},"grace_sec":{},"max_transfers":{},"copy_bytes_per_sec":{},)",
-        report.enabled, report.paused, report.grace_sec, report.transfers_max,
-        report.copy_bytes_per_sec);
-    out += R"("peers":{)";
-    std::string_view comma;
+void append_report(JsonWriter& out, const PlacementReport& report) {
+    out.begin_object({{"enabled", report.enabled},
+                      {"paused", report.paused},
+                      {"grace_sec", report.grace_sec},
+                      {"max_transfers", report.transfers_max},
+                      {"copy_bytes_per_sec", report.copy_bytes_per_sec}});
+    out.key("peers").begin_object();
     for (const auto& peer : report.peers) {
-        out += comma;
-        append_peer_placement(out, peer);
-        comma = ",";
+        out.member(std::to_string(peer.peer.value),
+                   {{"zone", or_null(unless_empty(peer.zone))},
+                    {"draining", peer.drain_since.has_value()},
+                    {"silent_sec", (peer.unresponsive_ms + 999) / 1000},
+                    {"replicas", peer.replicas},
+                    {"replica_bytes", peer.bytes},
+                    {"free_disk_bytes", or_null(peer.free_bytes)}});
     }
-    out += "},";
-    const auto all = [](const auto&) { return true; };
-    append_matching(out, "plan", report.steps, all,
-                    [&](const auto& step) { append_step(out, step, report); });
-    out.push_back(',');
-    append_matching(out, "obstacles", report.obstacles, all,
-                    [&](const auto& obstacle) { append_obstacle(out, obstacle); });
-    out.push_back('}');
+    out.end_object();
+    append_plan(out, report, nullptr);
+    out.end_object();
 }
 
-void append_drain(std::string& out, const cluster::PeerPlacement& peer,
+void append_drain(JsonWriter& out, const cluster::PeerPlacement& peer,
                   const PlacementReport& report) {
-    const std::string_view status = !peer.drain_since    ? "not_draining"
-                                    : peer.replicas == 0 ? "empty"
-                                                         : "draining";
-    out += fmt::format(R"({{"peer_id":{},"status":"{}","since":)", peer.peer.value, status);
-    if (peer.drain_since) {
-        append_timestamp(out, *peer.drain_since * 1000);
-    } else {
-        out += "null";
-    }
-    out +=
-        fmt::format(R"(,"replicas_at_start":{},"replicas_left":{},)",
-                    peer.drain_since ? peer.replicas_at_drain_start : peer.replicas, peer.replicas);
     const bool drains = peer.drain_since.has_value();
-    append_matching(
-        out, "plan", report.steps,
-        [&](const PlacementStep& step) { return drains && step.leaving == peer.peer; },
-        [&](const auto& step) { append_step(out, step, report); });
-    out.push_back(',');
-    append_matching(
-        out, "obstacles", report.obstacles,
-        [&](const auto& obstacle) { return drains && obstacle.peer == peer.peer; },
-        [&](const auto& obstacle) { append_obstacle(out, obstacle); });
-    out.push_back('}');
+    out.begin_object(
+        {{"peer_id", peer.peer},
+         {"status", !drains              ? "not_draining"
+                    : peer.replicas == 0 ? "empty"
+                                         : "draining"},
+         {"since", or_null(only_if(drains, JsonTimestamp{peer.drain_since.value_or(0) * 1000}))},
+         {"replicas_at_start", drains ? peer.replicas_at_drain_start : peer.replicas},
+         {"replicas_left", peer.replicas}});
+    append_plan(out, report, &peer);
+    out.end_object();
 }
 
 /// The service and the deadline of a placement request.
@@ -181,8 +121,7 @@ std::optional<PlacementRequest> parse_placement_request(const Services& services
         responder.error({ErrorCode::kStandalone, "Qdrant is running in standalone mode"});
         return std::nullopt;
     }
-    const auto params = QueryParams::parse(request.query);
-    auto deadline = params.ok() ? params->admin_deadline() : Result<Deadline>(params.error());
+    const auto deadline = admin_deadline(request);
     if (!deadline.ok()) {
         responder.reject(deadline.error());
         return std::nullopt;
@@ -194,18 +133,13 @@ std::optional<PlacementRequest> parse_placement_request(const Services& services
 void get_autopilot(const Services& services, Request& request, Responder responder) {
     const auto parsed = parse_placement_request(services, request, responder);
     if (!parsed) return;
-    parsed->service->report(parsed->deadline, [responder = std::move(responder)](
-                                                  const Result<PlacementReport>& report) mutable {
-        if (!report.ok()) return responder.error(report.error());
-        responder.ok([&](std::string& out) { append_report(out, *report); });
-    });
+    parsed->service->report(parsed->deadline, reply_with(std::move(responder), append_report));
 }
 
 Result<bool> decode_paused(const JsonValue& value) {
-    constexpr std::array<Field, 1> kFields{{{"paused"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct Autopilot"));
-    if (fields[0] == nullptr) return missing_field(value, "paused");
-    return fields[0]->boolean();
+    bool paused = false;
+    QD_TRY(read_object(value, "struct Autopilot", {{"paused", paused, kRequired}}));
+    return paused;
 }
 
 void change_autopilot(const Services& services, Request& request, Responder responder) {
@@ -247,7 +181,7 @@ void get_drain(const Services& services, Request& request, Responder responder) 
             return responder.error(
                 {ErrorCode::kNotFound, fmt::format("Peer {} does not exist", id.value)});
         }
-        responder.ok([&](std::string& out) { append_drain(out, *found, *report); });
+        responder.ok([&](JsonWriter& out) { append_drain(out, *found, *report); });
     });
 }
 

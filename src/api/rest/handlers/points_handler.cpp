@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <fmt/core.h>
+
 #include "api/rest/codec/point/decode_read.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
+#include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -41,18 +43,13 @@ Result<cluster::ReadContext> shard_read_context(const Services& services, const 
     return context;
 }
 
-void retrieve(const Services& services, Request& request, Responder responder) {
-    auto context = shard_read_context(services, request, responder);
-    if (!context.ok()) return responder.reject(context.error());
-    auto decoded = decode_keyed_request(request, decode_retrieve);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    context->keys = std::move(decoded->keys);
-    services.points.retrieve(
-        request.params[0], std::move(decoded->body), *context,
-        [responder = std::move(responder)](Result<std::vector<model::Record>> records) mutable {
-            if (!records.ok()) return responder.error(records.error());
-            responder.ok([&](std::string& out) { append_records(out, std::move(*records)); });
-        });
+Status retrieve(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(auto context, shard_read_context(services, request, responder));
+    QD_ASSIGN(auto decoded, decode_keyed_request(request, decode_retrieve));
+    context.keys = std::move(decoded.keys);
+    services.points.retrieve(request.params[0], std::move(decoded.body), context,
+                             reply_with(std::move(responder), append_records));
+    return {};
 }
 
 void get_one(const Services& services, Request& request, Responder responder) {
@@ -78,41 +75,30 @@ void get_one(const Services& services, Request& request, Responder responder) {
                     {ErrorCode::kNotFound,
                      fmt::format("Point with id {} does not exists!", id.to_string())});
             }
-            responder.ok([&](std::string& out) { append_record(out, records->front()); });
+            responder.ok([&](JsonWriter& out) { append_record(out, records->front()); });
         });
 }
 
-void scroll(const Services& services, Request& request, Responder responder) {
-    auto context = shard_read_context(services, request, responder);
-    if (!context.ok()) return responder.reject(context.error());
-    auto decoded = decode_keyed_request(request, decode_scroll);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    context->keys = std::move(decoded->keys);
-    if (decoded->explain_requested) context->report = report_of(services, true, responder);
-    services.points.scroll(
-        request.params[0], std::move(decoded->body), *context,
-        [responder = std::move(responder)](Result<model::ScrollPage> page) mutable {
-            if (!page.ok()) return responder.error(page.error());
-            responder.ok([&](std::string& out) { append_scroll_page(out, std::move(*page)); });
-        });
+Status scroll(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(auto context, shard_read_context(services, request, responder));
+    QD_ASSIGN(auto decoded, decode_keyed_request(request, decode_scroll));
+    context.keys = std::move(decoded.keys);
+    if (decoded.explain_requested) context.report = report_of(services, true, responder);
+    services.points.scroll(request.params[0], std::move(decoded.body), context,
+                           reply_with(std::move(responder), append_scroll_page));
+    return {};
 }
 
-void count(const Services& services, Request& request, Responder responder) {
-    auto context = shard_read_context(services, request, responder);
-    if (!context.ok()) return responder.reject(context.error());
-    auto decoded = decode_keyed_request(request, decode_count);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    context->keys = std::move(decoded->keys);
-    if (decoded->explain_requested) context->report = report_of(services, true, responder);
-    services.points.count(request.params[0], std::move(decoded->body), *context,
-                          [responder = std::move(responder)](Result<std::uint64_t> points) mutable {
-                              if (!points.ok()) return responder.error(points.error());
-                              responder.ok([&](std::string& out) {
-                                  out += R"({"count":)";
-                                  append_int(out, *points);
-                                  out.push_back('}');
-                              });
-                          });
+void append_count(JsonWriter& out, std::uint64_t points) { out.value({{"count", points}}); }
+
+Status count(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(auto context, shard_read_context(services, request, responder));
+    QD_ASSIGN(auto decoded, decode_keyed_request(request, decode_count));
+    context.keys = std::move(decoded.keys);
+    if (decoded.explain_requested) context.report = report_of(services, true, responder);
+    services.points.count(request.params[0], std::move(decoded.body), context,
+                          reply_with(std::move(responder), append_count));
+    return {};
 }
 
 }  // namespace

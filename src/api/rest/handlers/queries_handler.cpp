@@ -4,6 +4,7 @@
 #include "api/rest/codec/query/decode_query.hpp"
 #include "api/rest/codec/query/decode_search.hpp"
 #include "api/rest/codec/query/encode_queries.hpp"
+#include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {
@@ -22,19 +23,18 @@ constexpr QueryShape kQueryBatch{.points_object = true, .batch = true};
 constexpr QueryShape kSearch{};
 constexpr QueryShape kSearchBatch{.batch = true};
 
-void append_list(std::string& out, std::vector<model::ScoredPoint> points, QueryShape shape) {
-    if (shape.points_object) out += R"({"points":)";
-    append_scored_points(out, std::move(points));
-    if (shape.points_object) out.push_back('}');
+void append_list(JsonWriter& out, std::vector<model::ScoredPoint> points, QueryShape shape) {
+    if (!shape.points_object) return append_scored_points(out, std::move(points));
+    out.begin_object();
+    append_scored_points(out.key("points"), std::move(points));
+    out.end_object();
 }
 
-void append_lists(std::string& out, PointLists lists, QueryShape shape) {
-    out.push_back('[');
-    for (std::size_t i = 0; i < lists.size(); ++i) {
-        if (i > 0) out.push_back(',');
-        append_list(out, std::move(lists[i]), shape);
-    }
-    out.push_back(']');
+void append_lists(JsonWriter& out, PointLists lists, QueryShape shape) {
+    out.begin_array();
+    for (auto& list : lists)
+        append_list(out, std::move(list), shape);
+    out.end_array();
 }
 
 void run_queries(const Services& services, Request& request, Responder responder,
@@ -45,9 +45,7 @@ void run_queries(const Services& services, Request& request, Responder responder
     const auto expected = queries->body.size();
     context->keys = std::move(queries->keys);
     if (queries->explain_requested) context->report = report_of(services, true, responder);
-    if (expected == 0) {
-        return responder.ok([](std::string& out) { out += "[]"; });
-    }
+    if (expected == 0) return responder.ok_with(RawJson{"[]"});
     services.queries.query(
         request.params[0], std::move(queries->body), *std::move(context),
         [responder = std::move(responder), shape, expected](Result<PointLists> lists) mutable {
@@ -56,7 +54,7 @@ void run_queries(const Services& services, Request& request, Responder responder
                 return responder.error(
                     {ErrorCode::kInternal, "the query service returned a wrong number of results"});
             }
-            responder.ok([&](std::string& out) {
+            responder.ok([&](JsonWriter& out) {
                 if (shape.batch) return append_lists(out, std::move(*lists), shape);
                 append_list(out, std::move(lists->front()), shape);
             });
@@ -73,26 +71,15 @@ Result<KeyedRequest<std::vector<model::Query>>> single(Result<KeyedRequest<model
     return requests;
 }
 
-template <typename Input, typename Output>
-using QueryCall = void (cluster::QueryService::*)(const std::string&, Input, cluster::ReadContext,
-                                                  Reply<Output>);
-
-/// Decodes the request, calls the query service, and encodes the result with `append`.
-template <typename Input, typename Output, typename Append>
-void run_call(const Services& services, Request& request, Responder responder,
-              Result<Input> (*decode)(const JsonValue&), QueryCall<Input, Output> call,
-              Append append) {
-    auto context = read_context(services, request, responder);
-    if (!context.ok()) return responder.reject(context.error());
-    auto decoded = decode_keyed_request(request, decode);
-    if (!decoded.ok()) return responder.reject(decoded.error());
-    context->keys = std::move(decoded->keys);
-    (services.queries.*call)(
-        request.params[0], std::move(decoded->body), *std::move(context),
-        [responder = std::move(responder), append](Result<Output> result) mutable {
-            if (!result.ok()) return responder.error(result.error());
-            responder.ok([&](std::string& out) { append(out, std::move(*result)); });
-        });
+/// Decodes the request, calls a method of the query service, and encodes the result.
+template <auto kDecode, auto kMethod, auto kAppend>
+Status run_call(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(auto context, read_context(services, request, responder));
+    QD_ASSIGN(auto decoded, decode_keyed_request(request, kDecode));
+    context.keys = std::move(decoded.keys);
+    (services.queries.*kMethod)(request.params[0], std::move(decoded.body), std::move(context),
+                                reply_with(std::move(responder), kAppend));
+    return {};
 }
 
 }  // namespace
@@ -126,22 +113,21 @@ void add_query_routes(Router& router, const Services& services) {
     add_batch("/recommend", decode_recommend_batch, kSearchBatch);
     add_batch("/discover", decode_discover_batch, kSearchBatch);
 
-    const auto add_call = [&](std::string_view tail, auto decode, auto call, auto append) {
-        router.add(Method::kPost, collection + std::string(tail),
-                   [&services, decode, call, append](Request& request, Responder responder) {
-                       run_call(services, request, std::move(responder), decode, call, append);
-                   });
+    const auto add_call = [&](const char* tail, DecodingHandler handler) {
+        add_route(router, services, Method::kPost, collection + tail, handler);
     };
     using cluster::QueryService;
-    add_call("/points/query/groups", decode_query_groups, &QueryService::groups, append_groups);
-    add_call("/points/search/groups", decode_search_groups, &QueryService::groups, append_groups);
-    add_call("/points/recommend/groups", decode_recommend_groups, &QueryService::groups,
-             append_groups);
-    add_call("/points/search/matrix/pairs", decode_matrix, &QueryService::matrix,
-             append_matrix_pairs);
-    add_call("/points/search/matrix/offsets", decode_matrix, &QueryService::matrix,
-             append_matrix_offsets);
-    add_call("/facet", decode_facet, &QueryService::facet, append_facet_hits);
+    add_call("/points/query/groups",
+             run_call<decode_query_groups, &QueryService::groups, append_groups>);
+    add_call("/points/search/groups",
+             run_call<decode_search_groups, &QueryService::groups, append_groups>);
+    add_call("/points/recommend/groups",
+             run_call<decode_recommend_groups, &QueryService::groups, append_groups>);
+    add_call("/points/search/matrix/pairs",
+             run_call<decode_matrix, &QueryService::matrix, append_matrix_pairs>);
+    add_call("/points/search/matrix/offsets",
+             run_call<decode_matrix, &QueryService::matrix, append_matrix_offsets>);
+    add_call("/facet", run_call<decode_facet, &QueryService::facet, append_facet_hits>);
 }
 
 }  // namespace qdrantd::rest

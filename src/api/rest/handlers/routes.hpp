@@ -36,6 +36,18 @@ inline void add_route(Router& router, const Services& services, Method method,
     });
 }
 
+/// A handler that returns the error of a malformed request instead of responding. REQUIRES: it
+/// returns success once it has used the responder.
+using DecodingHandler = Status (*)(const Services&, Request&, Responder&);
+
+inline void add_route(Router& router, const Services& services, Method method,
+                      std::string_view pattern, DecodingHandler handler) {
+    router.add(method, pattern, [&services, handler](Request& request, Responder responder) {
+        const auto status = handler(services, request, responder);
+        if (!status.ok()) responder.reject(status.error());
+    });
+}
+
 void add_service_routes(Router& router, const Services& services);
 void add_web_ui_routes(Router& router, const Services& services);
 void add_metrics_routes(Router& router, const Services& services);
@@ -65,6 +77,17 @@ void add_diagnostics_routes(Router& router, const Services& services);
 void add_unimplemented_routes(Router& router);
 
 Result<PeerId> parse_peer_id(const std::string& text);
+
+/// Returns the deadline of a request that changes metadata, from its query string.
+inline Result<Deadline> admin_deadline(const Request& request) {
+    QD_ASSIGN(const auto params, QueryParams::parse(request.query));
+    return params.admin_deadline();
+}
+
+inline Result<bool> query_flag(const Request& request, std::string_view name, bool fallback) {
+    QD_ASSIGN(const auto params, QueryParams::parse(request.query));
+    return params.flag(name, fallback);
+}
 
 /// Creates the usage report and attaches it to the responder. The report is detailed if
 /// `explain_requested` is set. Returns null if neither explain nor hardware reporting is on.

@@ -6,7 +6,6 @@
 
 #include "api/rest/codec/monitoring/encode_cluster.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -15,29 +14,10 @@ namespace {
 /// How long one probe may wait for the peer to become ready.
 constexpr std::chrono::milliseconds kReadyWait{500};
 
-void send_text(Responder& responder, std::uint32_t status, std::string body) {
-    Response response;
-    response.status = status;
-    response.content_type = "text/plain; charset=utf-8";
-    response.body = std::move(body);
-    responder.send(std::move(response));
-}
-
-void append_version(std::string& out, const std::string& version) {
-    out += R"("version":)";
-    append_json_string(out, version);
-}
-
 void root(const Services& services, Responder responder) {
-    Response response;
-    response.body = R"({"title":"qdrant - vector search engine",)";
-    append_version(response.body, services.options.version);
-    if (!services.options.commit.empty()) {
-        response.body += R"(,"commit":)";
-        append_json_string(response.body, services.options.commit);
-    }
-    response.body.push_back('}');
-    responder.send(std::move(response));
+    responder.send({.body = model::json_text({{"title", "qdrant - vector search engine"},
+                                              {"version", services.options.version},
+                                              {"commit", unless_empty(services.options.commit)}})});
 }
 
 /// The status says whether this peer should receive requests, and stays 200 once it is. The text
@@ -49,9 +29,9 @@ void ready(const Services& services, Responder responder) {
             const auto health = services.health != nullptr ? services.health->last() : nullptr;
             const bool peer_ready = is_ready.ok() && *is_ready;
             const bool shards_ready = !health || health->verdict < cluster::Severity::kUnavailable;
-            send_text(
-                responder, peer_ready ? 200 : 503,
-                peer_ready && shards_ready ? "all shards are ready" : "some shards are not ready");
+            responder.send_text(peer_ready ? 200 : 503, peer_ready && shards_ready
+                                                            ? "all shards are ready"
+                                                            : "some shards are not ready");
         });
 }
 
@@ -71,7 +51,7 @@ void add_service_routes(Router& router, const Services& services) {
         "/", [&services](Request&, Responder responder) { root(services, std::move(responder)); });
     for (const auto* path : {"/healthz", "/livez"}) {
         router.add_probe(path, [](Request&, Responder responder) {
-            send_text(responder, 200, "healthz check passed");
+            responder.send_text(200, "healthz check passed");
         });
     }
     router.add_probe("/readyz", [&services](Request&, Responder responder) {

@@ -2,6 +2,8 @@
 // In Qdrant, `truncate_unapplied_wal` drops the log entries that a shard has not applied, so that
 // the shard can start again. qdrantd never has entries that it could drop: either the batch that
 // appends an operation also applies it, or other replicas may already have acknowledged it.
+#include <fmt/core.h>
+
 #include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {
@@ -9,8 +11,7 @@ namespace qdrantd::rest {
 namespace {
 
 void truncate_log(const Services& services, Request& request, Responder responder) {
-    const auto params = QueryParams::parse(request.query);
-    const auto wait = params.ok() ? params->flag("wait", true) : Result<bool>(params.error());
+    const auto wait = query_flag(request, "wait", true);
     if (!wait.ok()) return responder.reject(wait.error());
     services.collections.exists(
         request.params[0], [name = request.params[0],
@@ -20,7 +21,7 @@ void truncate_log(const Services& services, Request& request, Responder responde
                 return responder.error(
                     {ErrorCode::kNotFound, fmt::format("Collection `{}` doesn't exist!", name)});
             }
-            responder.ok([](std::string& out) { out += "true"; });
+            responder.ok_with(true);
         });
 }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/model/point/point_rules.hpp>
+
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
+#include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {
@@ -16,11 +19,6 @@ Result<cluster::WriteContext> write_context(const Request& request, Responder& r
     return context;
 }
 
-bool is_delete_by_filter(const model::UpdateOperation& operation) {
-    const auto* removal = std::get_if<model::DeletePoints>(&operation);
-    return removal != nullptr && std::holds_alternative<model::Filter>(removal->selector);
-}
-
 using DecodeUpdate = Result<model::UpdateOperation> (*)(const JsonValue&);
 
 void update_one(const Services& services, Request& request, Responder responder,
@@ -30,8 +28,8 @@ void update_one(const Services& services, Request& request, Responder responder,
     auto decoded = decode_keyed_request(request, decode);
     if (!decoded.ok()) return responder.reject(decoded.error());
     context->keys = std::move(decoded->keys);
-    // Only a deletion by filter can explain how its points were selected.
-    const bool explain_requested = decoded->explain_requested && is_delete_by_filter(decoded->body);
+    const bool explain_requested =
+        decoded->explain_requested && model::is_explainable(decoded->body);
     if (explain_requested || context->wait)
         context->report = report_of(services, explain_requested, responder);
     std::vector<model::UpdateOperation> operations;
@@ -44,21 +42,20 @@ void update_one(const Services& services, Request& request, Responder responder,
                 return responder.error(
                     {ErrorCode::kInternal, "the point service returned a wrong number of results"});
             }
-            responder.ok([&](std::string& out) { append_update_result(out, results->front()); });
+            responder.ok([&](JsonWriter& out) { append_update_result(out, results->front()); });
         });
 }
 
-void clean_up(const Services& services, Request& request, Responder responder) {
-    const auto context = write_context(request, responder);
-    if (!context.ok()) return responder.reject(context.error());
-    const auto shard = parse_shard_id(request.params[1]);
-    if (!shard.ok()) return responder.reject(shard.error());
-    services.points.clean_up(
-        request.params[0], *shard, *context,
-        [responder = std::move(responder)](Result<model::UpdateResult> result) mutable {
-            if (!result.ok()) return responder.error(result.error());
-            responder.ok([&](std::string& out) { append_update_result(out, *result); });
-        });
+Status clean_up(const Services& services, Request& request, Responder& responder) {
+    QD_ASSIGN(const auto context, write_context(request, responder));
+    QD_ASSIGN(const auto shard, parse_shard_id(request.params[1]));
+    services.points.clean_up(request.params[0], shard, context,
+                             reply_with(std::move(responder), append_update_result));
+    return {};
+}
+
+void append_update_results(JsonWriter& out, const UpdateResults& results) {
+    out.array(results, append_update_result);
 }
 
 void update_batch(const Services& services, Request& request, Responder responder) {
@@ -68,22 +65,9 @@ void update_batch(const Services& services, Request& request, Responder responde
     if (!operations.ok()) return responder.reject(operations.error());
     context->keys = std::move(operations->keys);
     if (context->wait) context->report = report_of(services, false, responder);
-    if (operations->body.empty()) {
-        return responder.ok([](std::string& out) { out += "[]"; });
-    }
-    services.points.update(
-        request.params[0], std::move(operations->body), *context,
-        [responder = std::move(responder)](Result<UpdateResults> results) mutable {
-            if (!results.ok()) return responder.error(results.error());
-            responder.ok([&](std::string& out) {
-                out.push_back('[');
-                for (std::size_t i = 0; i < results->size(); ++i) {
-                    if (i > 0) out.push_back(',');
-                    append_update_result(out, (*results)[i]);
-                }
-                out.push_back(']');
-            });
-        });
+    if (operations->body.empty()) return responder.ok_with(RawJson{"[]"});
+    services.points.update(request.params[0], std::move(operations->body), *context,
+                           reply_with(std::move(responder), append_update_results));
 }
 
 }  // namespace
@@ -103,10 +87,8 @@ void add_point_update_routes(Router& router, const Services& services) {
     add(Method::kPut, "/payload", decode_overwrite_payload);
     add(Method::kPost, "/payload/delete", decode_delete_payload);
     add(Method::kPost, "/payload/clear", decode_clear_payload);
-    router.add(Method::kPost, "/collections/{collection_name}/points/batch",
-               [&services](Request& request, Responder responder) {
-                   update_batch(services, request, std::move(responder));
-               });
+    add_route(router, services, Method::kPost, "/collections/{collection_name}/points/batch",
+              update_batch);
     add_route(router, services, Method::kPost,
               "/collections/{collection_name}/shards/{shard_id}/cleanup", clean_up);
 }

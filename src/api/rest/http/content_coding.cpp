@@ -10,7 +10,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 

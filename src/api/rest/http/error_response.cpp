@@ -5,7 +5,7 @@
 
 #include <qdrantd/base/redaction.hpp>
 
-#include "api/rest/json/json_text.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
@@ -87,11 +87,7 @@ Response error_response(const Error& error, double seconds) {
         response.body = error.message;
         return response;
     }
-    response.body = R"({"status":{"error":)";
-    append_json_string(response.body, text_of(error));
-    response.body += R"(},"time":)";
-    append_f64(response.body, seconds);
-    response.body.push_back('}');
+    response.body = model::json_text({{"status", {{"error", text_of(error)}}}, {"time", seconds}});
     return response;
 }
 

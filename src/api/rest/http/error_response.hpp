@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Maps error codes to HTTP statuses and response texts.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include "api/rest/http/message.hpp"

@@ -4,9 +4,7 @@
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/model/report/explain_json.hpp>
 
-#include "api/rest/codec/monitoring/encode_usage.hpp"
 #include "api/rest/http/error_response.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -15,48 +13,44 @@ namespace {
 /// An estimate of the response envelope around the result.
 constexpr std::size_t kEnvelopeBytes = 128;
 
-void append_inference(std::string& out, const cluster::InferenceContext& models) {
-    out += R"("inference":{"models":{)";
-    for (bool first = true; const auto& [name, tokens] : models.tokens) {
-        if (!std::exchange(first, false)) out.push_back(',');
-        append_json_string(out, name);
-        out += R"(:{"tokens":)";
-        append_int(out, tokens);
-        out.push_back('}');
-    }
-    out += "}}";
-}
-
 /// `hardware` is null if it is not reported. `usage` is omitted if there is nothing to report.
-void append_usage(std::string& out, const model::RequestReport* hardware,
+void append_usage(JsonWriter& out, const model::RequestReport* hardware,
                   const cluster::InferenceContext* models) {
     const bool used = models != nullptr && !models->tokens.empty();
     if (hardware == nullptr && !used) return;
-    out += R"(,"usage":{)";
-    if (hardware != nullptr) {
-        out += R"("hardware":)";
-        append_hardware(out, hardware->usage());
-        out.push_back(',');
-    }
+    out.key("usage").begin_object();
+    if (hardware != nullptr) append_hardware(out.key("hardware"), hardware->usage());
     if (used) {
-        append_inference(out, *models);
+        out.key("inference").begin_object();
+        out.key("models").begin_object();
+        for (const auto& [name, tokens] : models->tokens)
+            out.member(name, {{"tokens", tokens}});
+        out.end_object();
+        out.end_object();
     } else {
-        out += R"("inference":null)";
+        out.member("inference", nullptr);
     }
-    out.push_back('}');
+    out.end_object();
 }
 
 }  // namespace
 
-void append_warnings(std::string& out, const std::vector<std::string>& warnings) {
+void append_warnings(JsonWriter& out, const std::vector<std::string>& warnings) {
     if (warnings.empty()) return;
-    out += R"(,"warnings":[)";
-    for (std::size_t i = 0; i < warnings.size(); ++i) {
-        out += i > 0 ? R"(,{"message":)" : R"({"message":)";
-        append_json_string(out, warnings[i]);
-        out.push_back('}');
-    }
-    out.push_back(']');
+    out.key("warnings").begin_array();
+    for (const auto& warning : warnings)
+        out.value({{"message", warning}});
+    out.end_array();
+}
+
+void append_hardware(JsonWriter& out, const model::HardwareUsage& usage) {
+    out.value({{"cpu", usage.cpu},
+               {"payload_io_read", usage.payload_io_read},
+               {"payload_io_write", usage.payload_io_write},
+               {"payload_index_io_read", usage.payload_index_io_read},
+               {"payload_index_io_write", usage.payload_index_io_write},
+               {"vector_io_read", usage.vector_io_read},
+               {"vector_io_write", usage.vector_io_write}});
 }
 
 Responder::~Responder() {
@@ -82,29 +76,35 @@ void Responder::send(Response response) {
     if (once) once(std::move(response));
 }
 
-void Responder::ok(const std::function<void(std::string&)>& append, std::uint32_t status) {
+void Responder::ok(const std::function<void(JsonWriter&)>& append, std::uint32_t status) {
     Response response;
     response.status = status;
     try {
+        JsonWriter out;
         // The reserved bytes approximate the size of the response.
-        if (reservation_) response.body.reserve(reservation_->bytes() + kEnvelopeBytes);
-        response.body += R"({"result":)";
-        append(response.body);
-        response.body += R"(,"status":"ok","time":)";
-        append_f64(response.body, seconds());
-        append_warnings(response.body, warnings_);
-        append_usage(response.body, report_hardware_ ? report_.get() : nullptr, models_.get());
-        if (report_ && report_->detailed()) {
-            response.body += R"(,"explain":)";
-            response.body += model::explain_json(*report_);
-        }
-        response.body.push_back('}');
+        if (reservation_) out.reserve(reservation_->bytes() + kEnvelopeBytes);
+        out.text(R"({"result":)");
+        append(out);
+        out.members({{"status", "ok"}, {"time", seconds()}});
+        append_warnings(out, warnings_);
+        append_usage(out, report_hardware_ ? report_.get() : nullptr, models_.get());
+        if (report_ && report_->detailed())
+            out.member("explain", RawJson{model::explain_json(*report_)});
+        out.end_object();
+        response.body = out.take();
     } catch (const std::bad_alloc&) {
-        response = Response();
         return error(out_of_memory());
     }
     response.reservation = std::move(reservation_);
     send(std::move(response));
+}
+
+void Responder::ok_with(const model::JsonLiteral& result) {
+    ok([&result](JsonWriter& out) { out.value(result); });
+}
+
+void Responder::send_text(std::uint32_t status, std::string text) {
+    send({.status = status, .content_type = "text/plain; charset=utf-8", .body = std::move(text)});
 }
 
 void Responder::error(const Error& error) { send(error_response(error, seconds())); }

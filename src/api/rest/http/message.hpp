@@ -21,8 +21,8 @@
 #include <qdrantd/base/unique_function.hpp>
 #include <qdrantd/cluster/services/point_service.hpp>
 
+#include "api/rest/codec/json.hpp"
 #include "api/rest/http/uploaded_file.hpp"
-#include "api/rest/json/json_value.hpp"
 
 namespace qdrantd::rest {
 
@@ -103,8 +103,10 @@ class Responder {
     /// Adds `warnings` beside the result of a successful response, unless the list is empty.
     void warn(std::vector<std::string> warnings) { warnings_ = std::move(warnings); }
     void send(Response response);
-    /// Sends a successful response. `append` appends the JSON of the result to its argument.
-    void ok(const std::function<void(std::string&)>& append, std::uint32_t status = 200);
+    /// Sends a successful response. `append` writes the result.
+    void ok(const std::function<void(JsonWriter&)>& append, std::uint32_t status = 200);
+    void ok_with(const model::JsonLiteral& result);
+    void send_text(std::uint32_t status, std::string text);
     void error(const Error& error);
     /// Sends an error that was found during decoding, with a `time` of 0.0.
     void reject(const Error& error);
@@ -122,8 +124,10 @@ class Responder {
     std::vector<std::string> warnings_;
 };
 
-/// Appends `,"warnings":[{"message":…}]` to the fields of an object, unless the list is empty.
-void append_warnings(std::string& out, const std::vector<std::string>& warnings);
+/// Adds `"warnings":[{"message":…}]` to the open object, unless the list is empty.
+void append_warnings(JsonWriter& out, const std::vector<std::string>& warnings);
+/// Appends the counters of `usage.hardware`.
+void append_hardware(JsonWriter& out, const model::HardwareUsage& usage);
 
 /// Collects the request's credentials for inference. The response reports the tokens used.
 std::shared_ptr<cluster::InferenceContext> make_inference_context(const Request& request,

@@ -40,7 +40,7 @@ std::optional<std::string> parameter(std::string_view header, std::string_view n
         header.remove_prefix(at + 1);
         const auto equals = header.find('=');
         if (equals == std::string_view::npos) return std::nullopt;
-        const bool wanted = equals_ignore_case(trimmed(header.substr(0, equals)), name);
+        const bool is_named = equals_ignore_case(trimmed(header.substr(0, equals)), name);
         header.remove_prefix(equals + 1);
         std::string value;
         std::size_t used = 0;
@@ -53,7 +53,7 @@ std::optional<std::string> parameter(std::string_view header, std::string_view n
             used = std::min(header.find(';'), header.size());
             value = std::string(trimmed(header.substr(0, used)));
         }
-        if (wanted) return value;
+        if (is_named) return value;
         at = header.find(';', used);
     }
     return std::nullopt;

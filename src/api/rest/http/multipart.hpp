@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Extracts one file from a streamed `multipart/form-data` body (RFC 7578, RFC 2046 §5.1) in bounded
-// memory. Call feed() for each chunk, which appends the bytes of the wanted part to `out`, and
+// memory. Call feed() for each chunk, which appends the bytes of the selected part to `out`, and
 // finish() at the end of the body.
 // Thread safety: use from one thread.
 // Errors: kFormat for a malformed body.

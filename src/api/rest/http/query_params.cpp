@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "api/rest/json/json_text.hpp"
+#include <qdrantd/model/json/utf8.hpp>
 
 namespace qdrantd::rest {
 
@@ -50,7 +50,7 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
             i += 2;
         }
     }
-    if (!is_utf8(out)) return std::nullopt;
+    if (!model::is_utf8(out)) return std::nullopt;
     return out;
 }
 

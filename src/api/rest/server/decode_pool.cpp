@@ -49,7 +49,8 @@ DecodeCost DecodeCost::of(std::string_view text) {
 DecodePool::DecodePool(const Options& options)
     : decoded_(ByteBudget::make(options.max_decoded_bytes)),
       parsing_(ByteBudget::make(options.max_parsing_bytes)),
-      pool_({.name = "decode", .threads = options.decode_threads, .queue_capacity = 256}) {}
+      decoders_(
+          {.name = "rest-decode", .concurrency = options.decode_threads, .queue_capacity = 256}) {}
 
 Result<ByteBudget::Reservation> DecodePool::charge(std::size_t decoded) {
     auto reservation = decoded_->take(decoded);
@@ -60,7 +61,7 @@ Result<ByteBudget::Reservation> DecodePool::charge(std::size_t decoded) {
 }
 
 Status DecodePool::run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work) {
-    return pool_.post([this, parsing, work = std::move(work)]() mutable {
+    return decoders_.post([this, parsing, work = std::move(work)]() mutable {
         auto reservation = parsing_->take_until(parsing, Deadline::after(kParseMemoryTimeout));
         Status status;
         if (!reservation) {

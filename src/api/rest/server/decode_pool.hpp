@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decodes large bodies on dedicated threads, so that they do not delay small requests. A parsed
+// Decodes large bodies outside the REST workers, so that they do not delay small requests. A parsed
 // document of numbers takes dozens of times the size of its text, so a memory budget limits how
 // many bodies are decoded at once. Call charge() for every request before decoding, hold the
 // reservation until the response is ready, and pass large bodies to run().
@@ -9,11 +9,11 @@
 #pragma once
 
 #include <qdrantd/api/rest/server.hpp>
-#include <qdrantd/base/concurrency/executor.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/base/memory/byte_budget.hpp>
 #include <qdrantd/base/resource_gauges.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
@@ -34,13 +34,13 @@ class DecodePool {
     /// wait times out. Fails immediately if the queue is full.
     Status run(std::size_t parsing, UniqueFunction<void(Status, JsonParser&)> work);
     /// Waits for the accepted tasks to finish.
-    void stop() { pool_.stop(); }
+    void stop() { decoders_.stop(); }
 
   private:
     const std::shared_ptr<ByteBudget> decoded_;
     const std::shared_ptr<ByteBudget> parsing_;
-    ThreadPool pool_;
-    const QueueGauge queue_{"rest_decode", pool_};
+    TaskQueue decoders_;
+    const QueueGauge queue_{"rest_decode", decoders_};
     const MemoryGauge bytes_{"rest_requests", [decoded = decoded_, parsing = parsing_] {
                                  return decoded->used() + parsing->used();
                              }};

@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include <qdrantd/base/assert.hpp>
+#include <qdrantd/base/concurrency/task_queue.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/process_limits.hpp>
 #include <qdrantd/net/listener.hpp>
@@ -149,7 +150,7 @@ struct Server::Impl {
     Router router;
     std::shared_ptr<BodyBudget> budget;
     std::optional<DecodePool> decoder;
-    std::optional<ThreadPool> files;  // file I/O of uploads and downloads
+    std::optional<TaskQueue> files;  // file I/O of uploads and downloads
     std::vector<std::shared_ptr<Worker>> workers;
     std::optional<net::Listener> listener;
     std::uint16_t port = 0;
@@ -170,7 +171,7 @@ Status Server::start() {
     auto& impl = *impl_;
     impl.decoder.emplace(impl.options);
     impl.files.emplace(
-        ThreadPool::Options{.name = "rest-files", .threads = 2, .queue_capacity = 1000});
+        TaskQueue::Options{.name = "rest-files", .concurrency = 2, .queue_capacity = 1000});
     for (std::size_t i = 0; i < impl.options.threads; ++i) {
         impl.workers.push_back(std::make_shared<Worker>(impl.services, impl.router, impl.budget,
                                                         *impl.decoder, *impl.files));

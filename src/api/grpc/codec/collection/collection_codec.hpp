@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes collection requests and encodes collection info.
-// Thread safety: all functions are stateless.
 // Errors: those of config_codec.hpp. All out-of-range values are reported in one error.
 #pragma once
 

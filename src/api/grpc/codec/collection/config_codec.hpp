@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Converts the sections of a collection's configuration between Protobuf and the model. Fields that
 // the client did not set are omitted from responses.
-// Thread safety: all functions are stateless.
 // Errors: kFormat with Qdrant's texts. Ranges are checked by validate_decoded.hpp.
 #pragma once
 

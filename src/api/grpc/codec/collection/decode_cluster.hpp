@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes operations on the shards of a collection.
-// Thread safety: all functions are stateless.
 // Errors: kFormat for a missing operation or shard key, and kValidation as in the REST API.
 #pragma once
 

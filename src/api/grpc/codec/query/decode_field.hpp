@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes a condition on one payload field: match, range, geo area or values count.
-// Thread safety: all functions are stateless.
 // Errors: as in codec.hpp.
 #pragma once
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes a score formula into model::Formula.
-// Thread safety: all functions are stateless.
 // Errors: as in codec.hpp; kBadInput for an invalid variable.
 #pragma once
 

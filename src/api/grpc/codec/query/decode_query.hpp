@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes query, batch, group, facet and distance matrix requests into model types. The query
 // service checks whether the parts of a query are compatible.
-// Thread safety: all functions are stateless.
 // Errors: as in codec.hpp; kBadInput if prefetches are nested too deeply.
 #pragma once
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the `query` field of a query stage.
-// Thread safety: all functions are stateless.
 // Errors: as in codec.hpp; kFormat with Qdrant's text for a missing variant.
 #pragma once
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the options that all query messages share. A field name has the same meaning in every
 // message.
-// Thread safety: all functions are stateless.
 // Errors: as in codec.hpp. Field paths are relative to the message that is being decoded.
 #pragma once
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the legacy search, recommend and discover requests, with their batch and group forms,
 // into model::Query.
-// Thread safety: all functions are stateless.
 // Errors: as in codec.hpp.
 #pragma once
 

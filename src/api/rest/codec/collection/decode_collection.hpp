@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the bodies of collection, alias and payload index requests.
-// Thread safety: all functions are stateless.
 // Errors: as in decode_common.hpp.
 #pragma once
 
@@ -8,13 +7,16 @@
 
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/model/config/collection_config.hpp>
+#include <qdrantd/model/config/collection_config_json.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
-Result<model::CreateCollection> decode_create_collection(const JsonValue& value);
-Result<model::CollectionPatch> decode_collection_patch(const JsonValue& value);
+using model::decode_collection_patch;
+using model::decode_create_collection;
+using model::decode_new_vector;
+
 Result<std::vector<cluster::AliasAction>> decode_alias_actions(const JsonValue& value);
 
 struct FieldIndexRequest {

@@ -7,223 +7,160 @@
 
 #include <qdrantd/consensus/report.hpp>
 
-#include "api/rest/json/json_text.hpp"
-
 namespace qdrantd::rest {
 
 namespace {
 
 using consensus::ConsensusStatus;
 
-/// Appends a quoted RFC 3339 timestamp with millisecond precision.
-void append_time(std::string& out, std::int64_t unix_ms) {
+/// Returns an RFC 3339 timestamp with millisecond precision.
+std::string format_unix_ms(std::int64_t unix_ms) {
     const std::time_t seconds = unix_ms / 1000;
     std::tm utc{};
     gmtime_r(&seconds, &utc);
-    out += fmt::format(R"("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z")", utc.tm_year + 1900,
+    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", utc.tm_year + 1900,
                        utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
                        unix_ms % 1000);
 }
 
 /// The state's tag has the same name as the field that contains it.
-void append_thread_status(std::string& out, std::string_view thread_state,
+void append_thread_status(JsonWriter& out, std::string_view thread_state,
                           std::int64_t last_update_unix_ms, std::string_view error) {
-    out += R"("consensus_thread_status":{"consensus_thread_status":)";
-    append_json_string(out, thread_state);
-    if (thread_state == "working") {
-        out += R"(,"last_update":)";
-        append_time(out, last_update_unix_ms);
-    } else if (thread_state == "stopped_with_err") {
-        out += R"(,"err":)";
-        append_json_string(out, error);
-    }
-    out.push_back('}');
+    out.member(
+        "consensus_thread_status",
+        {{"consensus_thread_status", thread_state},
+         {"last_update", only_if(thread_state == "working", format_unix_ms(last_update_unix_ms))},
+         {"err", only_if(thread_state == "stopped_with_err", error)}});
 }
 
-void append_thread_status(std::string& out, const ConsensusStatus& status) {
+void append_thread_status(JsonWriter& out, const ConsensusStatus& status) {
     append_thread_status(out, consensus::thread_state_name(status.lane), status.last_update_unix_ms,
                          status.lane_error);
 }
 
-/// Appends `"role":"Leader"` or the like, with null until the first role is known.
-void append_role(std::string& out, const ConsensusStatus& status) {
-    out += R"("role":)";
-    if (status.role) {
-        append_json_string(out, consensus::role_name(*status.role));
-    } else {
-        out += "null";
-    }
+/// The role is null until the first one is known.
+model::JsonLiteral role_of(const ConsensusStatus& status) {
+    if (!status.role) return nullptr;
+    return consensus::role_name(*status.role);
 }
 
-void append_peers(std::string& out, const std::map<PeerId, std::string>& peers) {
-    out += R"("peers":{)";
-    std::string_view comma;
-    for (const auto& [id, uri] : peers) {
-        out += fmt::format(R"({}"{}":{{"uri":)", comma, id.value);
-        append_json_string(out, uri);
-        out.push_back('}');
-        comma = ",";
-    }
-    out.push_back('}');
+/// A qdrantd extension. Peers at the same index have the same hash, which is a string because
+/// JavaScript rounds large numbers.
+void append_metadata_state(JsonWriter& out, std::uint64_t applied, std::uint64_t hash) {
+    out.member("metadata_state", {{"index", applied}, {"hash", fmt::format("{:016x}", hash)}});
 }
 
-void append_raft_info(std::string& out, const ConsensusStatus& status) {
-    out += fmt::format(R"("raft_info":{{"term":{},"commit":{},"pending_operations":{},"leader":)",
-                       status.term, status.commit, status.pending);
-    if (status.role) {
-        append_int(out, status.leader.value);
-    } else {
-        out += "null";
-    }
-    out.push_back(',');
-    append_role(out, status);
-    out += status.is_voter ? R"(,"is_voter":true})" : R"(,"is_voter":false})";
+void append_peers(JsonWriter& out, const std::map<PeerId, std::string>& peers) {
+    out.key("peers").begin_object();
+    for (const auto& [id, uri] : peers)
+        out.member(std::to_string(id.value), {{"uri", uri}});
+    out.end_object();
 }
 
-void append_send_failures(std::string& out,
-                          const std::map<std::string, consensus::SendFailure>& failures) {
-    out += R"("message_send_failures":{)";
-    std::string_view comma;
-    for (const auto& [uri, failure] : failures) {
-        out += comma;
-        append_json_string(out, uri);
-        out += fmt::format(R"(:{{"count":{},"latest_error":)", failure.count);
-        append_json_string(out, failure.latest_error);
-        out += R"(,"latest_error_timestamp":)";
-        append_time(out, failure.latest_error_unix_ms);
-        out.push_back('}');
-        comma = ",";
-    }
-    out.push_back('}');
-}
-
-void append_status(std::string& out, const cluster::ClusterInfo& info) {
+void append_status(JsonWriter& out, const cluster::ClusterInfo& info) {
     const auto& status = info.consensus;
-    out += fmt::format(
-        R"("status":{{"number_of_peers":{},"term":{},"commit":{},"pending_operations":{},)",
-        info.peers.size(), status.term, status.commit, status.pending);
-    append_role(out, status);
-    out +=
-        fmt::format(R"(,"is_voter":{},"peer_id":{},)", status.is_voter, status.identity.peer.value);
+    out.begin_object({{"number_of_peers", info.peers.size()},
+                      {"term", status.term},
+                      {"commit", status.commit},
+                      {"pending_operations", status.pending},
+                      {"role", role_of(status)},
+                      {"is_voter", status.is_voter},
+                      {"peer_id", status.identity.peer}});
     append_thread_status(out, status);
-    // A qdrantd extension. Peers at the same index have the same hash, which is a string because
-    // JavaScript rounds large numbers.
-    out += fmt::format(R"(,"metadata_state":{{"index":{},"hash":"{:016x}"}}}})", status.applied,
-                       status.state_hash);
+    append_metadata_state(out, status.applied, status.state_hash);
+    out.end_object();
 }
 
-void append_config(std::string& out, const ReportedClusterSettings& settings) {
-    out += fmt::format(R"("config":{{"grpc_timeout_ms":{},"p2p":{{"connection_pool_size":{}}},)"
-                       R"("consensus":{{"max_message_queue_size":{},"tick_period_ms":{},)"
-                       R"("bootstrap_timeout_sec":{}}}}})",
-                       settings.grpc_timeout_ms, settings.connection_pool_size,
-                       settings.max_message_queue_size, settings.tick_period_ms,
-                       settings.bootstrap_timeout_sec);
-}
-
-void append_peer_details(std::string& out, const consensus::PeerReport& report) {
-    out += R"(,"details":{"version":)";
-    append_json_string(out, report.version);
-    out += R"(,"role":)";
-    if (report.role.empty()) {
-        out += "null";
-    } else {
-        append_json_string(out, report.role);
-    }
-    const auto pending = report.commit - std::min(report.commit, report.applied);
-    out += fmt::format(R"(,"is_voter":{},"term":{},"commit":{},"num_pending_operations":{},)",
-                       report.is_voter, report.term, report.commit, pending);
+void append_peer_details(JsonWriter& out, const consensus::PeerReport& report) {
+    out.begin_object(
+        {{"version", report.version},
+         {"role", or_null(unless_empty(report.role))},
+         {"is_voter", report.is_voter},
+         {"term", report.term},
+         {"commit", report.commit},
+         {"num_pending_operations", report.commit - std::min(report.commit, report.applied)}});
     append_thread_status(out, report.lane, report.last_update_unix_ms, report.lane_error);
-    out += fmt::format(R"(,"metadata_state":{{"index":{},"hash":"{:016x}"}}}})", report.applied,
-                       report.state_hash);
+    append_metadata_state(out, report.applied, report.state_hash);
+    out.end_object();
 }
 
 }  // namespace
 
-void append_cluster_info(std::string& out, const cluster::ClusterInfo& info) {
-    if (!info.enabled) {
-        out += R"({"status":"disabled"})";
-        return;
-    }
-    out += fmt::format(R"({{"status":"enabled","peer_id":{},)", info.consensus.identity.peer.value);
+void append_cluster_info(JsonWriter& out, const cluster::ClusterInfo& info) {
+    if (!info.enabled) return out.value({{"status", "disabled"}});
+    const auto& status = info.consensus;
+    out.begin_object({{"status", "enabled"}, {"peer_id", status.identity.peer}});
     append_peers(out, info.peers);
-    out.push_back(',');
-    append_raft_info(out, info.consensus);
-    out.push_back(',');
-    append_thread_status(out, info.consensus);
-    out.push_back(',');
-    append_send_failures(out, info.send_failures);
-    out.push_back('}');
+    out.member("raft_info", {{"term", status.term},
+                             {"commit", status.commit},
+                             {"pending_operations", status.pending},
+                             {"leader", or_null(only_if(status.role.has_value(), status.leader))},
+                             {"role", role_of(status)},
+                             {"is_voter", status.is_voter}});
+    append_thread_status(out, status);
+    out.key("message_send_failures").begin_object();
+    for (const auto& [uri, failure] : info.send_failures) {
+        out.member(uri, {{"count", failure.count},
+                         {"latest_error", failure.latest_error},
+                         {"latest_error_timestamp", format_unix_ms(failure.latest_error_unix_ms)}});
+    }
+    out.end_object();
+    out.end_object();
 }
 
-void append_cluster_telemetry(std::string& out, const cluster::ClusterInfo& info,
+void append_cluster_telemetry(JsonWriter& out, const cluster::ClusterInfo& info,
                               const ReportedClusterSettings& settings, std::uint64_t level,
                               const PeersHealth* health,
                               const std::map<std::string, std::string>& keys) {
-    out += fmt::format(R"({{"enabled":{},"resharding_enabled":{})", info.enabled,
-                       info.enabled && settings.resharding_enabled);
+    out.begin_object({{"enabled", info.enabled},
+                      {"resharding_enabled", info.enabled && settings.resharding_enabled}});
     if (info.enabled && level >= 1) {
-        out.push_back(',');
-        append_status(out, info);
-        out += R"(,"metadata":{)";
-        std::string_view comma;
-        for (const auto& [key, json] : keys) {
-            out += comma;
-            append_json_string(out, key);
-            out += ":" + json;
-            comma = ",";
-        }
-        out.push_back('}');
+        append_status(out.key("status"), info);
+        out.key("metadata").begin_object();
+        for (const auto& [key, json] : keys)
+            out.member(key, RawJson{json});
+        out.end_object();
     }
     if (info.enabled && level >= 2) {
-        out.push_back(',');
-        append_config(out, settings);
-        out.push_back(',');
+        out.member("config", {{"grpc_timeout_ms", settings.grpc_timeout_ms},
+                              {"p2p", {{"connection_pool_size", settings.connection_pool_size}}},
+                              {"consensus",
+                               {{"max_message_queue_size", settings.max_message_queue_size},
+                                {"tick_period_ms", settings.tick_period_ms},
+                                {"bootstrap_timeout_sec", settings.bootstrap_timeout_sec}}}});
         append_peers(out, info.peers);
     }
     if (info.enabled && level >= 3 && health != nullptr) {
-        out += R"(,"peer_metadata":{)";
-        std::string_view comma;
+        out.key("peer_metadata").begin_object();
         for (const auto& [id, peer] : *health) {
-            if (!peer.responsive) continue;
-            out += fmt::format(R"({}"{}":{{"version":)", comma, id.value);
-            append_json_string(out, peer.report.version);
-            out.push_back('}');
-            comma = ",";
+            if (peer.responsive)
+                out.member(std::to_string(id.value), {{"version", peer.report.version}});
         }
-        out.push_back('}');
+        out.end_object();
     }
-    out.push_back('}');
+    out.end_object();
 }
 
-void append_distributed_telemetry(std::string& out, const ReplicasByCollection& collections,
+void append_distributed_telemetry(JsonWriter& out, const ReplicasByCollection& collections,
                                   const PeersHealth* health) {
-    out += R"({"collections":{)";
-    std::string_view comma;
-    for (const auto& [name, replicas] : collections) {
-        out += comma;
-        append_json_string(out, name);
-        out.push_back(':');
-        append_replicas(out, name, replicas);
-        comma = ",";
+    out.begin_object();
+    out.key("collections").begin_object();
+    for (const auto& [name, replicas] : collections)
+        append_replicas(out.key(name), name, replicas);
+    out.end_object();
+    if (health != nullptr) {
+        out.key("cluster").begin_object({{"enabled", true}, {"number_of_peers", health->size()}});
+        out.key("peers").begin_object();
+        for (const auto& [id, peer] : *health) {
+            out.key(std::to_string(id.value))
+                .begin_object({{"uri", peer.uri}, {"responsive", peer.responsive}});
+            if (peer.responsive) append_peer_details(out.key("details"), peer.report);
+            out.end_object();
+        }
+        out.end_object();
+        out.end_object();
     }
-    out.push_back('}');
-    if (health == nullptr) {
-        out.push_back('}');
-        return;
-    }
-    out += fmt::format(R"(,"cluster":{{"enabled":true,"number_of_peers":{},"peers":{{)",
-                       health->size());
-    comma = "";
-    for (const auto& [id, peer] : *health) {
-        out += fmt::format(R"({}"{}":{{"uri":)", comma, id.value);
-        append_json_string(out, peer.uri);
-        out += peer.responsive ? R"(,"responsive":true)" : R"(,"responsive":false)";
-        if (peer.responsive) append_peer_details(out, peer.report);
-        out.push_back('}');
-        comma = ",";
-    }
-    out += "}}}";
+    out.end_object();
 }
 
 }  // namespace qdrantd::rest

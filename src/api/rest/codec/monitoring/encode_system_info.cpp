@@ -7,11 +7,7 @@
 #include <iterator>
 #include <thread>
 
-#include <fmt/core.h>
-
 #include <qdrantd/base/memory/process_memory.hpp>
-
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -50,13 +46,6 @@ std::string cpu_flags() {
     return flags;
 }
 
-void append_text_field(std::string& out, std::string_view name, const std::string& value) {
-    if (value.empty()) return;
-    out += fmt::format(R"("{}":)", name);
-    append_json_string(out, value);
-    out.push_back(',');
-}
-
 }  // namespace
 
 std::string os_release_value(std::string_view os_release, std::string_view name) {
@@ -73,21 +62,22 @@ std::string os_release_value(std::string_view os_release, std::string_view name)
     return {};
 }
 
-void append_system_info(std::string& out, const std::string& storage_path) {
+void append_system_info(JsonWriter& out, const std::string& storage_path) {
     constexpr std::uint64_t kKib = 1024;
     std::ifstream file("/etc/os-release");
     const std::string release{std::istreambuf_iterator<char>(file), {}};
     const auto runtime = container_runtime();
-    out.push_back('{');
-    append_text_field(out, "distribution", os_release_value(release, "ID"));
-    append_text_field(out, "distribution_version", os_release_value(release, "VERSION_ID"));
-    out += fmt::format(R"("is_docker":{},"container_runtime":"{}","cores":{},"ram_size":{},)",
-                       runtime == "docker", runtime, std::thread::hardware_concurrency(),
-                       memory_limit() / kKib);
     std::error_code error;
     const auto disk = std::filesystem::space(storage_path, error);
-    if (!error) out += fmt::format(R"("disk_size":{},)", disk.capacity / kKib);
-    out += fmt::format(R"("cpu_flags":"{}","cpu_endian":"little"}})", cpu_flags());
+    out.value({{"distribution", unless_empty(os_release_value(release, "ID"))},
+               {"distribution_version", unless_empty(os_release_value(release, "VERSION_ID"))},
+               {"is_docker", runtime == "docker"},
+               {"container_runtime", runtime},
+               {"cores", std::thread::hardware_concurrency()},
+               {"ram_size", memory_limit() / kKib},
+               {"disk_size", only_if(!error, disk.capacity / kKib)},
+               {"cpu_flags", cpu_flags()},
+               {"cpu_endian", "little"}});
 }
 
 }  // namespace qdrantd::rest

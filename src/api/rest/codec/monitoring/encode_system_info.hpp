@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Describes the host for GET /telemetry.
-// Thread safety: all functions are stateless.
 // Errors: none; information that the system does not provide is omitted.
 #pragma once
 
 #include <string>
 #include <string_view>
+
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
@@ -13,6 +14,6 @@ namespace qdrantd::rest {
 std::string os_release_value(std::string_view os_release, std::string_view name);
 
 /// Appends `{"distribution":…}`, including the size of the disk that holds `storage_path`.
-void append_system_info(std::string& out, const std::string& storage_path);
+void append_system_info(JsonWriter& out, const std::string& storage_path);
 
 }  // namespace qdrantd::rest

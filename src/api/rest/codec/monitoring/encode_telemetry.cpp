@@ -18,9 +18,7 @@
 #include "api/rest/codec/collection/encode_collection.hpp"
 #include "api/rest/codec/monitoring/encode_segment.hpp"
 #include "api/rest/codec/monitoring/encode_system_info.hpp"
-#include "api/rest/codec/monitoring/telemetry_object.hpp"
-#include "api/rest/json/json_text.hpp"
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/http/message.hpp"
 
 namespace qdrantd::rest {
 
@@ -29,18 +27,6 @@ namespace {
 using cluster::CollectionClusterInfo;
 using cluster::ShardReplicaInfo;
 using metrics::EndpointStatistics;
-
-template <typename List, typename Append>
-void append_telemetry_list(std::string& out, const List& list, Append append) {
-    out.push_back('[');
-    std::string_view comma;
-    for (const auto& entry : list) {
-        out += comma;
-        append(entry);
-        comma = ",";
-    }
-    out.push_back(']');
-}
 
 std::string anonymized(std::string_view name) {
     // The key is random per process, which defeats precomputed tables of common names.
@@ -103,57 +89,52 @@ std::string output_of(const audit::Options& log) {
     return output + (log.stream == stdout ? "stdout" : "stderr");
 }
 
-void append_audit_log(std::string& out, const audit::Options& log,
-                      const TelemetryRequest& request) {
-    TelemetryObject object(out);
-    object.text("dir", request.anonymize ? anonymized(log.directory) : log.directory);
-    object.text("rotation", log.rotation == audit::Rotation::kDaily ? "daily" : "hourly");
-    object.number("max_log_files", log.files_max);
-    object.flag("trust_forwarded_headers", log.trust_forwarded);
-    object.flag("log_api", log.log_api);
-    object.text("output", output_of(log));
-    object.end();
-}
-
-void append_process(std::string& out, const Options& options, const TelemetryRequest& request,
+void append_process(JsonWriter& out, const Options& options, const TelemetryRequest& request,
                     const ProcessIdentity& process) {
-    TelemetryObject app(out);
-    app.text("name", "qdrant");
-    app.text("version", options.version);
-    append_timestamp(app.field("startup"), process.started_micros);
-    if (options.reported.jwt_rbac) app.flag("jwt_rbac", *options.reported.jwt_rbac);
-    if (options.reported.hide_jwt_dashboard)
-        app.flag("hide_jwt_dashboard", *options.reported.hide_jwt_dashboard);
+    out.begin_object({{"name", "qdrant"},
+                      {"version", options.version},
+                      {"startup", JsonTimestamp{process.started_micros}},
+                      {"jwt_rbac", options.reported.jwt_rbac},
+                      {"hide_jwt_dashboard", options.reported.hide_jwt_dashboard}});
     // The section reveals a directory of the server.
-    if (options.audit && request.caller->global_access != access::GlobalAccess::kListed)
-        append_audit_log(app.field("audit"), options.audit->options(), request);
-    if (request.level >= 1) {
-        app.field("features") += fmt::format(
-            R"({{"debug":false,"service_debug_feature":false,"recovery_mode":{},"gpu":false,)"
-            R"("rocksdb":true,"staging":false}})",
-            options.reported.recovery_mode);
-        // Qdrant's runtime features switch components that qdrantd does not have.
-        app.field("runtime_features") += "{}";
-        app.text("low_memory_mode", is_low_memory_mode(LowMemoryMode::kNoPopulate)   ? "no_populate"
-                                    : is_low_memory_mode(LowMemoryMode::kNoResident) ? "no_resident"
-                                                                                     : "disabled");
-        append_system_info(app.field("system"), options.reported.storage_path);
+    if (options.audit && request.caller->global_access != access::GlobalAccess::kListed) {
+        const auto& log = options.audit->options();
+        out.member("audit",
+                   {{"dir", request.anonymize ? anonymized(log.directory) : log.directory},
+                    {"rotation", log.rotation == audit::Rotation::kDaily ? "daily" : "hourly"},
+                    {"max_log_files", log.files_max},
+                    {"trust_forwarded_headers", log.trust_forwarded},
+                    {"log_api", log.log_api},
+                    {"output", output_of(log)}});
     }
-    app.end();
+    if (request.level >= 1) {
+        out.member("features", {{"debug", false},
+                                {"service_debug_feature", false},
+                                {"recovery_mode", options.reported.recovery_mode},
+                                {"gpu", false},
+                                {"rocksdb", true},
+                                {"staging", false}});
+        // Qdrant's runtime features switch components that qdrantd does not have.
+        out.member("runtime_features", RawJson{"{}"});
+        out.member("low_memory_mode", is_low_memory_mode(LowMemoryMode::kNoPopulate) ? "no_populate"
+                                      : is_low_memory_mode(LowMemoryMode::kNoResident)
+                                          ? "no_resident"
+                                          : "disabled");
+        append_system_info(out.key("system"), options.reported.storage_path);
+    }
+    out.end_object();
 }
 
-void append_latency(std::string& out, const metrics::LatencyStatistics& latency,
+void append_latency(JsonWriter& out, const metrics::LatencyStatistics& latency,
                     std::uint64_t level) {
-    TelemetryObject object(out);
-    object.number("count", latency.count);
-    object.number("avg_duration_micros", latency.average);
+    out.begin_object({{"count", latency.count}, {"avg_duration_micros", latency.average}});
     if (level >= 1) {
-        object.number("min_duration_micros", latency.shortest);
-        object.number("max_duration_micros", latency.longest);
-        object.number("total_duration_micros", latency.total);
-        append_timestamp(object.field("last_responded"), latency.last);
+        out.members({{"min_duration_micros", latency.shortest},
+                     {"max_duration_micros", latency.longest},
+                     {"total_duration_micros", latency.total},
+                     {"last_responded", JsonTimestamp{latency.last}}});
     }
-    object.end();
+    out.end_object();
 }
 
 using StatisticsSpan = std::span<const EndpointStatistics>;
@@ -172,60 +153,36 @@ StatisticsSpan take_equal(StatisticsSpan& statistics, KeyOf key_of) {
 }
 
 /// Groups the statistics by endpoint, and then by status.
-void append_responses(std::string& out, StatisticsSpan statistics, std::uint64_t level) {
+void append_responses(JsonWriter& out, StatisticsSpan statistics, std::uint64_t level) {
     const auto endpoint = [](const EndpointStatistics& entry) {
         return entry.method.empty() ? entry.endpoint
                                     : fmt::format("{} {}", entry.method, entry.endpoint);
     };
-    TelemetryObject endpoints(out);
+    out.begin_object();
     while (!statistics.empty()) {
         const auto group = take_equal(statistics, endpoint);
-        TelemetryObject statuses(endpoints.field(endpoint(group.front())));
+        out.key(endpoint(group.front())).begin_object();
         for (const auto& entry : group)
-            append_latency(statuses.field(std::to_string(entry.status)), entry.latency, level);
-        statuses.end();
+            append_latency(out.key(std::to_string(entry.status)), entry.latency, level);
+        out.end_object();
     }
-    endpoints.end();
+    out.end_object();
 }
 
-void append_api_telemetry(std::string& out, StatisticsSpan all, StatisticsSpan by_collection,
+void append_api_telemetry(JsonWriter& out, StatisticsSpan all, StatisticsSpan by_collection,
                           const TelemetryRequest& request) {
-    TelemetryObject api(out);
-    append_responses(api.field("responses"), all, request.level);
+    out.begin_object();
+    append_responses(out.key("responses"), all, request.level);
     if (request.per_collection && !request.anonymize) {
-        TelemetryObject collections(api.field("per_collection_responses"));
+        out.key("per_collection_responses").begin_object();
         while (!by_collection.empty()) {
             const auto group = take_equal(
                 by_collection, [](const EndpointStatistics& entry) { return entry.collection; });
-            append_responses(collections.field(group.front().collection), group, request.level);
+            append_responses(out.key(group.front().collection), group, request.level);
         }
-        collections.end();
+        out.end_object();
     }
-    api.end();
-}
-
-/// Appends one section of the configuration in its API form.
-void append_section(std::string& out, const model::CollectionConfig& config,
-                    std::string_view section) {
-    auto text = model::collection_config_api_json(config);
-    JsonParser parser;
-    ValidationIssues issues;
-    const auto root = parser.parse(text, issues);
-    if (root.ok()) {
-        const auto fields = read_fields(*root, std::array<Field, 1>{{{section}}}, "an object");
-        if (fields.ok() && (*fields)[0] != nullptr) return (*fields)[0]->append_text(out);
-    }
-    out += "null";
-}
-
-void append_optimizer_status(std::string& out, const std::string& error) {
-    if (error.empty()) {
-        out += R"("ok")";
-        return;
-    }
-    TelemetryObject status(out);
-    status.text("error", redact_paths(error));
-    status.end();
+    out.end_object();
 }
 
 std::uint64_t count_vectors(const ShardReplicaInfo& replica) {
@@ -235,94 +192,82 @@ std::uint64_t count_vectors(const ShardReplicaInfo& replica) {
     return sum;
 }
 
-void append_collection_summary(std::string& out, const CollectionTelemetry& data) {
+void append_collection_summary(JsonWriter& out, const CollectionTelemetry& data) {
     std::uint64_t vectors = 0;
     if (data.replicas) {
         for (const auto& replica : data.replicas->local)
             vectors += count_vectors(replica);
     }
-    TelemetryObject object(out);
-    object.number("vectors", vectors);
-    append_optimizer_status(object.field("optimizers_status"), data.info->optimizer_error);
-    append_section(object.field("params"), data.info->config, "params");
-    object.end();
+    out.begin_object({{"vectors", vectors}});
+    append_optimizer_status(out.key("optimizers_status"), data.info->optimizer_error);
+    out.member("params", RawJson{model::collection_params_api_json(data.info->config.params)});
+    out.end_object();
 }
 
-void append_optimization(std::string& out, const cluster::ShardOptimizationInfo& shard_info,
-                         const model::Optimization& entry) {
-    TelemetryObject object(out);
-    object.text("name", entry.kind == model::Optimization::Kind::kVacuum ? "vacuum" : "indexing");
-    object.text("uuid", entry.id.to_string());
-    object.field("segment_ids") += "[0]";
-    object.field("segment_uuids") += fmt::format(R"(["{}"])", shard_info.id.to_string());
-    if (entry.end == model::Optimization::End::kDone) {
-        object.text("status", "done");
-    } else {
-        const bool failed = entry.end == model::Optimization::End::kFailed;
-        TelemetryObject status(object.field("status"));
-        status.text(failed ? "error" : "cancelled", redact_paths(entry.reason));
-        status.end();
+/// `shard` is null if its optimizations are not known.
+void append_optimization_log(JsonWriter& out, const std::string& error,
+                             const cluster::ShardOptimizationInfo* shard) {
+    out.begin_object();
+    append_optimizer_status(out.key("status"), error);
+    out.member("optimizations",
+               {{"count", shard != nullptr ? shard->info.optimizations.size() : 0}});
+    if (shard == nullptr) return out.end_object();
+    out.key("log").begin_array();
+    for (const auto& entry : shard->info.optimizations) {
+        const bool is_vacuum = entry.kind == model::Optimization::Kind::kVacuum;
+        out.begin_object({{"name", is_vacuum ? "vacuum" : "indexing"},
+                          {"uuid", entry.id.to_string()},
+                          {"segment_ids", RawJson{"[0]"}}});
+        out.key("segment_uuids").array(std::array{shard->id.to_string()});
+        append_optimization_outcome(out.key("status"), entry);
+        out.members({{"start_at", JsonTimestamp{entry.started_micros}},
+                     {"end_at", JsonTimestamp{entry.ended_micros}}});
+        out.end_object();
     }
-    append_timestamp(object.field("start_at"), entry.started_micros);
-    append_timestamp(object.field("end_at"), entry.ended_micros);
-    object.end();
+    out.end_array();
+    out.end_object();
 }
 
-void append_local_replica(std::string& out, const ShardReplicaInfo& replica,
+void append_local_replica(JsonWriter& out, const ShardReplicaInfo& replica,
                           const CollectionTelemetry& data, std::uint64_t level) {
     std::uint64_t pending = 0;
     for (const auto& [name, counts] : replica.vectors)
         pending += counts.pending;
-    TelemetryObject object(out);
-    object.text("status", !replica.corruption.empty() ? "red"
-                          : replica.optimizing        ? "yellow"
-                                                      : "green");
     const auto vectors = count_vectors(replica);
-    object.number("total_optimized_points", vectors - std::min(vectors, pending));
-    object.number("num_points", replica.points);
-    object.number("num_vectors", vectors);
-    TelemetryObject names(object.field("num_vectors_by_name"));
+    const auto* status = !replica.corruption.empty() ? "red"
+                         : replica.optimizing        ? "yellow"
+                                                     : "green";
+    out.begin_object({{"status", status},
+                      {"total_optimized_points", vectors - std::min(vectors, pending)},
+                      {"num_points", replica.points},
+                      {"num_vectors", vectors}});
+    out.key("num_vectors_by_name").begin_object();
     for (const auto& [name, counts] : replica.vectors)
-        names.number(name, counts.present);
-    names.end();
-
-    TelemetryObject optimizations(object.field("optimizations"));
-    append_optimizer_status(optimizations.field("status"), data.info->optimizer_error);
-    const auto shard_info =
-        std::find_if(data.optimization_info.begin(), data.optimization_info.end(),
-                     [&](const auto& entry) { return entry.shard == replica.shard; });
-    const bool known = shard_info != data.optimization_info.end();
-    optimizations.field("optimizations") +=
-        fmt::format(R"({{"count":{}}})", known ? shard_info->info.optimizations.size() : 0);
-    if (known) {
-        append_telemetry_list(
-            optimizations.field("log"), shard_info->info.optimizations,
-            [&](const auto& entry) { append_optimization(out, *shard_info, entry); });
-    }
-    optimizations.end();
-
-    TelemetryObject queue(object.field("update_queue"));
-    queue.number("length", replica.waiting);
-    queue.number("op_num", replica.applied.value);
-    queue.number("deferred_points", replica.deferred);
-    queue.end();
+        out.member(name, counts.present);
+    out.end_object();
+    const auto found = std::ranges::find(data.optimization_info, replica.shard,
+                                         &cluster::ShardOptimizationInfo::shard);
+    const auto* shard = found != data.optimization_info.end() ? &*found : nullptr;
+    append_optimization_log(out.key("optimizations"), data.info->optimizer_error, shard);
+    out.member("update_queue", {{"length", replica.waiting},
+                                {"op_num", replica.applied},
+                                {"deferred_points", replica.deferred}});
     if (level >= 4) {
-        if (known) {
-            object.field("segments").push_back('[');
-            append_segment(out, *shard_info, *data.info);
-            out.push_back(']');
+        if (shard != nullptr) {
+            out.key("segments").begin_array();
+            append_segment(out, *shard, *data.info);
+            out.end_array();
         }
-        TelemetryObject excluded(object.field("indexed_only_excluded_vectors"));
-        for (const auto& [name, counts] : replica.vectors) {
-            if (counts.pending > 0) excluded.number(name, counts.pending);
-        }
-        excluded.end();
+        out.key("indexed_only_excluded_vectors").begin_object();
+        for (const auto& [name, counts] : replica.vectors)
+            out.member(name, only_if(counts.pending > 0, counts.pending));
+        out.end_object();
     }
-    object.end();
+    out.end_object();
 }
 
 /// Appends a shard with all its replicas.
-void append_replica_set(std::string& out, ShardId shard, const CollectionTelemetry& data,
+void append_replica_set(JsonWriter& out, ShardId shard, const CollectionTelemetry& data,
                         std::uint64_t level) {
     const ShardReplicaInfo* local = nullptr;
     std::vector<const ShardReplicaInfo*> all;
@@ -332,132 +277,88 @@ void append_replica_set(std::string& out, ShardId shard, const CollectionTelemet
     for (const auto& replica : data.replicas->remote) {
         if (replica.shard == shard) all.push_back(&replica);
     }
-    TelemetryObject object(out);
-    object.number("id", shard.value);
-    if (const auto& key = all.front()->key) append_shard_key(object.field("key"), *key);
+    out.begin_object({{"id", shard}, {"key", all.front()->key}});
     if (local != nullptr) {
-        append_local_replica(object.field("local"), *local, data, level);
+        append_local_replica(out.key("local"), *local, data, level);
     } else {
-        object.field("local") += "null";
+        out.member("local", nullptr);
     }
-    std::vector<const ShardReplicaInfo*> remote = all;
-    std::erase(remote, local);
-    append_telemetry_list(object.field("remote"), remote, [&](const ShardReplicaInfo* replica) {
-        out += fmt::format(R"({{"shard_id":{},"peer_id":{}}})", shard.value, replica->peer.value);
-    });
-    TelemetryObject states(object.field("replicate_states"));
+    out.key("remote").begin_array();
+    for (const auto* replica : all) {
+        if (replica != local) out.value({{"shard_id", shard}, {"peer_id", replica->peer}});
+    }
+    out.end_array();
+    out.key("replicate_states").begin_object();
     for (const auto* replica : all)
-        states.text(std::to_string(replica->peer.value), replica->state);
-    states.end();
-    object.end();
+        out.member(std::to_string(replica->peer.value), replica->state);
+    out.end_object();
+    out.end_object();
 }
 
-void append_collection(std::string& out, const CollectionTelemetry& data, std::uint64_t level) {
-    TelemetryObject object(out);
-    object.text("id", data.name);
-    object.number("init_time_ms", data.info->init_time_ms);
-    object.field("config") += model::collection_config_api_json(data.info->config);
+void append_collection(JsonWriter& out, const CollectionTelemetry& data, std::uint64_t level) {
+    if (level == 1) return append_collection_summary(out, data);
+    out.begin_object({{"id", data.name},
+                      {"init_time_ms", data.info->init_time_ms},
+                      {"config", RawJson{model::collection_config_api_json(data.info->config)}}});
     if (level >= 3 && data.replicas) {
         std::set<ShardId> shards;
         for (const auto* list : {&data.replicas->local, &data.replicas->remote}) {
             for (const auto& replica : *list)
                 shards.insert(replica.shard);
         }
-        append_telemetry_list(object.field("shards"), shards,
-                              [&](ShardId shard) { append_replica_set(out, shard, data, level); });
-        append_shard_transfers(object.field("transfers"), *data.replicas);
-        append_reshardings(object.field("resharding"), *data.replicas, true);
+        out.key("shards").begin_array();
+        for (const auto shard : shards)
+            append_replica_set(out, shard, data, level);
+        out.end_array();
+        append_shard_transfers(out.key("transfers"), *data.replicas);
+        append_reshardings(out.key("resharding"), *data.replicas, true);
     }
-    object.end();
+    out.end_object();
 }
 
-void append_collections(std::string& out, const Options& options, const TelemetryRequest& request,
+void append_collections(JsonWriter& out, const Options& options, const TelemetryRequest& request,
                         const TelemetryData& data) {
-    TelemetryObject object(out);
-    object.number("number_of_collections", data.collections.size());
-    if (options.reported.max_collections)
-        object.number("max_collections", *options.reported.max_collections);
-    if (request.level >= 1) {
+    out.begin_object({{"number_of_collections", data.collections.size()},
+                      {"max_collections", options.reported.max_collections}});
+    if (request.level == 0) return out.end_object();
+    out.key("collections").begin_array();
+    for (const auto& entry : data.collections) {
         // Collections that were deleted during the request are omitted.
-        std::vector<const CollectionTelemetry*> present;
-        for (const auto& entry : data.collections) {
-            if (entry.info) present.push_back(&entry);
-        }
-        append_telemetry_list(object.field("collections"), present,
-                              [&](const CollectionTelemetry* entry) {
-                                  if (request.level == 1) {
-                                      append_collection_summary(out, *entry);
-                                  } else {
-                                      append_collection(out, *entry, request.level);
-                                  }
-                              });
-        auto snapshots = data.snapshots;
-        if (request.level == 1) snapshots.clear();
-        append_telemetry_list(object.field("snapshots"), snapshots, [&](const auto& entry) {
-            TelemetryObject counts(out);
-            counts.text("id", entry.first);
-            counts.number("running_snapshots", entry.second.creating);
-            counts.number("running_snapshot_recovery", entry.second.recovering);
-            counts.number("total_snapshot_creations", entry.second.created);
-            counts.end();
-        });
+        if (entry.info) append_collection(out, entry, request.level);
     }
-    object.end();
-}
-
-void append_hardware(std::string& out, const std::map<std::string, model::HardwareUsage>& usage) {
-    TelemetryObject hardware(out);
-    TelemetryObject collections(hardware.field("collection_data"));
-    for (const auto& [name, used] : usage) {
-        TelemetryObject object(collections.field(name));
-        object.number("cpu", used.cpu);
-        object.number("payload_io_read", used.payload_io_read);
-        object.number("payload_io_write", used.payload_io_write);
-        object.number("payload_index_io_read", used.payload_index_io_read);
-        object.number("payload_index_io_write", used.payload_index_io_write);
-        object.number("vector_io_read", used.vector_io_read);
-        object.number("vector_io_write", used.vector_io_write);
-        object.end();
+    out.end_array();
+    out.key("snapshots").begin_array();
+    for (const auto& [name, counts] : data.snapshots) {
+        if (request.level == 1) break;
+        out.value({{"id", name},
+                   {"running_snapshots", counts.creating},
+                   {"running_snapshot_recovery", counts.recovering},
+                   {"total_snapshot_creations", counts.created}});
     }
-    collections.end();
-    hardware.end();
+    out.end_array();
+    out.end_object();
 }
 
-void append_allocator(std::string& out, const metrics::AllocatorStatistics& memory) {
-    TelemetryObject object(out);
-    object.number("active_bytes", memory.active);
-    object.number("allocated_bytes", memory.allocated);
-    object.number("metadata_bytes", memory.metadata);
-    object.number("resident_bytes", memory.resident);
-    object.number("retained_bytes", memory.retained);
-    object.end();
+void append_hardware_by_collection(JsonWriter& out,
+                                   const std::map<std::string, model::HardwareUsage>& usage) {
+    out.begin_object();
+    out.key("collection_data").begin_object();
+    for (const auto& [name, used] : usage)
+        append_hardware(out.key(name), used);
+    out.end_object();
+    out.end_object();
 }
 
-/// One pool does both the reading and the scoring. There is no separate pool for I/O-bound
-/// requests.
-void append_search_pool(std::string& out, std::size_t threads) {
-    TelemetryObject object(out);
-    object.text("mode", "high_cpu");
-    object.number("high_cpu_threads", threads);
-    object.number("high_io_threads", 0);
-    object.end();
-}
-
-void append_quota_state(std::string& out, const cluster::QuotaReport& quotas) {
+void append_quota_state(JsonWriter& out, const cluster::QuotaReport& quotas) {
     const auto& config = quotas.config;
     const auto reported = [&config](const std::optional<std::uint32_t>& limit, bool reached) {
-        if (!config.enabled || !limit) return "null";
-        return reached ? "true" : "false";
+        return or_null(only_if(config.enabled && limit, reached));
     };
     const auto& reached = quotas.here.verdict;
-    TelemetryObject object(out);
-    object.field("config") += model::encode_quotas(config);
-    TelemetryObject exceeded(object.field("exceeded"));
-    exceeded.field("resident_memory") +=
-        reported(config.max_resident_memory_percent, reached.memory);
-    exceeded.field("disk_usage") += reported(config.max_disk_usage_percent, reached.disk);
-    exceeded.end();
-    object.end();
+    out.value({{"config", RawJson{model::encode_quotas(config)}},
+               {"exceeded",
+                {{"resident_memory", reported(config.max_resident_memory_percent, reached.memory)},
+                 {"disk_usage", reported(config.max_disk_usage_percent, reached.disk)}}}});
 }
 
 }  // namespace
@@ -489,28 +390,34 @@ void anonymize_telemetry(TelemetryData& data) {
     }
 }
 
-void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& request,
+void append_telemetry(JsonWriter& out, const Options& options, const TelemetryRequest& request,
                       const TelemetryData& data) {
-    TelemetryObject object(out);
-    object.text("id", data.process.id);
-    append_process(object.field("app"), options, request, data.process);
-    append_collections(object.field("collections"), options, request, data);
+    out.begin_object({{"id", data.process.id}});
+    append_process(out.key("app"), options, request, data.process);
+    append_collections(out.key("collections"), options, request, data);
     if (request.level >= 1) {
-        append_hardware(object.field("hardware"), data.usage);
-        append_search_pool(object.field("search_pool"), options.reported.search_threads);
+        append_hardware_by_collection(out.key("hardware"), data.usage);
+        // One pool does both the reading and the scoring. There is none for I/O-bound requests.
+        out.member("search_pool", {{"mode", "high_cpu"},
+                                   {"high_cpu_threads", options.reported.search_threads},
+                                   {"high_io_threads", 0}});
     }
-    if (request.caller->global_access != access::GlobalAccess::kListed) {
-        TelemetryObject requests(object.field("requests"));
-        append_api_telemetry(requests.field("rest"), data.rest, data.rest_by_collection, request);
-        append_api_telemetry(requests.field("grpc"), data.grpc, data.grpc_by_collection, request);
-        requests.end();
-        if (request.level >= 1 && data.memory)
-            append_allocator(object.field("memory"), *data.memory);
-        if (data.quotas) append_quota_state(object.field("quota"), *data.quotas);
-        append_cluster_telemetry(object.field("cluster"), data.cluster, options.cluster,
-                                 request.level, data.health ? &*data.health : nullptr, data.keys);
+    if (request.caller->global_access == access::GlobalAccess::kListed) return out.end_object();
+    out.key("requests").begin_object();
+    append_api_telemetry(out.key("rest"), data.rest, data.rest_by_collection, request);
+    append_api_telemetry(out.key("grpc"), data.grpc, data.grpc_by_collection, request);
+    out.end_object();
+    if (const auto& memory = data.memory; memory && request.level >= 1) {
+        out.member("memory", {{"active_bytes", memory->active},
+                              {"allocated_bytes", memory->allocated},
+                              {"metadata_bytes", memory->metadata},
+                              {"resident_bytes", memory->resident},
+                              {"retained_bytes", memory->retained}});
     }
-    object.end();
+    if (data.quotas) append_quota_state(out.key("quota"), *data.quotas);
+    append_cluster_telemetry(out.key("cluster"), data.cluster, options.cluster, request.level,
+                             data.health ? &*data.health : nullptr, data.keys);
+    out.end_object();
 }
 
 }  // namespace qdrantd::rest

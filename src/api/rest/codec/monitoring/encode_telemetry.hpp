@@ -2,7 +2,6 @@
 // Encodes the result of GET /telemetry. Gather the data that the level requires, call
 // anonymize_telemetry() if requested, and then append_telemetry(), which omits the server-wide
 // sections that the caller may not see.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +13,7 @@
 #include <qdrantd/api/rest/server.hpp>
 #include <qdrantd/metrics/allocator_statistics.hpp>
 
+#include "api/rest/codec/json.hpp"
 #include "api/rest/codec/monitoring/encode_cluster.hpp"
 
 namespace qdrantd::rest {
@@ -56,7 +56,7 @@ struct TelemetryData {
 /// Replaces names and addresses with keyed hashes, and rounds counts down to their first digit.
 void anonymize_telemetry(TelemetryData& data);
 
-void append_telemetry(std::string& out, const Options& options, const TelemetryRequest& request,
+void append_telemetry(JsonWriter& out, const Options& options, const TelemetryRequest& request,
                       const TelemetryData& data);
 
 }  // namespace qdrantd::rest

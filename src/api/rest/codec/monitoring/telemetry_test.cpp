@@ -43,9 +43,9 @@ TelemetryData sample_telemetry() {
 
 std::string telemetry_json(const TelemetryRequest& request,
                            const TelemetryData& data = sample_telemetry()) {
-    std::string out;
+    JsonWriter out;
     append_telemetry(out, Options(), request, data);
-    return out;
+    return out.take();
 }
 
 bool has_text(const std::string& text, std::string_view part) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the bodies of point updates into model::UpdateOperation.
-// Thread safety: all functions are stateless.
 // Errors: as in decode_common.hpp.
 #pragma once
 
@@ -8,7 +7,7 @@
 
 #include <qdrantd/model/point/update.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the bodies of retrieve, scroll, count, facet and distance matrix requests.
-// Thread safety: all functions are stateless.
 // Errors: as in decode_common.hpp.
 #pragma once
 
 #include <qdrantd/model/query/query_tree.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 

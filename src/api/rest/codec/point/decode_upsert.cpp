@@ -7,123 +7,93 @@
 
 namespace qdrantd::rest {
 
-using Kind = JsonValue::Kind;
-
 namespace {
 
-Result<model::Payload> payload_or_empty(const JsonValue* value) {
-    if (value == nullptr) return model::Payload();
-    return decode_payload(*value);
-}
-
 Result<model::Point> decode_point(const JsonValue& value) {
-    constexpr std::array<Field, 3> kFields{{{"id"}, {"vector", "vectors"}, {"payload"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "a point"));
-    if (fields.given(0) == nullptr) return missing_field(value, "id");
-    if (fields.given(1) == nullptr) return missing_field(value, "vector");
     model::Point point;
-    QD_ASSIGN(point.id, decode_point_id(*fields.given(0)));
-    QD_ASSIGN(point.vectors, decode_point_vectors(*fields.given(1)));
-    QD_ASSIGN(point.payload, payload_or_empty(fields[2]));
+    QD_TRY(read_object(value, "a point",
+                       {{"id", point.id, decode_point_id, kRequiredKey},
+                        {{"vector", "vectors"}, point.vectors, decode_point_vectors, kRequiredKey},
+                        {"payload", point.payload, decode_payload}}));
     return point;
 }
 
-Status decode_point_list(const JsonValue& value, std::vector<model::Point>& points) {
-    if (!value.is(Kind::kArray)) return value.wrong_type("a list of points");
-    points.reserve(value.size());
-    JsonValue element;
-    for (JsonArray array(value); array.next(element);) {
-        QD_ASSIGN(auto point, decode_point(element));
-        points.push_back(std::move(point));
-    }
-    return {};
+Result<std::vector<model::Point>> decode_point_list(const JsonValue& value) {
+    return decode_list(value, "a list of points", decode_point);
 }
 
 /// Decodes one column of the columnar form, which has one vector per point.
 Status decode_column(const JsonValue& batch, const JsonValue& column, std::string_view name,
                      std::vector<model::Point>& points) {
-    if (!column.is(Kind::kArray)) return column.wrong_type("a list of vectors");
+    if (!column.is(JsonKind::kArray)) return column.wrong_type("a list of vectors");
     if (column.size() != points.size()) {
         batch.issue(fmt::format("number of ids and vectors must be equal ({} != {})", points.size(),
                                 column.size()));
         return {};
     }
-    JsonValue element;
-    std::size_t at = 0;
-    for (JsonArray array(column); array.next(element); ++at) {
+    for (const auto& element : column.elements()) {
         QD_ASSIGN(auto vector, decode_vector(element));
         if (name.empty() && std::holds_alternative<model::SparseVector>(vector)) {
             return element.fail("a sparse vector must have a name");
         }
-        put_vector(points[at].vectors, name, std::move(vector));
+        put_vector(points[element.index()].vectors, name, std::move(vector));
     }
     return {};
 }
 
 Status decode_columns(const JsonValue& batch, const JsonValue& vectors,
                       std::vector<model::Point>& points) {
-    if (vectors.is(Kind::kArray)) return decode_column(batch, vectors, "", points);
-    if (!vectors.is(Kind::kObject)) {
+    if (vectors.is(JsonKind::kArray)) return decode_column(batch, vectors, "", points);
+    if (!vectors.is(JsonKind::kObject)) {
         return vectors.wrong_type("a list of vectors or a map of such lists");
     }
-    std::string_view name;
-    JsonValue column;
-    for (JsonObject entries(vectors, true); entries.next(name, column);) {
-        QD_TRY(decode_column(batch, column, name, points));
-    }
+    for (const auto& column : vectors.map_entries())
+        QD_TRY(decode_column(batch, column, column.key(), points));
     return {};
 }
 
-Status decode_batch(const JsonValue& batch, std::vector<model::Point>& points) {
-    constexpr std::array<Field, 3> kFields{{{"ids"}, {"vectors"}, {"payloads"}}};
-    QD_ASSIGN(const auto fields, read_fields(batch, kFields, "a batch"));
-    if (fields[0] == nullptr) return missing_field(batch, "ids");
-    if (fields[1] == nullptr) return missing_field(batch, "vectors");
-    QD_ASSIGN(const auto ids, decode_point_ids(*fields[0]));
+Status read_batch(const JsonValue& batch, std::vector<model::Point>& points) {
+    std::vector<model::PointId> ids;
+    JsonValue vectors;
+    std::optional<JsonValue> payloads;
+    QD_TRY(read_object(batch, "a batch",
+                       {{"ids", ids, decode_point_ids, kRequired},
+                        {"vectors", vectors, kRequired},
+                        {"payloads", payloads}}));
     points.resize(ids.size());
     for (std::size_t i = 0; i < ids.size(); ++i)
         points[i].id = ids[i];
-    QD_TRY(decode_columns(batch, *fields[1], points));
-    const auto* payloads = fields[2];
-    if (payloads == nullptr) return {};
-    if (!payloads->is(Kind::kArray)) return payloads->wrong_type("a list of payloads");
+    QD_TRY(decode_columns(batch, vectors, points));
+    if (!payloads) return {};
+    if (!payloads->is(JsonKind::kArray)) return payloads->wrong_type("a list of payloads");
     if (payloads->size() != points.size()) {
         batch.issue(fmt::format("number of ids and payloads must be equal ({} != {})",
                                 points.size(), payloads->size()));
         return {};
     }
-    JsonValue element;
-    std::size_t at = 0;
-    for (JsonArray array(*payloads); array.next(element); ++at) {
-        QD_ASSIGN(points[at].payload, payload_or_empty(element.is_null() ? nullptr : &element));
+    for (const auto& element : payloads->elements()) {
+        if (element.is_null()) continue;
+        QD_ASSIGN(points[element.index()].payload, element.payload());
     }
     return {};
-}
-
-Result<model::UpdateMode> decode_mode(const JsonValue* value) {
-    if (value == nullptr) return model::UpdateMode::kUpsert;
-    using enum model::UpdateMode;
-    constexpr std::array<std::string_view, 3> kWords{"upsert", "insert_only", "update_only"};
-    QD_ASSIGN(const auto at, decode_enum(*value, kWords));
-    return std::array{kUpsert, kInsertOnly, kUpdateOnly}[at];
 }
 
 }  // namespace
 
 Result<model::UpdateOperation> decode_upsert(const JsonValue& value) {
-    constexpr std::array<Field, 5> kFields{
-        {{"points"}, {"batch"}, {"shard_key"}, {"update_filter"}, {"update_mode"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "PointInsertOperations"));
+    using enum model::UpdateMode;
+    static constexpr EnumName kModeNames[]{
+        {"upsert", kUpsert}, {"insert_only", kInsertOnly}, {"update_only", kUpdateOnly}};
+    constexpr std::string_view kWhat = "PointInsertOperations";
     model::UpsertPoints upsert;
-    if (fields.given(1) != nullptr) {
-        QD_TRY(decode_batch(*fields.given(1), upsert.points));
-    } else if (fields.given(0) != nullptr) {
-        QD_TRY(decode_point_list(*fields.given(0), upsert.points));
-    } else {
-        return value.fail("Invalid PointInsertOperations format");
-    }
-    QD_ASSIGN(upsert.update_filter, optional_filter(fields[3]));
-    QD_ASSIGN(upsert.mode, decode_mode(fields[4]));
+    QD_ASSIGN(const bool found,
+              read_variant(value, kWhat,
+                           {{"batch", upsert.points, read_batch, kOptionalKey},
+                            {"points", upsert.points, decode_point_list, kOptionalKey}}));
+    if (!found) return value.fail("Invalid PointInsertOperations format");
+    QD_TRY(read_object(value, kWhat,
+                       {{"update_filter", upsert.update_filter, decode_filter},
+                        {"update_mode", upsert.mode, kModeNames}}));
     return model::UpdateOperation(std::move(upsert));
 }
 

@@ -1,60 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <numeric>
-
-#include <fmt/core.h>
+#include <qdrantd/model/point/point_rules.hpp>
 
 #include "api/rest/codec/decode_common.hpp"
 
 namespace qdrantd::rest {
 
-using Kind = JsonValue::Kind;
-
 namespace {
-
-/// A stored multivector must have fewer floats than this in total.
-constexpr std::size_t kMultiVectorFloatsMax = 1'048'576;
-
-bool first_is_array(const JsonValue& array) {
-    JsonValue element;
-    return JsonArray(array).next(element) && element.is(Kind::kArray);
-}
-
-void sort_by_index(model::SparseVector& sparse) {
-    if (std::is_sorted(sparse.indices.begin(), sparse.indices.end())) return;
-    std::vector<std::size_t> order(sparse.indices.size());
-    std::iota(order.begin(), order.end(), std::size_t{0});
-    std::sort(order.begin(), order.end(),
-              [&](auto a, auto b) { return sparse.indices[a] < sparse.indices[b]; });
-    model::SparseVector sorted;
-    sorted.indices.reserve(order.size());
-    sorted.values.reserve(order.size());
-    for (const auto at : order) {
-        sorted.indices.push_back(sparse.indices[at]);
-        sorted.values.push_back(sparse.values[at]);
-    }
-    sparse = std::move(sorted);
-}
 
 Result<model::VectorValue> decode_multi(const JsonValue& value) {
     model::MultiVector multi;
     std::optional<std::string> rejection;
-    JsonValue row;
-    for (JsonArray rows(value); rows.next(row);) {
+    for (const auto& row : value.elements()) {
         const auto before = multi.values.size();
         QD_TRY(row.append_floats(multi.values));
         const auto size = multi.values.size() - before;
         if (before == 0) multi.dimension = static_cast<std::uint32_t>(size);
-        if (rejection || (size == multi.dimension && size != 0)) continue;
-        rejection = size == 0 ? "all vectors must be non-empty"
-                              : fmt::format(
-                                    "all vectors must have the same dimension, found vector "
-                                    "with dimension {}",
-                                    size);
+        if (!rejection && (size != multi.dimension || size == 0))
+            rejection = model::row_size_issue(size);
     }
-    if (!rejection && multi.values.size() >= kMultiVectorFloatsMax) {
-        rejection = fmt::format("total number of values must be less than {}, found {}",
-                                kMultiVectorFloatsMax, multi.values.size());
-    }
+    if (!rejection) rejection = model::multivector_size_issue(multi.values.size());
     if (rejection) value.issue(*rejection);
     return model::VectorValue(std::move(multi));
 }
@@ -62,10 +26,8 @@ Result<model::VectorValue> decode_multi(const JsonValue& value) {
 /// Detects an inference object. A vector is never a string, so a string in `model` cannot be a
 /// named vector.
 bool names_model(const JsonValue& object) {
-    std::string_view key;
-    JsonValue entry;
-    for (JsonObject entries(object); entries.next(key, entry);) {
-        if (key == "model" && entry.is(Kind::kString)) return true;
+    for (const auto& entry : object.members()) {
+        if (entry.key() == "model" && entry.is(JsonKind::kString)) return true;
     }
     return false;
 }
@@ -75,72 +37,62 @@ bool names_model(const JsonValue& object) {
 Result<std::optional<model::PendingVector>> decode_inference(const JsonValue& value) {
     using Object = model::InferenceObject;
     using Pending = std::optional<model::PendingVector>;
-    if (!value.is(Kind::kObject) || !names_model(value)) return Pending();
-    constexpr std::array<Field, 5> kFields{
-        {{"model"}, {"text"}, {"image"}, {"object"}, {"options"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "an inference object"));
+    if (!names_model(value)) return Pending();
+    JsonValue name;
+    std::optional<JsonValue> text, image, other, options;
+    QD_TRY(read_object(value, "an inference object",
+                       {{"model", name},
+                        {"text", text},
+                        {"image", image, kOptionalKey},
+                        {"object", other, kOptionalKey},
+                        {"options", options}}));
+    const bool is_text = text && text->is(JsonKind::kString);
+    const auto& input = is_text ? text : image ? image : other;
+    if (!input) return Pending();
     auto object = std::make_shared<Object>();
-    const JsonValue* input = nullptr;
-    if (fields[1] != nullptr && fields[1]->is(Kind::kString)) {
-        object->kind = Object::Kind::kText;
-        input = fields[1];
-        QD_ASSIGN(object->text, decode_string(*input));
-    } else if (fields.given(2) != nullptr) {
-        object->kind = Object::Kind::kImage;
-        input = fields.given(2);
-    } else if (fields.given(3) != nullptr) {
-        object->kind = Object::Kind::kObject;
-        input = fields.given(3);
-    } else {
-        return Pending();
-    }
-    input->append_text(object->input_json);
-    QD_ASSIGN(object->model, decode_string(*fields[0]));
-    if (object->model.empty()) {
-        fields[0]->issue("value \"\" invalid, must be at least 1 characters");
-    }
-    if (const auto* options = fields[4]; options != nullptr) {
-        if (!options->is(Kind::kObject)) return options->wrong_type("a map");
-        options->append_text(object->options_json);
+    object->kind = is_text ? Object::Kind::kText
+                   : image ? Object::Kind::kImage
+                           : Object::Kind::kObject;
+    if (is_text) object->text = *text->string();
+    object->input_json = input->text();
+    QD_TRY(read_value(name, object->model));
+    if (object->model.empty()) name.issue("value \"\" invalid, must be at least 1 characters");
+    if (options) {
+        if (!options->is(JsonKind::kObject)) return options->wrong_type("a map");
+        object->options_json = options->text();
     }
     return Pending(std::move(object));
 }
 
 Result<model::SparseVector> decode_sparse(const JsonValue& value) {
-    QD_ASSIGN(const auto fields,
-              read_fields(value, std::array<Field, 2>{{{"indices"}, {"values"}}}, "sparse vector"));
-    if (fields[0] == nullptr) return missing_field(value, "indices");
-    if (fields[1] == nullptr) return missing_field(value, "values");
+    JsonValue indices, values;
+    QD_TRY(read_object(value, "sparse vector",
+                       {{"indices", indices, kRequired}, {"values", values, kRequired}}));
     model::SparseVector sparse;
-    QD_TRY(fields[0]->append_u32(sparse.indices));
-    QD_TRY(fields[1]->append_floats(sparse.values));
-    if (sparse.indices.size() != sparse.values.size()) {
-        value.issue_at("values", "Validation error: must be the same length as indices [{}]");
-        return sparse;
-    }
-    sort_by_index(sparse);
-    if (std::adjacent_find(sparse.indices.begin(), sparse.indices.end()) != sparse.indices.end()) {
-        value.issue_at("indices", "Validation error: must be unique [{}]");
-    }
+    QD_TRY(indices.append_u32(sparse.indices));
+    QD_TRY(values.append_floats(sparse.values));
+    if (const auto issue = model::normalize_sparse(sparse))
+        value.issue_at(issue->field, issue->detail);
     return sparse;
 }
 
 Result<model::VectorValue> decode_dense_or_multivector(const JsonValue& value) {
-    if (first_is_array(value)) return decode_multi(value);
+    if (const auto rows = value.elements(); !rows.empty() && rows->is(JsonKind::kArray))
+        return decode_multi(value);
     model::DenseVector dense;
     QD_TRY(value.append_floats(dense));
     return model::VectorValue(std::move(dense));
 }
 
 Result<model::VectorValue> decode_vector(const JsonValue& value) {
-    if (value.is(Kind::kArray)) {
+    if (value.is(JsonKind::kArray)) {
         QD_ASSIGN(auto rows, decode_dense_or_multivector(value));
         if (const auto* dense = std::get_if<model::DenseVector>(&rows); dense && dense->empty()) {
             value.issue("dense vector must not be empty");
         }
         return rows;
     }
-    if (!value.is(Kind::kObject)) {
+    if (!value.is(JsonKind::kObject)) {
         return value.wrong_type("a list of numbers, a list of such lists, or a sparse vector");
     }
     QD_ASSIGN(auto pending, decode_inference(value));
@@ -161,12 +113,12 @@ void put_vector(model::NamedVectors& vectors, std::string_view name, model::Vect
 
 Result<model::NamedVectors> decode_point_vectors(const JsonValue& value) {
     model::NamedVectors vectors;
-    if (value.is(Kind::kArray)) {
+    if (value.is(JsonKind::kArray)) {
         QD_ASSIGN(auto unnamed, decode_vector(value));
         vectors.push_back({"", std::move(unnamed)});
         return vectors;
     }
-    if (!value.is(Kind::kObject)) {
+    if (!value.is(JsonKind::kObject)) {
         return value.wrong_type("a vector, a list of vectors, or a map of named vectors");
     }
     QD_ASSIGN(auto pending, decode_inference(value));
@@ -174,11 +126,9 @@ Result<model::NamedVectors> decode_point_vectors(const JsonValue& value) {
         vectors.push_back({"", model::VectorValue(*std::move(pending))});
         return vectors;
     }
-    std::string_view name;
-    JsonValue entry;
-    for (JsonObject entries(value, true); entries.next(name, entry);) {
+    for (const auto& entry : value.map_entries()) {
         QD_ASSIGN(auto vector, decode_vector(entry));
-        put_vector(vectors, name, std::move(vector));
+        put_vector(vectors, entry.key(), std::move(vector));
     }
     return vectors;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Encodes the results of point requests as JSON. Payloads are copied verbatim. Move lists in: each
 // point is freed after it is encoded, so that a large response is not in memory twice.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <string>
@@ -10,14 +9,16 @@
 #include <qdrantd/model/point/update.hpp>
 #include <qdrantd/model/query/query.hpp>
 
+#include "api/rest/codec/json.hpp"
+
 namespace qdrantd::rest {
 
-void append_record(std::string& out, const model::Record& record);
-void append_records(std::string& out, std::vector<model::Record> records);
-void append_scroll_page(std::string& out, model::ScrollPage page);
+void append_record(JsonWriter& out, const model::Record& record);
+void append_records(JsonWriter& out, std::vector<model::Record> records);
+void append_scroll_page(JsonWriter& out, model::ScrollPage page);
 /// Appends a bare array, as the legacy search endpoints return it.
-void append_scored_points(std::string& out, std::vector<model::ScoredPoint> points);
-void append_update_result(std::string& out, const model::UpdateResult& result);
-void append_vectors(std::string& out, const model::NamedVectors& vectors);
+void append_scored_points(JsonWriter& out, std::vector<model::ScoredPoint> points);
+void append_update_result(JsonWriter& out, const model::UpdateResult& result);
+void append_vectors(JsonWriter& out, const model::NamedVectors& vectors);
 
 }  // namespace qdrantd::rest

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes filters into model::Filter.
-// Thread safety: all functions are stateless.
 // Errors: kFormat for unknown keys and malformed conditions.
 #pragma once
 
@@ -8,14 +7,15 @@
 
 #include <qdrantd/model/filter/filter.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
 Result<model::Filter> decode_filter(const JsonValue& value);
 /// Decodes a single condition as the equivalent filter.
 Result<model::Filter> decode_one_condition(const JsonValue& value);
-/// Returns nullopt for an absent or null filter.
-Result<std::optional<model::Filter>> optional_filter(const JsonValue* value);
+/// Decodes a condition on the payload field that `key` names: a match, a range, a geo area or a
+/// count.
+Result<model::FieldCondition> decode_field_condition(const JsonValue& value, const JsonValue& key);
 
 }  // namespace qdrantd::rest

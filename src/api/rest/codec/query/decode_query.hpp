@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the bodies of query, batch and group requests into model::Query. The query service checks
 // whether the parts of a query are compatible.
-// Thread safety: all functions are stateless.
 // Errors: as in decode_common.hpp; kBadInput if prefetches are nested too deeply.
 #pragma once
 
@@ -9,7 +8,7 @@
 
 #include <qdrantd/model/query/query_tree.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 

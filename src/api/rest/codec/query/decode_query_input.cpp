@@ -7,275 +7,201 @@
 
 namespace qdrantd::rest {
 
-using Kind = JsonValue::Kind;
-
 namespace {
 
 constexpr std::string_view kExpectedQuery = "Expected some form of vector, id, or a type of query";
 
-Result<float> required_float(const JsonValue& object, const JsonValue* value,
-                             std::string_view name) {
-    if (value == nullptr) return missing_field(object, name);
-    QD_ASSIGN(const auto number, value->number());
-    return static_cast<float>(number);
+Result<model::NearestInput> decode_nearest(const JsonValue& value) {
+    QD_ASSIGN(auto vector, decode_vector_input(value));
+    return model::NearestInput{std::move(vector), std::nullopt};
 }
 
-/// An absent or null field is an empty list.
-Result<std::vector<model::VectorInput>> decode_examples(const JsonValue* value) {
-    std::vector<model::VectorInput> examples;
-    if (value == nullptr) return examples;
-    if (!value->is(Kind::kArray)) return value->wrong_type("a list of vectors or ids");
-    examples.reserve(value->size());
-    JsonValue element;
-    for (JsonArray array(*value); array.next(element);) {
-        QD_ASSIGN(auto example, decode_vector_input(element));
-        examples.push_back(std::move(example));
-    }
-    return examples;
+Result<model::NearestInput::Mmr> decode_mmr(const JsonValue& value) {
+    model::NearestInput::Mmr mmr;
+    QD_TRY(
+        read_object(value, "struct Mmr",
+                    {{"diversity", mmr.diversity, model::bounds::kMmrDiversity},
+                     {"candidates_limit", mmr.candidates_limit, model::bounds::kMmrCandidates}}));
+    return mmr;
 }
 
-Result<model::QueryInput> nearest_input(const JsonValue& value, const JsonValue* mmr) {
-    model::NearestInput nearest;
-    QD_ASSIGN(nearest.vector, decode_vector_input(value));
-    if (mmr == nullptr) return model::QueryInput(std::move(nearest));
-    constexpr std::array<Field, 2> kFields{{{"diversity"}, {"candidates_limit"}}};
-    QD_ASSIGN(const auto fields, read_fields(*mmr, kFields, "struct Mmr"));
-    auto& params = *(nearest.mmr = model::NearestInput::Mmr{});
-    QD_ASSIGN(const auto diversity, optional_within(fields[0], model::bounds::kMmrDiversity));
-    if (diversity) params.diversity = static_cast<float>(*diversity);
-    QD_ASSIGN(params.candidates_limit, optional_within(fields[1], model::bounds::kMmrCandidates));
-    return model::QueryInput(std::move(nearest));
+Result<std::vector<model::VectorInput>> decode_examples(const JsonValue& value) {
+    return decode_list(value, "a list of vectors or ids", decode_vector_input);
 }
 
-Result<model::QueryInput> recommend_input(const JsonValue& value) {
-    constexpr std::array<Field, 3> kFields{{{"positive"}, {"negative"}, {"strategy"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct RecommendInput"));
+Result<model::RecommendInput> decode_recommend_input(const JsonValue& value) {
     model::RecommendInput recommend;
-    QD_ASSIGN(recommend.positive, decode_examples(fields[0]));
-    QD_ASSIGN(recommend.negative, decode_examples(fields[1]));
-    QD_ASSIGN(recommend.strategy, decode_strategy(fields[2]));
-    if (recommend.positive.empty() && recommend.negative.empty()) {
+    QD_TRY(read_object(value, "struct RecommendInput",
+                       {{"positive", recommend.positive, decode_examples},
+                        {"negative", recommend.negative, decode_examples},
+                        {"strategy", recommend.strategy, kRecommendStrategyNames}}));
+    if (recommend.positive.empty() && recommend.negative.empty())
         value.issue("At least one positive or negative vector/id must be provided");
-    }
-    return model::QueryInput(std::move(recommend));
+    return recommend;
 }
 
 Result<model::PairInput> decode_pair(const JsonValue& value) {
-    constexpr std::array<Field, 2> kFields{{{"positive"}, {"negative"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct ContextPair"));
-    if (fields[0] == nullptr) return missing_field(value, "positive");
-    if (fields[1] == nullptr) return missing_field(value, "negative");
     model::PairInput pair;
-    QD_ASSIGN(pair.positive, decode_vector_input(*fields[0]));
-    QD_ASSIGN(pair.negative, decode_vector_input(*fields[1]));
+    QD_TRY(read_object(value, "struct ContextPair",
+                       {{"positive", pair.positive, decode_vector_input, kRequired},
+                        {"negative", pair.negative, decode_vector_input, kRequired}}));
     return pair;
 }
 
 /// Accepts a list of pairs, a single pair or null.
 Result<std::vector<model::PairInput>> decode_pairs(const JsonValue& value) {
+    if (value.is(JsonKind::kArray)) return decode_list(value, "a list of pairs", decode_pair);
     std::vector<model::PairInput> pairs;
     if (value.is_null()) return pairs;
-    if (!value.is(Kind::kArray)) {
-        QD_ASSIGN(auto pair, decode_pair(value));
-        pairs.push_back(std::move(pair));
-        return pairs;
-    }
-    JsonValue element;
-    for (JsonArray array(value); array.next(element);) {
-        QD_ASSIGN(auto pair, decode_pair(element));
-        pairs.push_back(std::move(pair));
-    }
+    QD_ASSIGN(pairs.emplace_back(), decode_pair(value));
     return pairs;
 }
 
-Result<model::QueryInput> discover_input(const JsonValue& value) {
-    constexpr std::array<Field, 2> kFields{{{"target"}, {"context"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct DiscoverInput"));
-    if (fields[0] == nullptr) return missing_field(value, "target");
-    if (fields.given(1) == nullptr) return missing_field(value, "context");
+Result<model::DiscoverInput> decode_discover_input(const JsonValue& value) {
     model::DiscoverInput discover;
-    QD_ASSIGN(discover.target, decode_vector_input(*fields[0]));
-    QD_ASSIGN(discover.pairs, decode_pairs(*fields.given(1)));
-    return model::QueryInput(std::move(discover));
+    QD_TRY(read_object(value, "struct DiscoverInput",
+                       {{"target", discover.target, decode_vector_input, kRequired},
+                        {"context", discover.pairs, decode_pairs, kRequiredKey}}));
+    return discover;
 }
 
-Result<model::QueryInput> fusion_input(const JsonValue& value) {
-    using enum model::FusionInput::Kind;
-    constexpr std::array<std::string_view, 2> kWords{"rrf", "dbsf"};
-    QD_ASSIGN(const auto at, decode_enum(value, kWords));
+Result<model::DiscoverInput> decode_context(const JsonValue& value) {
+    QD_ASSIGN(auto pairs, decode_pairs(value));
+    return model::DiscoverInput{std::nullopt, std::move(pairs)};
+}
+
+Result<model::FusionInput> decode_fusion(const JsonValue& value) {
+    using Kind = model::FusionInput::Kind;
+    static constexpr EnumName kNames[]{{"rrf", Kind::kRrf}, {"dbsf", Kind::kDbsf}};
+    QD_ASSIGN(const auto kind, decode_enum(value, kNames));
+    return model::FusionInput{.kind = static_cast<Kind>(kind)};
+}
+
+Result<model::FusionInput> decode_rrf(const JsonValue& value) {
     model::FusionInput fusion;
-    fusion.kind = std::array{kRrf, kDbsf}[at];
-    return model::QueryInput(std::move(fusion));
+    std::optional<JsonValue> weights;
+    QD_TRY(read_object(value, "struct Rrf",
+                       {{"k", fusion.k, model::bounds::kRrfK}, {"weights", weights}}));
+    if (weights) QD_TRY(weights->append_floats(fusion.weights.emplace()));
+    return fusion;
 }
 
-Result<model::QueryInput> rrf_input(const JsonValue& value) {
-    QD_ASSIGN(const auto fields,
-              read_fields(value, std::array<Field, 2>{{{"k"}, {"weights"}}}, "struct Rrf"));
-    model::FusionInput fusion;
-    QD_ASSIGN(const auto k, optional_within(fields[0], model::bounds::kRrfK));
-    fusion.k = k.value_or(fusion.k);
-    if (fields[1] != nullptr) QD_TRY(fields[1]->append_floats(fusion.weights.emplace()));
-    return model::QueryInput(std::move(fusion));
+Result<model::SampleInput> decode_sample(const JsonValue& value) {
+    static constexpr EnumName kNames[]{{"random", true}};
+    QD_TRY(decode_enum(value, kNames));
+    return model::SampleInput{};
 }
 
-Result<model::QueryInput> feedback_input(const JsonValue& value) {
-    constexpr std::array<Field, 3> kFields{{{"target"}, {"feedback"}, {"strategy"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct RelevanceFeedbackInput"));
-    for (std::size_t i = 0; i < kFields.size(); ++i) {
-        if (fields[i] == nullptr) return missing_field(value, kFields[i].name);
-    }
+Result<model::FeedbackInput::Item> decode_feedback_item(const JsonValue& value) {
+    model::FeedbackInput::Item item;
+    QD_TRY(read_object(value, "struct FeedbackItem",
+                       {{"example", item.example, decode_vector_input, kRequired},
+                        {"score", item.score, kRequired}}));
+    return item;
+}
+
+Result<model::FeedbackInput> decode_feedback(const JsonValue& value) {
     model::FeedbackInput feedback;
-    QD_ASSIGN(feedback.target, decode_vector_input(*fields[0]));
-    if (!fields[1]->is(Kind::kArray)) return fields[1]->wrong_type("a list of examples");
-    JsonValue element;
-    for (JsonArray array(*fields[1]); array.next(element);) {
-        QD_ASSIGN(const auto item,
-                  read_fields(element, std::array<Field, 2>{{{"example"}, {"score"}}},
-                              "struct FeedbackItem"));
-        if (item[0] == nullptr) return missing_field(element, "example");
-        auto& added = feedback.items.emplace_back();
-        QD_ASSIGN(added.example, decode_vector_input(*item[0]));
-        QD_ASSIGN(added.score, required_float(element, item[1], "score"));
-    }
-    if (const auto issue = model::validation_issue(feedback.items)) fields[1]->issue(*issue);
-    QD_ASSIGN(const auto strategy,
-              read_fields(*fields[2], std::array<Field, 1>{{{"naive"}}}, "a feedback strategy"));
-    if (strategy[0] == nullptr) return missing_field(*fields[2], "naive");
-    QD_ASSIGN(const auto factors,
-              read_fields(*strategy[0], std::array<Field, 3>{{{"a"}, {"b"}, {"c"}}},
-                          "struct NaiveFeedbackStrategyParams"));
-    QD_ASSIGN(feedback.a, required_float(*strategy[0], factors[0], "a"));
-    QD_ASSIGN(feedback.b, required_float(*strategy[0], factors[1], "b"));
-    QD_ASSIGN(feedback.c, required_float(*strategy[0], factors[2], "c"));
-    QD_TRY(optional_within(factors[1], model::bounds::kFeedbackB));
-    return model::QueryInput(std::move(feedback));
+    JsonValue items, strategy, naive;
+    QD_TRY(read_object(value, "struct RelevanceFeedbackInput",
+                       {{"target", feedback.target, decode_vector_input, kRequired},
+                        {"feedback", items, kRequired},
+                        {"strategy", strategy, kRequired}}));
+    QD_ASSIGN(feedback.items, decode_list(items, "a list of examples", decode_feedback_item));
+    if (const auto issue = model::validation_issue(feedback.items)) items.issue(*issue);
+    QD_TRY(read_object(strategy, "a feedback strategy", {{"naive", naive, kRequired}}));
+    QD_TRY(read_object(naive, "struct NaiveFeedbackStrategyParams",
+                       {{"a", feedback.a, kRequired},
+                        {"b", feedback.b, model::bounds::kFeedbackB, kRequired},
+                        {"c", feedback.c, kRequired}}));
+    return feedback;
+}
+
+Status read_text_scoring(const JsonValue& value, model::TextScore& text) {
+    JsonValue bm25;
+    QD_TRY(read_object(value, "a text scoring object", {{"bm25", bm25, kRequired}}));
+    return read_object(
+        bm25, "struct Bm25Params",
+        {{"k", text.k, model::bounds::kBm25K}, {"b", text.b, model::bounds::kBm25B}});
 }
 
 /// Accepts a bare string, or an object with the text and its scoring parameters.
-Result<model::QueryInput> text_input(const JsonValue& value) {
+Result<model::TextScore> decode_text_score(const JsonValue& value) {
     model::TextScore text;
-    if (value.is(Kind::kString)) {
-        QD_ASSIGN(text.text, decode_string(value));
-        return model::QueryInput(std::move(text));
-    }
-    QD_ASSIGN(const auto fields, read_fields(value, std::array<Field, 2>{{{"query"}, {"scoring"}}},
-                                             "a text, or struct TextQueryInput"));
-    if (fields[0] == nullptr) return missing_field(value, "query");
-    QD_ASSIGN(text.text, decode_string(*fields[0]));
-    if (fields[1] == nullptr) return model::QueryInput(std::move(text));
-    QD_ASSIGN(const auto scoring,
-              read_fields(*fields[1], std::array<Field, 1>{{{"bm25"}}}, "a text scoring object"));
-    if (scoring[0] == nullptr) return missing_field(*fields[1], "bm25");
-    QD_ASSIGN(const auto factors,
-              read_fields(*scoring[0], std::array<Field, 2>{{{"k"}, {"b"}}}, "struct Bm25Params"));
-    QD_ASSIGN(const auto k, optional_within(factors[0], model::bounds::kBm25K));
-    QD_ASSIGN(const auto b, optional_within(factors[1], model::bounds::kBm25B));
-    if (k) text.k = static_cast<float>(*k);
-    if (b) text.b = static_cast<float>(*b);
-    return model::QueryInput(std::move(text));
+    QD_TRY(value.is(JsonKind::kString) ? read_value(value, text.text)
+                                       : read_object(value, "a text, or struct TextQueryInput",
+                                                     {{"query", text.text, kRequired},
+                                                      {"scoring", text, read_text_scoring}}));
+    return text;
 }
 
-Result<model::QueryInput> sample_input(const JsonValue& value) {
-    constexpr std::array<std::string_view, 1> kWords{"random"};
-    QD_TRY(decode_enum(value, kWords));
-    return model::QueryInput(model::SampleInput{});
+/// Returns the sparse vector or inference object that an object is, or nullopt if it is neither.
+Result<std::optional<model::VectorValue>> decode_vector_object(const JsonValue& value) {
+    std::optional<JsonValue> indices, values;
+    QD_TRY(read_object(value, "vector", {{"indices", indices}, {"values", values}}));
+    std::optional<model::VectorValue> vector;
+    if (indices && values) {
+        QD_ASSIGN(vector, decode_sparse(value));
+        return vector;
+    }
+    QD_ASSIGN(auto pending, decode_inference(value));
+    if (pending) vector = *std::move(pending);
+    return vector;
+}
+
+/// Decodes an object that names its kind of query.
+Result<model::QueryInput> decode_named_query(const JsonValue& value) {
+    model::QueryInput input;
+    std::optional<JsonValue> formula, mmr, defaults;
+    QD_TRY(read_object(value, "query", {{"mmr", mmr}, {"defaults", defaults}}));
+    QD_ASSIGN(const bool found, read_variant(value, "query",
+                                             {{"nearest", input, decode_nearest},
+                                              {"recommend", input, decode_recommend_input},
+                                              {"discover", input, decode_discover_input},
+                                              {"context", input, decode_context, kOptionalKey},
+                                              {"order_by", input, decode_order_by},
+                                              {"fusion", input, decode_fusion},
+                                              {"rrf", input, decode_rrf},
+                                              {"formula", formula},
+                                              {"sample", input, decode_sample},
+                                              {"relevance_feedback", input, decode_feedback},
+                                              {"text", input, decode_text_score}}));
+    if (!found) return value.fail(kExpectedQuery);
+    if (formula) {
+        QD_ASSIGN(input, decode_formula(*formula, defaults));
+    } else if (auto* nearest = std::get_if<model::NearestInput>(&input);
+               nearest != nullptr && mmr) {
+        QD_ASSIGN(nearest->mmr, decode_mmr(*mmr));
+    }
+    return input;
 }
 
 }  // namespace
 
-Result<model::RecommendInput::Strategy> decode_strategy(const JsonValue* value) {
-    using enum model::RecommendInput::Strategy;
-    if (value == nullptr) return kAverageVector;
-    constexpr std::array<std::string_view, 3> kWords{"average_vector", "best_score", "sum_scores"};
-    QD_ASSIGN(const auto at, decode_enum(*value, kWords));
-    return std::array{kAverageVector, kBestScore, kSumScores}[at];
-}
-
 Result<model::VectorInput> decode_vector_input(const JsonValue& value) {
-    if (value.is(Kind::kArray)) {
+    if (value.is(JsonKind::kArray)) {
         QD_ASSIGN(auto vector, decode_dense_or_multivector(value));
         return model::VectorInput(std::move(vector));
     }
-    if (value.is(Kind::kInteger) || value.is(Kind::kString)) {
+    if (value.is(JsonKind::kInteger) || value.is(JsonKind::kString)) {
         QD_ASSIGN(const auto id, decode_point_id(value));
         return model::VectorInput(id);
     }
-    if (!value.is(Kind::kObject)) return value.fail(kExpectedQuery);
-    QD_ASSIGN(const auto fields,
-              read_fields(value, std::array<Field, 2>{{{"indices"}, {"values"}}}, "vector"));
-    if (fields[0] != nullptr && fields[1] != nullptr) {
-        QD_ASSIGN(auto sparse, decode_sparse(value));
-        return model::VectorInput(model::VectorValue(std::move(sparse)));
-    }
-    QD_ASSIGN(auto pending, decode_inference(value));
-    if (!pending) return value.fail(kExpectedQuery);
-    return model::VectorInput(model::VectorValue(*std::move(pending)));
+    if (!value.is(JsonKind::kObject)) return value.fail(kExpectedQuery);
+    QD_ASSIGN(auto vector, decode_vector_object(value));
+    if (!vector) return value.fail(kExpectedQuery);
+    return model::VectorInput(*std::move(vector));
 }
 
 Result<model::QueryInput> decode_query_input(const JsonValue& value) {
-    if (!value.is(Kind::kObject)) return nearest_input(value, nullptr);
-    enum Form : std::size_t {
-        kNearest,
-        kRecommend,
-        kDiscover,
-        kContext,
-        kOrderBy,
-        kFusion,
-        kRrf,
-        kFormula,
-        kSample,
-        kFeedback,
-        kText,
-        kMmr,
-        kDefaults,
-        kIndices,
-        kValues
-    };
-    constexpr std::array<Field, 15> kForms{{{"nearest"},
-                                            {"recommend"},
-                                            {"discover"},
-                                            {"context"},
-                                            {"order_by"},
-                                            {"fusion"},
-                                            {"rrf"},
-                                            {"formula"},
-                                            {"sample"},
-                                            {"relevance_feedback"},
-                                            {"text"},
-                                            {"mmr"},
-                                            {"defaults"},
-                                            {"indices"},
-                                            {"values"}}};
-    QD_ASSIGN(const auto forms, read_fields(value, kForms, "query"));
+    if (!value.is(JsonKind::kObject)) {
+        QD_ASSIGN(auto nearest, decode_nearest(value));
+        return model::QueryInput(std::move(nearest));
+    }
     // An object that can be read as a vector is a vector, not another kind of query.
-    if (forms[kIndices] != nullptr && forms[kValues] != nullptr) {
-        return nearest_input(value, nullptr);
-    }
-    QD_ASSIGN(auto pending, decode_inference(value));
-    if (pending) {
-        return model::QueryInput(model::NearestInput{model::VectorValue(*std::move(pending)), {}});
-    }
-    if (forms[kNearest] != nullptr) return nearest_input(*forms[kNearest], forms[kMmr]);
-    if (forms[kRecommend] != nullptr) return recommend_input(*forms[kRecommend]);
-    if (forms[kDiscover] != nullptr) return discover_input(*forms[kDiscover]);
-    if (const auto* context = forms.given(kContext); context != nullptr) {
-        QD_ASSIGN(auto pairs, decode_pairs(*context));
-        return model::QueryInput(model::DiscoverInput{std::nullopt, std::move(pairs)});
-    }
-    if (forms[kOrderBy] != nullptr) {
-        QD_ASSIGN(auto order, decode_order_by(*forms[kOrderBy]));
-        return model::QueryInput(std::move(order));
-    }
-    if (forms[kFusion] != nullptr) return fusion_input(*forms[kFusion]);
-    if (forms[kRrf] != nullptr) return rrf_input(*forms[kRrf]);
-    if (forms[kFormula] != nullptr) {
-        QD_ASSIGN(auto formula, decode_formula(*forms[kFormula], forms[kDefaults]));
-        return model::QueryInput(std::move(formula));
-    }
-    if (forms[kSample] != nullptr) return sample_input(*forms[kSample]);
-    if (forms[kFeedback] != nullptr) return feedback_input(*forms[kFeedback]);
-    if (forms[kText] != nullptr) return text_input(*forms[kText]);
-    return value.fail(kExpectedQuery);
+    QD_ASSIGN(auto vector, decode_vector_object(value));
+    if (!vector) return decode_named_query(value);
+    return model::QueryInput(model::NearestInput{*std::move(vector), std::nullopt});
 }
 
 }  // namespace qdrantd::rest

@@ -7,180 +7,104 @@
 
 namespace qdrantd::rest {
 
-using Kind = JsonValue::Kind;
-
 namespace {
 
-enum LegacyField : std::size_t {
-    kFilter,
-    kParams,
-    kScoreThreshold,
-    kLimit,
-    kOffset,
-    kWithPayload,
-    kWithVector,
-    kUsing,
-    kLookupFrom,
-    kGroupBy,
-    kGroupSize,
-    kWithLookup,
-    kShardKey,
-    kVector,
-    kPositive,
-    kNegative,
-    kStrategy,
-    kTarget,
-    kContext,
-    kLegacyFieldCount,
-};
-
-/// Lists the fields of all legacy requests. Each decoder reads only those that apply to it.
-constexpr std::array<Field, kLegacyFieldCount> legacy_fields(std::string_view with_vector_alias) {
-    return {{{"filter"},
-             {"params"},
-             {"score_threshold"},
-             {"limit", "top"},
-             {"offset"},
-             {"with_payload"},
-             {"with_vector", with_vector_alias},
-             {"using"},
-             {"lookup_from"},
-             {"group_by"},
-             {"group_size"},
-             {"with_lookup"},
-             {"shard_key"},
-             {"vector"},
-             {"positive"},
-             {"negative"},
-             {"strategy"},
-             {"target"},
-             {"context"}}};
-}
-
-using LegacyRequest = Fields<kLegacyFieldCount>;
-
 /// Decodes the fields that all legacy requests have.
-Status decode_common(const JsonValue& object, const LegacyRequest& fields, model::Query& query) {
-    if (fields[kLimit] == nullptr) return missing_field(object, "limit");
+Status read_legacy_options(const JsonValue& request, std::string_view what, model::Query& query,
+                           const char* with_vector_alias = "with_vectors") {
     auto& root = query.root;
-    QD_ASSIGN(root.filter, optional_filter(fields[kFilter]));
-    QD_ASSIGN(root.params, decode_params(fields[kParams]));
-    QD_ASSIGN(root.limit, decode_limit(object, fields[kLimit]));
-    return decode_selectors(fields[kWithPayload], fields[kWithVector], query);
-}
-
-model::QueryInput nearest_to(model::VectorValue vector) {
-    return model::NearestInput{std::move(vector), std::nullopt};
-}
-
-/// Accepts `[…]`, or `{"name", "vector"}` with a dense or a sparse vector.
-Status decode_named_target(const JsonValue& value, model::QueryStage& stage) {
-    model::DenseVector dense;
-    if (value.is(Kind::kArray)) {
-        QD_TRY(value.append_floats(dense));
-        stage.query = nearest_to(std::move(dense));
-        return {};
-    }
-    QD_ASSIGN(const auto fields, read_fields(value, std::array<Field, 2>{{{"name"}, {"vector"}}},
-                                             "a vector, or an object with `name` and `vector`"));
-    if (fields[0] == nullptr) return missing_field(value, "name");
-    if (fields[1] == nullptr) return missing_field(value, "vector");
-    QD_ASSIGN(stage.using_vector, decode_string(*fields[0]));
-    if (fields[1]->is(Kind::kObject)) {
-        QD_ASSIGN(auto sparse, decode_sparse(*fields[1]));
-        stage.query = nearest_to(std::move(sparse));
-        return {};
-    }
-    QD_TRY(fields[1]->append_floats(dense));
-    stage.query = nearest_to(std::move(dense));
+    QD_TRY(read_object(
+        request, what,
+        {{"filter", root.filter, decode_filter},
+         {"params", root.params, read_search_params},
+         {{"limit", "top"}, root.limit, kRequired},
+         {"with_payload", query.with_payload, decode_payload_selector},
+         {{"with_vector", with_vector_alias}, query.with_vector, decode_vector_selector}}));
+    // The issue names `limit` even if the client used the alias.
+    if (const auto issue = model::validation_issue(root.limit, model::bounds::kLimit))
+        request.issue_at("limit", *issue);
     return {};
 }
 
-Status decode_search_stage(const JsonValue& object, const LegacyRequest& fields,
-                           model::Query& query) {
-    if (fields[kVector] == nullptr) return missing_field(object, "vector");
-    QD_TRY(decode_common(object, fields, query));
-    QD_ASSIGN(query.root.score_threshold, decode_threshold(fields[kScoreThreshold]));
-    return decode_named_target(*fields[kVector], query.root);
+Result<model::VectorValue> decode_dense_or_sparse(const JsonValue& value) {
+    if (value.is(JsonKind::kObject)) {
+        QD_ASSIGN(auto sparse, decode_sparse(value));
+        return model::VectorValue(std::move(sparse));
+    }
+    model::DenseVector dense;
+    QD_TRY(value.append_floats(dense));
+    return model::VectorValue(std::move(dense));
+}
+
+/// The `vector` is `[…]`, or `{"name", "vector"}` with a dense or a sparse vector.
+Status read_search_stage(const JsonValue& request, std::string_view what, model::Query& query) {
+    auto& root = query.root;
+    JsonValue target;
+    QD_TRY(read_object(request, what,
+                       {{"vector", target, kRequired}, {"score_threshold", root.score_threshold}}));
+    QD_TRY(read_legacy_options(request, what, query));
+    model::VectorValue vector;
+    if (target.is(JsonKind::kArray)) {
+        QD_ASSIGN(vector, decode_dense_or_sparse(target));
+    } else {
+        QD_TRY(read_object(target, "a vector, or an object with `name` and `vector`",
+                           {{"name", root.using_vector, kRequired},
+                            {"vector", vector, decode_dense_or_sparse, kRequired}}));
+    }
+    root.query = model::NearestInput{std::move(vector), std::nullopt};
+    return {};
 }
 
 /// Accepts a point id, or a dense or sparse vector.
 Result<model::VectorInput> decode_example(const JsonValue& value) {
-    if (value.is(Kind::kObject)) {
-        QD_ASSIGN(auto sparse, decode_sparse(value));
-        return model::VectorInput(model::VectorValue(std::move(sparse)));
+    if (value.is(JsonKind::kObject) || value.is(JsonKind::kArray)) {
+        QD_ASSIGN(auto vector, decode_dense_or_sparse(value));
+        return model::VectorInput(std::move(vector));
     }
-    if (!value.is(Kind::kArray)) {
-        QD_ASSIGN(const auto id, decode_point_id(value));
-        return model::VectorInput(id);
-    }
-    model::DenseVector dense;
-    QD_TRY(value.append_floats(dense));
-    return model::VectorInput(model::VectorValue(std::move(dense)));
+    QD_ASSIGN(const auto id, decode_point_id(value));
+    return model::VectorInput(id);
 }
 
-Result<std::vector<model::VectorInput>> decode_example_list(const JsonValue* value) {
-    std::vector<model::VectorInput> examples;
-    if (value == nullptr) return examples;
-    if (!value->is(Kind::kArray)) return value->wrong_type("a list of vectors or ids");
-    JsonValue element;
-    for (JsonArray array(*value); array.next(element);) {
-        QD_ASSIGN(auto example, decode_example(element));
-        examples.push_back(std::move(example));
-    }
-    return examples;
+Result<std::vector<model::VectorInput>> decode_example_list(const JsonValue& value) {
+    return decode_list(value, "a list of vectors or ids", decode_example);
 }
 
-/// Decodes `using` and `lookup_from`, which say where the vectors of examples are found.
-Status decode_origin(const LegacyRequest& fields, model::Query& query) {
-    if (fields[kUsing] != nullptr) {
-        QD_ASSIGN(query.root.using_vector, decode_string(*fields[kUsing]));
-    }
-    QD_ASSIGN(query.root.lookup_from, decode_lookup_from(fields[kLookupFrom]));
-    model::apply_legacy_example_rules(query);
-    return {};
-}
-
-Status decode_recommend_stage(const JsonValue& object, const LegacyRequest& fields,
-                              model::Query& query) {
-    QD_TRY(decode_common(object, fields, query));
-    QD_ASSIGN(query.root.score_threshold, decode_threshold(fields[kScoreThreshold]));
-    QD_TRY(decode_origin(fields, query));
+Status read_recommend_stage(const JsonValue& request, std::string_view what, model::Query& query) {
+    QD_TRY(read_legacy_options(request, what, query));
     model::RecommendInput recommend;
-    QD_ASSIGN(recommend.positive, decode_example_list(fields[kPositive]));
-    QD_ASSIGN(recommend.negative, decode_example_list(fields[kNegative]));
-    QD_ASSIGN(recommend.strategy, decode_strategy(fields[kStrategy]));
+    QD_TRY(read_object(request, what,
+                       {{"score_threshold", query.root.score_threshold},
+                        {"using", query.root.using_vector},
+                        {"lookup_from", query.root.lookup_from, decode_lookup_from},
+                        {"positive", recommend.positive, decode_example_list},
+                        {"negative", recommend.negative, decode_example_list},
+                        {"strategy", recommend.strategy, kRecommendStrategyNames}}));
+    model::apply_legacy_example_rules(query);
     query.root.query = std::move(recommend);
     return {};
 }
 
 Result<model::PairInput> decode_example_pair(const JsonValue& value) {
-    constexpr std::array<Field, 2> kFields{{{"positive"}, {"negative"}}};
-    QD_ASSIGN(const auto fields, read_fields(value, kFields, "struct ContextExamplePair"));
-    if (fields[0] == nullptr) return missing_field(value, "positive");
-    if (fields[1] == nullptr) return missing_field(value, "negative");
     model::PairInput pair;
-    QD_ASSIGN(pair.positive, decode_example(*fields[0]));
-    QD_ASSIGN(pair.negative, decode_example(*fields[1]));
+    QD_TRY(read_object(value, "struct ContextExamplePair",
+                       {{"positive", pair.positive, decode_example, kRequired},
+                        {"negative", pair.negative, decode_example, kRequired}}));
     return pair;
 }
 
-Status decode_discover_stage(const JsonValue& object, const LegacyRequest& fields,
-                             model::Query& query) {
-    QD_TRY(decode_common(object, fields, query));
-    QD_TRY(decode_origin(fields, query));
+Result<std::vector<model::PairInput>> decode_example_pairs(const JsonValue& value) {
+    return decode_list(value, "a list of pairs", decode_example_pair);
+}
+
+Status read_discover_stage(const JsonValue& request, std::string_view what, model::Query& query) {
+    QD_TRY(read_legacy_options(request, what, query, ""));
     model::DiscoverInput discover;
-    if (fields[kTarget] != nullptr) {
-        QD_ASSIGN(discover.target, decode_example(*fields[kTarget]));
-    }
-    if (const auto* context = fields[kContext]; context != nullptr) {
-        if (!context->is(Kind::kArray)) return context->wrong_type("a list of pairs");
-        JsonValue element;
-        for (JsonArray array(*context); array.next(element);) {
-            QD_ASSIGN(auto pair, decode_example_pair(element));
-            discover.pairs.push_back(std::move(pair));
-        }
-    }
+    QD_TRY(read_object(request, what,
+                       {{"using", query.root.using_vector},
+                        {"lookup_from", query.root.lookup_from, decode_lookup_from},
+                        {"target", discover.target, decode_example},
+                        {"context", discover.pairs, decode_example_pairs}}));
+    model::apply_legacy_example_rules(query);
     query.root.query = std::move(discover);
     return {};
 }
@@ -188,71 +112,69 @@ Status decode_discover_stage(const JsonValue& object, const LegacyRequest& field
 /// Describes one legacy endpoint.
 struct LegacyEndpoint {
     std::string_view request;  // the first segment in the paths of validation errors
-    std::string_view form;     // the expected type, for a body that is not an object
-    Status (*decode_stage)(const JsonValue&, const LegacyRequest&, model::Query&);
-    std::string_view with_vector_alias = "with_vectors";
+    std::string_view what;     // the expected type, for a body that is not an object
+    Status (*read_stage)(const JsonValue&, std::string_view, model::Query&);
 };
 
 Result<model::Query> decode_legacy(const JsonValue& value, const LegacyEndpoint& endpoint) {
-    const auto internal = value.with_path_segment(endpoint.request);
-    QD_ASSIGN(const auto fields,
-              read_fields(internal, legacy_fields(endpoint.with_vector_alias), endpoint.form));
+    const auto request = value.with_path_segment(endpoint.request);
     model::Query query;
-    QD_TRY(endpoint.decode_stage(internal, fields, query));
-    QD_ASSIGN(const auto offset, optional_u64(fields[kOffset]));
-    query.offset = offset.value_or(0);
+    QD_TRY(endpoint.read_stage(request, endpoint.what, query));
+    QD_TRY(read_object(request, endpoint.what, {{"offset", query.offset}}));
     return query;
 }
 
 Result<model::GroupsQuery> decode_legacy_groups(const JsonValue& value,
                                                 const LegacyEndpoint& endpoint) {
-    const auto internal = value.with_path_segment(endpoint.request);
-    QD_ASSIGN(const auto fields,
-              read_fields(internal, legacy_fields(endpoint.with_vector_alias), endpoint.form));
+    const auto request = value.with_path_segment(endpoint.request);
     model::GroupsQuery groups;
-    QD_TRY(endpoint.decode_stage(internal, fields, groups.query));
-    if (fields[kGroupBy] == nullptr) return missing_field(internal, "group_by");
-    if (fields[kGroupSize] == nullptr) return missing_field(internal, "group_size");
-    QD_TRY(decode_grouping({fields[kGroupBy], fields[kGroupSize], fields[kWithLookup]}, groups));
+    QD_TRY(endpoint.read_stage(request, endpoint.what, groups.query));
+    QD_TRY(read_grouping(request, kRequired, groups));
     return groups;
+}
+
+Result<std::vector<model::Query>> decode_legacy_batch(const JsonValue& value,
+                                                      model::JsonDecoder<model::Query> decode) {
+    QD_ASSIGN(const auto searches, searches_of(value));
+    return decode_list(searches, "a list of searches", decode);
 }
 
 }  // namespace
 
 Result<model::Query> decode_search(const JsonValue& value) {
-    return decode_legacy(value, {"search_request", "struct SearchRequest", decode_search_stage});
+    return decode_legacy(value, {"search_request", "struct SearchRequest", read_search_stage});
 }
 
 Result<std::vector<model::Query>> decode_search_batch(const JsonValue& value) {
-    return decode_searches<model::Query>(value, decode_search);
+    return decode_legacy_batch(value, decode_search);
 }
 
 Result<model::GroupsQuery> decode_search_groups(const JsonValue& value) {
     return decode_legacy_groups(
-        value, {"search_group_request", "struct SearchGroupsRequest", decode_search_stage});
+        value, {"search_group_request", "struct SearchGroupsRequest", read_search_stage});
 }
 
 Result<model::Query> decode_recommend(const JsonValue& value) {
     return decode_legacy(value,
-                         {"recommend_request", "struct RecommendRequest", decode_recommend_stage});
+                         {"recommend_request", "struct RecommendRequest", read_recommend_stage});
 }
 
 Result<std::vector<model::Query>> decode_recommend_batch(const JsonValue& value) {
-    return decode_searches<model::Query>(value, decode_recommend);
+    return decode_legacy_batch(value, decode_recommend);
 }
 
 Result<model::GroupsQuery> decode_recommend_groups(const JsonValue& value) {
-    return decode_legacy_groups(value, {"recommend_group_request", "struct RecommendGroupsRequest",
-                                        decode_recommend_stage});
+    return decode_legacy_groups(
+        value, {"recommend_group_request", "struct RecommendGroupsRequest", read_recommend_stage});
 }
 
 Result<model::Query> decode_discover(const JsonValue& value) {
     return decode_legacy(value,
-                         {"discover_request", "struct DiscoverRequest", decode_discover_stage, {}});
+                         {"discover_request", "struct DiscoverRequest", read_discover_stage});
 }
 
 Result<std::vector<model::Query>> decode_discover_batch(const JsonValue& value) {
-    return decode_searches<model::Query>(value, decode_discover);
+    return decode_legacy_batch(value, decode_discover);
 }
 
 }  // namespace qdrantd::rest

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decodes the legacy search, recommend and discover bodies, with their batch and group forms, into
 // model::Query.
-// Thread safety: all functions are stateless.
 // Errors: as in decode_common.hpp.
 #pragma once
 
@@ -9,7 +8,7 @@
 
 #include <qdrantd/model/query/query_tree.hpp>
 
-#include "api/rest/json/json_value.hpp"
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 

@@ -2,92 +2,51 @@
 #include "api/rest/codec/query/encode_queries.hpp"
 
 #include "api/rest/codec/point/encode_points.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
-namespace {
-
-struct AppendScalar {
-    std::string& out;
-
-    void operator()(const std::string& text) const { append_json_string(out, text); }
-    void operator()(bool flag) const { out += flag ? "true" : "false"; }
-    void operator()(std::int64_t number) const { append_int(out, number); }
-    void operator()(std::uint64_t number) const { append_int(out, number); }
-};
-
-/// Appends an array whose elements `append` writes.
-template <typename Items, typename Append>
-void append_each(std::string& out, Items& items, Append&& append) {
-    out.push_back('[');
-    bool first = true;
-    for (auto& item : items) {
-        if (!first) out.push_back(',');
-        first = false;
-        append(item);
+void append_groups(JsonWriter& out, std::vector<model::PointGroup> groups) {
+    out.begin_list_object("groups");
+    for (auto& group : groups) {
+        out.begin_object();
+        append_scored_points(out.key("hits"), std::move(group.hits));
+        out.member("id", group.id);
+        if (group.lookup) append_record(out.key("lookup"), *group.lookup);
+        group.lookup.reset();
+        out.end_object();
     }
-    out.push_back(']');
+    out.end_list_object();
 }
 
-}  // namespace
-
-void append_groups(std::string& out, std::vector<model::PointGroup> groups) {
-    out += R"({"groups":)";
-    append_each(out, groups, [&](model::PointGroup& group) {
-        out += R"({"hits":)";
-        append_scored_points(out, std::move(group.hits));
-        out += R"(,"id":)";
-        std::visit(AppendScalar{out}, group.id);
-        if (group.lookup) {
-            out += R"(,"lookup":)";
-            append_record(out, *group.lookup);
-            group.lookup.reset();
-        }
-        out.push_back('}');
-    });
-    out.push_back('}');
+void append_matrix_pairs(JsonWriter& out, const model::DistanceMatrix& matrix) {
+    out.begin_list_object("pairs");
+    for (const auto& cell : matrix.cells)
+        out.value(
+            {{"a", matrix.ids[cell.row]}, {"b", matrix.ids[cell.column]}, {"score", cell.score}});
+    out.end_list_object();
 }
 
-void append_matrix_pairs(std::string& out, const model::DistanceMatrix& matrix) {
-    out += R"({"pairs":)";
-    append_each(out, matrix.cells, [&](const model::DistanceMatrix::Cell& cell) {
-        out += R"({"a":)";
-        matrix.ids[cell.row].append_json(out);
-        out += R"(,"b":)";
-        matrix.ids[cell.column].append_json(out);
-        out += R"(,"score":)";
-        append_f32(out, cell.score);
-        out.push_back('}');
-    });
-    out.push_back('}');
-}
-
-void append_matrix_offsets(std::string& out, const model::DistanceMatrix& matrix) {
+void append_matrix_offsets(JsonWriter& out, const model::DistanceMatrix& matrix) {
     using Cell = model::DistanceMatrix::Cell;
-    out += R"({"offsets_row":)";
-    append_each(out, matrix.cells,
-                [&](const Cell& cell) { append_int(out, std::uint64_t{cell.row}); });
-    out += R"(,"offsets_col":)";
-    append_each(out, matrix.cells,
-                [&](const Cell& cell) { append_int(out, std::uint64_t{cell.column}); });
-    out += R"(,"scores":)";
-    append_each(out, matrix.cells, [&](const Cell& cell) { append_f32(out, cell.score); });
-    out += R"(,"ids":)";
-    append_each(out, matrix.ids, [&](const model::PointId& id) { id.append_json(out); });
-    out.push_back('}');
+    const auto append_column = [&](std::string_view name, auto Cell::*column) {
+        out.key(name).begin_array();
+        for (const auto& cell : matrix.cells)
+            out.value(cell.*column);
+        out.end_array();
+    };
+    out.begin_object();
+    append_column("offsets_row", &Cell::row);
+    append_column("offsets_col", &Cell::column);
+    append_column("scores", &Cell::score);
+    out.key("ids").array(matrix.ids);
+    out.end_object();
 }
 
-void append_facet_hits(std::string& out, const std::vector<model::FacetHit>& hits) {
-    out += R"({"hits":)";
-    append_each(out, hits, [&](const model::FacetHit& hit) {
-        out += R"({"value":)";
-        std::visit(AppendScalar{out}, hit.value);
-        out += R"(,"count":)";
-        append_int(out, hit.count);
-        out.push_back('}');
-    });
-    out.push_back('}');
+void append_facet_hits(JsonWriter& out, const std::vector<model::FacetHit>& hits) {
+    out.begin_list_object("hits");
+    for (const auto& hit : hits)
+        out.value({{"value", hit.value}, {"count", hit.count}});
+    out.end_list_object();
 }
 
 }  // namespace qdrantd::rest

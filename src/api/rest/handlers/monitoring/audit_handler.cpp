@@ -4,6 +4,7 @@
 
 #include <qdrantd/model/filter/datetime.hpp>
 
+#include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
 
 namespace qdrantd::rest {
@@ -13,58 +14,51 @@ namespace {
 /// An audit record has fewer fields than this.
 constexpr std::size_t kFilterFieldsMax = 16;
 
-Result<std::optional<std::int64_t>> optional_audit_time(const JsonValue* value) {
-    if (value == nullptr) return std::optional<std::int64_t>();
-    QD_ASSIGN(const auto text, value->string());
-    const auto time = model::parse_datetime(text);
-    if (!time) return value->fail("expected a date and time such as 2026-01-01T00:00:00Z");
-    return time;
+Result<std::int64_t> decode_audit_time(const JsonValue& value) {
+    QD_ASSIGN(const auto text, value.string());
+    if (const auto time = model::parse_datetime(text)) return *time;
+    return value.fail("expected a date and time such as 2026-01-01T00:00:00Z");
+}
+
+Result<std::map<std::string, std::string>> decode_audit_filters(const JsonValue& value) {
+    QD_ASSIGN(auto filters, decode_map(value, "a map", decode_value<std::string>));
+    if (filters.size() > kFilterFieldsMax)
+        value.issue(fmt::format("at most {} fields", kFilterFieldsMax));
+    return filters;
 }
 
 Result<audit::Query> decode_audit_query(const JsonValue& root) {
-    constexpr std::array<Field, 4> kNames{{{"time_from"}, {"time_to"}, {"limit"}, {"filters"}}};
     constexpr model::CountBounds kLimit{1, 10'000};
-    QD_ASSIGN(const auto fields, read_fields(root, kNames, "struct AuditLogRequest"));
     audit::Query query;
-    QD_ASSIGN(query.from, optional_audit_time(fields[0]));
-    QD_ASSIGN(query.to, optional_audit_time(fields[1]));
-    QD_ASSIGN(const auto limit, optional_within(fields[2], kLimit));
-    if (limit) query.limit = *limit;
-    if (fields[3] == nullptr) return query;
-    if (!fields[3]->is(JsonValue::Kind::kObject)) return fields[3]->wrong_type("a map");
-    JsonObject filters(*fields[3], true);
-    std::string_view name;
-    for (JsonValue value; filters.next(name, value);) {
-        QD_ASSIGN(query.filters[std::string(name)], decode_string(value));
-    }
-    if (query.filters.size() > kFilterFieldsMax)
-        fields[3]->issue(fmt::format("at most {} fields", kFilterFieldsMax));
+    QD_TRY(read_object(root, "struct AuditLogRequest",
+                       {{"time_from", query.from, decode_audit_time},
+                        {"time_to", query.to, decode_audit_time},
+                        {"limit", query.limit, kLimit},
+                        {"filters", query.filters, decode_audit_filters}}));
     return query;
 }
 
-void query_audit_log(const Services& services, Request& request, Responder responder) {
+void append_audit_entries(JsonWriter& out, const std::vector<std::string>& lines) {
+    out.begin_list_object("entries");
+    for (const auto& line : lines)
+        out.value(RawJson{line});
+    out.end_list_object();
+}
+
+Status query_audit_log(const Services& services, Request& request, Responder& responder) {
     const auto& options = services.options;
     if (!options.audit || options.audit_search == nullptr) {
-        return responder.error({ErrorCode::kBadRequest, options.audit_configured
-                                                            ? "Audit logging is not enabled"
-                                                            : "Audit logging is not configured"});
+        responder.error({ErrorCode::kBadRequest, options.audit_configured
+                                                     ? "Audit logging is not enabled"
+                                                     : "Audit logging is not configured"});
+        return {};
     }
-    const auto params = QueryParams::parse(request.query);
-    if (!params.ok()) return responder.reject(params.error());
-    const auto context = params->read_context(options.read_timeout);
-    if (!context.ok()) return responder.reject(context.error());
-    auto query = decode_body(request, decode_audit_query);
-    if (!query.ok()) return responder.reject(query.error());
-    options.audit_search->search(
-        *std::move(query), context->deadline,
-        [responder = std::move(responder)](Result<std::vector<std::string>> lines) mutable {
-            if (!lines.ok()) return responder.error(lines.error());
-            responder.ok([&](std::string& out) {
-                out += R"({"entries":[)";
-                out += fmt::format("{}", fmt::join(*lines, ","));
-                out += "]}";
-            });
-        });
+    QD_ASSIGN(const auto params, QueryParams::parse(request.query));
+    QD_ASSIGN(const auto context, params.read_context(options.read_timeout));
+    QD_ASSIGN(auto query, decode_body(request, decode_audit_query));
+    options.audit_search->search(std::move(query), context.deadline,
+                                 reply_with(std::move(responder), append_audit_entries));
+    return {};
 }
 
 }  // namespace

@@ -63,10 +63,7 @@ void get_metrics(const Services& services, ReplicaInfoCache& replicas, const Req
             // matter most when something is wrong.
             if (replica_info.ok()) append_replica_metrics(text, **replica_info, names);
             render_metrics(text);
-            Response response;
-            response.content_type = "text/plain; charset=utf-8";
-            response.body = text.take();
-            responder.send(std::move(response));
+            responder.send_text(200, text.take());
         });
 }
 

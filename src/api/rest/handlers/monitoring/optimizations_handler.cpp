@@ -8,10 +8,10 @@
 
 #include <qdrantd/base/redaction.hpp>
 
+#include "api/rest/codec/collection/encode_collection.hpp"
 #include "api/rest/codec/decode_common.hpp"
 #include "api/rest/handlers/routes.hpp"
 #include "api/rest/http/query_params.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -60,59 +60,59 @@ bool is_queued(const cluster::ShardOptimizationInfo& shard) {
 bool is_idle(const cluster::ShardOptimizationInfo& shard) {
     return !shard.info.optimizing && shard.info.pending_vectors == 0;
 }
-bool is_running(const cluster::ShardOptimizationInfo& shard) { return shard.info.optimizing; }
-
-std::string segment_json(const model::PointId& id, std::uint64_t points) {
-    return fmt::format(R"({{"uuid":"{}","points_count":{}}})", id.to_string(), points);
-}
-std::string shard_json(const cluster::ShardOptimizationInfo& shard) {
-    return segment_json(shard.id, shard.info.points);
+void append_segment_summary(JsonWriter& out, const model::PointId& id, std::uint64_t points) {
+    out.value({{"uuid", id.to_string()}, {"points_count", points}});
 }
 
-/// Appends an array of the shards that `matches` selects.
-template <typename Predicate, typename ToJson>
-void append_matching_shards(std::string& out, const ShardOptimizations& shards, Predicate matches,
-                            ToJson to_json) {
-    out.push_back('[');
-    bool first = true;
-    for (const auto& shard : shards) {
-        if (!matches(shard)) continue;
-        if (!std::exchange(first, false)) out.push_back(',');
-        out += to_json(shard);
-    }
-    out.push_back(']');
+/// Adds the list of the segments of an optimization, which always has one entry.
+void append_segments(JsonWriter& out, const model::PointId& id, std::uint64_t points) {
+    out.key("segments").begin_array();
+    append_segment_summary(out, id, points);
+    out.end_array();
 }
 
-void append_outcome(std::string& out, const model::Optimization& optimization) {
-    if (optimization.end == model::Optimization::End::kDone) {
-        out += R"("done")";
-        return;
-    }
-    out +=
-        optimization.end == model::Optimization::End::kFailed ? R"({"error":)" : R"({"cancelled":)";
-    append_json_string(out, redact_paths(optimization.reason));
-    out.push_back('}');
+void append_if_running(JsonWriter& out, const cluster::ShardOptimizationInfo& shard) {
+    const auto& info = shard.info;
+    if (!info.optimizing) return;
+    out.begin_object(
+        {{"uuid", shard.id.to_string()}, {"optimizer", kOptimizer}, {"status", "optimizing"}});
+    append_segments(out, shard.id, info.points);
+    out.member("progress", {{"name", kProgress},
+                            {"done", info.indexed_vectors},
+                            {"total", info.indexed_vectors + info.pending_vectors}});
+    out.end_object();
 }
 
-void append_completed_optimization(std::string& out, const model::PointId& segment,
+void append_if_queued(JsonWriter& out, const cluster::ShardOptimizationInfo& shard) {
+    if (!is_queued(shard)) return;
+    out.begin_object({{"optimizer", kOptimizer}});
+    append_segments(out, shard.id, shard.info.points);
+    out.end_object();
+}
+
+void append_if_idle(JsonWriter& out, const cluster::ShardOptimizationInfo& shard) {
+    if (is_idle(shard)) append_segment_summary(out, shard.id, shard.info.points);
+}
+
+void append_completed_optimization(JsonWriter& out, const model::PointId& segment,
                                    const model::Optimization& optimization) {
     const bool is_vacuum = optimization.kind == model::Optimization::Kind::kVacuum;
-    out += fmt::format(R"({{"uuid":"{}","optimizer":"{}","status":)", optimization.id.to_string(),
-                       is_vacuum ? "vacuum" : kOptimizer);
-    append_outcome(out, optimization);
-    out += fmt::format(R"(,"segments":[{}],"progress":{{"name":"{}","started_at":)",
-                       segment_json(segment, optimization.points), kProgress);
-    append_timestamp(out, optimization.started_micros);
-    out += R"(,"finished_at":)";
-    append_timestamp(out, optimization.ended_micros);
-    out += R"(,"duration_sec":)";
-    append_f64(out,
-               static_cast<double>(optimization.ended_micros - optimization.started_micros) / 1e6);
-    out += fmt::format(R"(,"done":{0},"total":{0}}}}})", optimization.indexed_vectors);
+    const auto micros = optimization.ended_micros - optimization.started_micros;
+    out.begin_object(
+        {{"uuid", optimization.id.to_string()}, {"optimizer", is_vacuum ? "vacuum" : kOptimizer}});
+    append_optimization_outcome(out.key("status"), optimization);
+    append_segments(out, segment, optimization.points);
+    out.member("progress", {{"name", kProgress},
+                            {"started_at", JsonTimestamp{optimization.started_micros}},
+                            {"finished_at", JsonTimestamp{optimization.ended_micros}},
+                            {"duration_sec", static_cast<double>(micros) / 1e6},
+                            {"done", optimization.indexed_vectors},
+                            {"total", optimization.indexed_vectors}});
+    out.end_object();
 }
 
 /// Appends the completed optimizations of all shards, newest first.
-void append_completed(std::string& out, const ShardOptimizations& shards, std::uint64_t limit) {
+void append_completed(JsonWriter& out, const ShardOptimizations& shards, std::uint64_t limit) {
     std::vector<std::pair<const model::PointId*, const model::Optimization*>> ended;
     for (const auto& shard : shards) {
         for (const auto& optimization : shard.info.optimizations)
@@ -122,15 +122,13 @@ void append_completed(std::string& out, const ShardOptimizations& shards, std::u
         return a.second->ended_micros > b.second->ended_micros;
     });
     if (ended.size() > limit) ended.resize(limit);
-    out.push_back('[');
-    for (std::size_t i = 0; i < ended.size(); ++i) {
-        if (i > 0) out.push_back(',');
-        append_completed_optimization(out, *ended[i].first, *ended[i].second);
-    }
-    out.push_back(']');
+    out.begin_array();
+    for (const auto& [segment, optimization] : ended)
+        append_completed_optimization(out, *segment, *optimization);
+    out.end_array();
 }
 
-void append_optimizations(std::string& out, const ShardOptimizations& shards,
+void append_optimizations(JsonWriter& out, const ShardOptimizations& shards,
                           const RequestedLists& lists) {
     std::uint64_t queued = 0;
     std::uint64_t queued_points = 0;
@@ -139,33 +137,17 @@ void append_optimizations(std::string& out, const ShardOptimizations& shards,
         ++queued;
         queued_points += shard.info.points;
     }
-    out += fmt::format(R"({{"summary":{{"queued_optimizations":{},"queued_segments":{},)"
-                       R"("queued_points":{},"idle_segments":{}}},"running":)",
-                       queued, queued, queued_points,
-                       std::count_if(shards.begin(), shards.end(), is_idle));
-    append_matching_shards(out, shards, is_running, [](const auto& shard) {
-        return fmt::format(
-            R"({{"uuid":"{}","optimizer":"{}","status":"optimizing","segments":[{}],"progress":)"
-            R"({{"name":"{}","done":{},"total":{}}}}})",
-            shard.id.to_string(), kOptimizer, shard_json(shard), kProgress,
-            shard.info.indexed_vectors, shard.info.indexed_vectors + shard.info.pending_vectors);
-    });
-    if (lists.queued) {
-        out += R"(,"queued":)";
-        append_matching_shards(out, shards, is_queued, [](const auto& shard) {
-            return fmt::format(R"({{"optimizer":"{}","segments":[{}]}})", kOptimizer,
-                               shard_json(shard));
-        });
-    }
-    if (lists.completed) {
-        out += R"(,"completed":)";
-        append_completed(out, shards, lists.completed_limit);
-    }
-    if (lists.idle) {
-        out += R"(,"idle_segments":)";
-        append_matching_shards(out, shards, is_idle, shard_json);
-    }
-    out.push_back('}');
+    out.begin_object();
+    out.member("summary",
+               {{"queued_optimizations", queued},
+                {"queued_segments", queued},
+                {"queued_points", queued_points},
+                {"idle_segments", std::count_if(shards.begin(), shards.end(), is_idle)}});
+    out.key("running").array(shards, append_if_running);
+    if (lists.queued) out.key("queued").array(shards, append_if_queued);
+    if (lists.completed) append_completed(out.key("completed"), shards, lists.completed_limit);
+    if (lists.idle) out.key("idle_segments").array(shards, append_if_idle);
+    out.end_object();
 }
 
 void optimizations(const Services& services, Request& request, Responder responder) {
@@ -176,7 +158,7 @@ void optimizations(const Services& services, Request& request, Responder respond
         [lists = *lists,
          responder = std::move(responder)](const Result<ShardOptimizations>& shards) mutable {
             if (!shards.ok()) return responder.error(shards.error());
-            responder.ok([&](std::string& out) { append_optimizations(out, *shards, lists); });
+            responder.ok([&](JsonWriter& out) { append_optimizations(out, *shards, lists); });
         });
 }
 

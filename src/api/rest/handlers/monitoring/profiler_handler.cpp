@@ -9,7 +9,6 @@
 
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -18,59 +17,46 @@ namespace {
 /// The default `limit` of GET /profiler/slow_requests.
 constexpr std::uint64_t kDefaultSlowRequestLimit = 10;
 
-/// Appends an object whose only field is the array `name`.
-template <typename Entry>
-void append_entries(std::string& out, std::string_view name, const std::vector<Entry>& entries,
-                    void (*append)(std::string&, const Entry&)) {
-    out += fmt::format(R"({{"{}":[)", name);
-    for (std::size_t i = 0; i < entries.size(); ++i) {
-        if (i > 0) out.push_back(',');
-        append(out, entries[i]);
-    }
-    out += "]}";
-}
-
 /// Appends the request that would create the index.
-void append_solution(std::string& out, const cluster::UnindexedField& field,
+void append_solution(JsonWriter& out, const cluster::UnindexedField& field,
                      const model::FieldSchema& schema) {
     const auto path = field.field.to_string();
-    out += R"({"message":)";
-    append_json_string(out, fmt::format("Index the field `{}` of collection `{}` as {}", path,
-                                        field.collection, model::field_type_name(schema.type)));
-    out += R"(,"action":{"method":"PUT","uri":)";
-    append_json_string(out, fmt::format("/collections/{}/index", percent_encode(field.collection)));
-    out += R"(,"headers":{"content-type":"application/json"},"body":{"field_name":)";
-    append_json_string(out, path);
-    out += R"(,"field_schema":)";
-    out += model::encode_field_schema(schema);
-    out += "}}}";
+    out.value({{"message", fmt::format("Index the field `{}` of collection `{}` as {}", path,
+                                       field.collection, model::field_type_name(schema.type))},
+               {"action",
+                {{"method", "PUT"},
+                 {"uri", fmt::format("/collections/{}/index", percent_encode(field.collection))},
+                 {"headers", {{"content-type", "application/json"}}},
+                 {"body",
+                  {{"field_name", path},
+                   {"field_schema", RawJson{model::encode_field_schema(schema)}}}}}}});
 }
 
-void append_issue(std::string& out, const cluster::UnindexedField& field) {
+void append_issue(JsonWriter& out, const cluster::UnindexedField& field) {
     const auto path = field.field.to_string();
-    out += R"({"id":)";
-    append_json_string(out, fmt::format("UNINDEXED_FIELD/{}/{}", field.collection, path));
-    out += R"(,"description":)";
-    append_json_string(out, fmt::format("Filters on `{}` are slow in collection `{}`, which has no "
-                                        "index for them",
-                                        path, field.collection));
-    out += R"(,"solution":)";
+    const auto description =
+        fmt::format("Filters on `{}` are slow in collection `{}`, which has no index for them",
+                    path, field.collection);
+    out.begin_object({{"id", fmt::format("UNINDEXED_FIELD/{}/{}", field.collection, path)},
+                      {"description", description}});
     if (field.choices.size() == 1) {
-        out += R"({"immediate":)";
-        append_solution(out, field, field.choices.front());
+        out.key("solution").begin_object();
+        append_solution(out.key("immediate"), field, field.choices.front());
+        out.end_object();
     } else {
-        out += R"({"immediate_choice":[)";
-        for (std::size_t i = 0; i < field.choices.size(); ++i) {
-            if (i > 0) out.push_back(',');
-            append_solution(out, field, field.choices[i]);
-        }
-        out.push_back(']');
+        out.key("solution").begin_list_object("immediate_choice");
+        for (const auto& schema : field.choices)
+            append_solution(out, field, schema);
+        out.end_list_object();
     }
-    out += R"(},"timestamp":)";
-    append_timestamp(out, field.at);
-    out += R"(,"related_collection":)";
-    append_json_string(out, field.collection);
-    out.push_back('}');
+    out.members({{"timestamp", JsonTimestamp{field.at}}, {"related_collection", field.collection}});
+    out.end_object();
+}
+
+void append_issues(JsonWriter& out, const std::vector<cluster::UnindexedField>& fields) {
+    out.begin_object();
+    out.key("issues").array(fields, append_issue);
+    out.end_object();
 }
 
 void list_issues(const Services& services, Request& request, Responder responder) {
@@ -81,8 +67,7 @@ void list_issues(const Services& services, Request& request, Responder responder
             std::erase_if(*fields, [&](const auto& field) {
                 return !access::can_see(*caller, field.collection);
             });
-            responder.ok(
-                [&](std::string& out) { append_entries(out, "issues", *fields, append_issue); });
+            responder.ok([&](JsonWriter& out) { append_issues(out, *fields); });
         });
 }
 
@@ -90,24 +75,18 @@ void clear_issues(const Services& services, Request& /*request*/, Responder resp
     services.usage_service->clear_unindexed_fields(reply_bool(std::move(responder)));
 }
 
-void append_slow_request(std::string& out, const cluster::SlowRequest& request) {
-    out += R"({"collection_name":)";
-    append_json_string(out, request.collection);
-    out += R"(,"duration":)";
-    append_f64(out, std::chrono::duration<double>(request.took).count());
-    out += R"(,"datetime":)";
-    append_timestamp(out, request.at);
-    out += R"(,"request_name":)";
-    append_json_string(out, request.name);
-    out += R"(,"approx_count":)";
-    append_int(out, request.count);
-    if (request.peer) {
-        out += R"(,"peer_id":)";
-        append_int(out, request.peer->value);
+void append_slow_requests(JsonWriter& out, const std::vector<cluster::SlowRequest>& requests) {
+    out.begin_list_object("requests");
+    for (const auto& request : requests) {
+        out.value({{"collection_name", request.collection},
+                   {"duration", std::chrono::duration<double>(request.took).count()},
+                   {"datetime", JsonTimestamp{request.at}},
+                   {"request_name", request.name},
+                   {"approx_count", request.count},
+                   {"peer_id", request.peer},
+                   {"request_body", RawJson{request.body}}});
     }
-    out += R"(,"request_body":)";
-    out += request.body;
-    out.push_back('}');
+    out.end_list_object();
 }
 
 void slow_requests(const Services& services, Request& request, Responder responder) {
@@ -124,9 +103,7 @@ void slow_requests(const Services& services, Request& request, Responder respond
                 return entry.name.find(name) == entry.name.npos;
             });
             if (requests->size() > count_max) requests->resize(static_cast<std::size_t>(count_max));
-            responder.ok([&](std::string& out) {
-                append_entries(out, "requests", *requests, append_slow_request);
-            });
+            responder.ok([&](JsonWriter& out) { append_slow_requests(out, *requests); });
         });
 }
 

@@ -4,12 +4,9 @@
 #include <algorithm>
 #include <optional>
 
-#include <fmt/format.h>
-
 #include <qdrantd/base/concurrency/gather.hpp>
 
 #include "api/rest/codec/collection/encode_collection.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -33,35 +30,25 @@ std::map<ShardId, std::map<PeerId, ReplicaRef>> by_shard(const CollectionCluster
     return shards;
 }
 
-void append_replica_stats(std::string& out, const cluster::ReplicaStats& stats) {
-    out += R"(,"status":)";
-    append_json_string(out, stats.status);
-    out += fmt::format(R"(,"total_optimized_points":{},"vectors_size_bytes":{},)"
-                       R"("payloads_size_bytes":{},"num_points":{},"num_vectors":{})",
-                       stats.optimized, stats.vector_bytes, stats.payload_bytes, stats.points,
-                       stats.vectors);
-}
-
-void append_shard(std::string& out, ShardId shard, const std::map<PeerId, ReplicaRef>& replicas) {
-    out += fmt::format(R"({{"id":{})", shard.value);
-    if (const auto& key = replicas.begin()->second.info->key) {
-        out += R"(,"key":)";
-        append_shard_key(out, *key);
-    }
-    out += R"(,"replicas":[)";
-    std::string_view comma;
+void append_shard(JsonWriter& out, ShardId shard, const std::map<PeerId, ReplicaRef>& replicas) {
+    out.begin_object({{"id", shard}, {"key", replicas.begin()->second.info->key}});
+    out.key("replicas").begin_array();
     for (const auto& [peer, replica] : replicas) {
-        out +=
-            fmt::format(R"({}{{"peer_id":{},"state":"{}")", comma, peer.value, replica.info->state);
+        out.begin_object({{"peer_id", peer}, {"state", replica.info->state}});
         if (const auto& stats = replica.info->stats) {
-            append_replica_stats(out, *stats);
+            out.members({{"status", stats->status},
+                         {"total_optimized_points", stats->optimized},
+                         {"vectors_size_bytes", stats->vector_bytes},
+                         {"payloads_size_bytes", stats->payload_bytes},
+                         {"num_points", stats->points},
+                         {"num_vectors", stats->vectors}});
         } else if (replica.is_local) {
-            out += fmt::format(R"(,"num_points":{})", replica.info->points);
+            out.member("num_points", replica.info->points);
         }
-        out.push_back('}');
-        comma = ",";
+        out.end_object();
     }
-    out += "]}";
+    out.end_array();
+    out.end_object();
 }
 
 }  // namespace
@@ -98,21 +85,15 @@ void fetch_all_replicas(cluster::CollectionService& collections, bool from_all_p
     });
 }
 
-void append_replicas(std::string& out, const std::string& name, const CollectionClusterInfo& info) {
-    out += R"({"id":)";
-    append_json_string(out, name);
-    out += R"(,"shards":[)";
-    std::string_view comma;
-    for (const auto& [shard, replicas] : by_shard(info)) {
-        out += comma;
+void append_replicas(JsonWriter& out, const std::string& name, const CollectionClusterInfo& info) {
+    out.begin_object({{"id", name}});
+    out.key("shards").begin_array();
+    for (const auto& [shard, replicas] : by_shard(info))
         append_shard(out, shard, replicas);
-        comma = ",";
-    }
-    out += R"(],"shard_transfers":)";
-    append_shard_transfers(out, info);
-    out += R"(,"reshardings":)";
-    append_reshardings(out, info, true);
-    out.push_back('}');
+    out.end_array();
+    append_shard_transfers(out.key("shard_transfers"), info);
+    append_reshardings(out.key("reshardings"), info, true);
+    out.end_object();
 }
 
 }  // namespace qdrantd::rest

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Collects this peer's view of the replicas of all collections, for telemetry and metrics.
 // Collections that are deleted during the call are omitted.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <map>
 #include <string>
 
 #include <qdrantd/cluster/services/collection_service.hpp>
+
+#include "api/rest/codec/json.hpp"
 
 namespace qdrantd::rest {
 
@@ -18,7 +19,7 @@ void fetch_all_replicas(cluster::CollectionService& collections, bool from_all_p
                         Deadline deadline, Reply<ReplicasByCollection> reply);
 
 /// Appends `{"id":…,"shards":[…],"shard_transfers":[…]}`, with the statistics that are available.
-void append_replicas(std::string& out, const std::string& name,
+void append_replicas(JsonWriter& out, const std::string& name,
                      const cluster::CollectionClusterInfo& info);
 
 }  // namespace qdrantd::rest

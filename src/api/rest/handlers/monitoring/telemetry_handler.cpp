@@ -161,7 +161,7 @@ void gather_telemetry(const TelemetryStatePtr& state, Responder responder) {
         fetches.size(), [state, responder = std::move(responder)](
                             const Result<std::vector<std::monostate>>&) mutable {
             if (state->selection.anonymize) anonymize_telemetry(state->data);
-            responder.ok([&](std::string& out) {
+            responder.ok([&](JsonWriter& out) {
                 append_telemetry(out, state->services.options, state->selection, state->data);
             });
         });
@@ -218,7 +218,7 @@ void distributed_telemetry(const Services& services, Request& request, Responder
                     if (!replicas.ok()) return responder.error(replicas.error());
                     retain_visible(*caller, *replicas);
                     const bool all = caller->global_access != access::GlobalAccess::kListed;
-                    responder.ok([&](std::string& out) {
+                    responder.ok([&](JsonWriter& out) {
                         append_distributed_telemetry(out, *replicas, all ? &peers : nullptr);
                     });
                 });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads and counts code points of UTF-8 text. Thread safety: pure functions.
+// Reads and counts code points of UTF-8 text.
 #pragma once
 
 #include <cstddef>
@@ -41,6 +41,13 @@ inline std::optional<CodePoint> first_code_point(std::string_view text) {
     const bool surrogate = value >= 0xD800 && value <= 0xDFFF;
     if (value < smallest || value > 0x10FFFF || surrogate) return std::nullopt;
     return CodePoint{value, size};
+}
+
+/// Whether `text` is well-formed UTF-8 (RFC 3629).
+inline bool is_utf8(std::string_view text) {
+    while (const auto code_point = first_code_point(text))
+        text.remove_prefix(code_point->bytes);
+    return text.empty();
 }
 
 /// REQUIRES: `text` is valid UTF-8.

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include "api/rest/json/json_diagnostics.hpp"
-#include "api/rest/json/json_text.hpp"
-#include "api/rest/json/json_value.hpp"
+#include <qdrantd/model/json/json_diagnostics.hpp>
+#include <qdrantd/model/json/json_value.hpp>
 
-namespace qdrantd::rest {
+namespace qdrantd::model {
 namespace {
 
 std::string error_of(std::string text) {
@@ -89,33 +88,10 @@ TEST(JsonValue, KeepsIntegersBeyond64BitsAsFloats) {
         R"({"a":18446744073709551616,"b":"18446744073709551616","c":[1,-9223372036854775809]})";
     const auto root = parser.parse(text, issues);
     ASSERT_TRUE(root.ok()) << root.error().message;
-    std::string out;
-    root->append_text(out);
     EXPECT_EQ(
-        out,
+        root->text(),
         R"({"a":1.8446744073709552e19,"b":"18446744073709551616","c":[1,-9.223372036854776e18]})");
 }
 
-TEST(JsonText, PrintsTheShortestFloats) {
-    const auto f32 = [](float value) {
-        std::string out;
-        append_f32(out, value);
-        return out;
-    };
-    EXPECT_EQ(f32(0.1F), "0.1");
-    EXPECT_EQ(f32(1.0F), "1.0");
-    EXPECT_EQ(f32(-0.0F), "-0.0");
-    EXPECT_EQ(f32(100000.0F), "100000.0");
-    EXPECT_EQ(f32(1e-7F), "1e-7");
-    EXPECT_EQ(f32(1e20F), "1e20");
-    EXPECT_EQ(f32(std::numeric_limits<float>::quiet_NaN()), "null");
-}
-
-TEST(JsonText, EscapesStrings) {
-    std::string out;
-    append_json_string(out, "a\"\\\n\x01\xc3\xa9\xff");
-    EXPECT_EQ(out, "\"a\\\"\\\\\\n\\u0001\xc3\xa9\xef\xbf\xbd\"");
-}
-
 }  // namespace
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model

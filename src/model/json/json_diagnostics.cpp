@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/rest/json/json_diagnostics.hpp"
+#include <qdrantd/model/json/json_diagnostics.hpp>
 
 #include <charconv>
 #include <cmath>
@@ -9,39 +9,13 @@
 
 #include <fmt/core.h>
 
-namespace qdrantd::rest {
+#include <qdrantd/model/json/utf8.hpp>
+
+namespace qdrantd::model {
 
 namespace {
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
-/// Returns the length of the UTF-8 sequence at the start of `text`, or 0 if it is malformed (RFC
-/// 3629).
-std::size_t utf8_length(std::string_view text) {
-    const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-    const auto lead = byte(0);
-    if (lead < 0x80) return 1;
-    std::size_t length = 0;
-    std::uint32_t code = 0;
-    if (lead >= 0xC2 && lead <= 0xDF) {
-        length = 2;
-        code = lead & 0x1FU;
-    } else if ((lead & 0xF0) == 0xE0) {
-        length = 3;
-        code = lead & 0x0FU;
-    } else if (lead >= 0xF0 && lead <= 0xF4) {
-        length = 4;
-        code = lead & 0x07U;
-    }
-    if (length == 0 || text.size() < length) return 0;
-    for (std::size_t i = 1; i < length; ++i) {
-        if ((byte(i) & 0xC0) != 0x80) return 0;
-        code = code << 6U | (byte(i) & 0x3FU);
-    }
-    const bool overlong = (length == 3 && code < 0x800) || (length == 4 && code < 0x10000);
-    const bool surrogate = code >= 0xD800 && code <= 0xDFFF;
-    return overlong || surrogate || code > 0x10FFFF ? 0 : length;
-}
+bool is_json_digit(char c) { return c >= '0' && c <= '9'; }
 
 /// Given an invalid sequence at the start of `text`, returns whether it suggests another encoding:
 /// its lead byte is impossible, or is not followed by a continuation byte.
@@ -63,9 +37,10 @@ std::string_view wide_encoding(std::string_view text) {
 
 /// A strict JSON recognizer. It keeps its open containers on the heap, so that no input can
 /// overflow the stack.
-class Scanner {
+class JsonScanner {
   public:
-    Scanner(std::string_view text, std::size_t max_depth) : text_(text), max_depth_(max_depth) {}
+    JsonScanner(std::string_view text, std::size_t max_depth)
+        : text_(text), max_depth_(max_depth) {}
 
     std::optional<std::string> run() {
         skip_space();
@@ -113,7 +88,7 @@ class Scanner {
             if (end()) return error("EOF while parsing a value");
             const char c = peek();
             if (c == '"') return string();
-            if (c == '-' || is_digit(c)) return number();
+            if (c == '-' || is_json_digit(c)) return number();
             if (c == 't') return literal("true");
             if (c == 'f') return literal("false");
             if (c == 'n') return literal("null");
@@ -179,23 +154,23 @@ class Scanner {
         const auto start = at_;
         if (peek() == '-') ++at_;
         if (end()) return error("EOF while parsing a value");
-        if (!is_digit(peek())) return error("invalid number");
+        if (!is_json_digit(peek())) return error("invalid number");
         if (peek() == '0') {
             ++at_;
-            if (!end() && is_digit(peek())) return error("invalid number");
+            if (!end() && is_json_digit(peek())) return error("invalid number");
         }
         digits();
         if (!end() && peek() == '.') {
             ++at_;
             if (end()) return error("EOF while parsing a value");
-            if (!is_digit(peek())) return error("invalid number");
+            if (!is_json_digit(peek())) return error("invalid number");
             digits();
         }
         if (!end() && (peek() == 'e' || peek() == 'E')) {
             ++at_;
             if (!end() && (peek() == '+' || peek() == '-')) ++at_;
             if (end()) return error("EOF while parsing a value");
-            if (!is_digit(peek())) return error("invalid number");
+            if (!is_json_digit(peek())) return error("invalid number");
             digits();
         }
         double parsed = 0;
@@ -219,7 +194,7 @@ class Scanner {
     }
 
     void digits() {
-        while (!end() && is_digit(peek()))
+        while (!end() && is_json_digit(peek()))
             ++at_;
     }
 
@@ -229,9 +204,9 @@ class Scanner {
             if (end()) return error("EOF while parsing a string");
             const char c = peek();
             const bool letter = (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-            if (!is_digit(c) && !letter) return error("invalid escape");
+            if (!is_json_digit(c) && !letter) return error("invalid escape");
             code = code << 4U |
-                   static_cast<std::uint32_t>(is_digit(c) ? c - '0' : (c | 32) - 'a' + 10);
+                   static_cast<std::uint32_t>(is_json_digit(c) ? c - '0' : (c | 32) - 'a' + 10);
         }
         return true;
     }
@@ -273,7 +248,7 @@ class Scanner {
             } else if (static_cast<unsigned char>(c) < 0x20) {
                 return error("control character (\\u0000-\\u001F) found while parsing a string");
             } else {
-                const auto length = utf8_length(text_.substr(at_, 4));
+                const auto length = first_code_point(text_.substr(at_)).value_or(CodePoint()).bytes;
                 if (length == 0 && looks_like_other_encoding(text_.substr(at_))) {
                     return error(
                         "invalid unicode code point (JSON is UTF-8; this is another encoding, such "
@@ -310,7 +285,7 @@ bool beyond_64_bits(std::string_view token) {
 std::optional<std::string> locate_json_error(std::string_view text, std::size_t max_depth) {
     if (const auto wide = wide_encoding(text); !wide.empty())
         return fmt::format("the text is {}, but JSON is UTF-8", wide);
-    return Scanner(text, max_depth).run();
+    return JsonScanner(text, max_depth).run();
 }
 
 bool blank_trailing_commas(std::string& text) {
@@ -349,15 +324,15 @@ bool widen_integers(std::string& text) {
             ++i;
             continue;
         }
-        if (text[i] != '-' && !is_digit(text[i])) {
+        if (text[i] != '-' && !is_json_digit(text[i])) {
             ++i;
             continue;
         }
         const auto start = i++;
-        while (i < text.size() && is_digit(text[i]))
+        while (i < text.size() && is_json_digit(text[i]))
             ++i;
         if (i < text.size() && (text[i] == '.' || text[i] == 'e' || text[i] == 'E')) {
-            while (i < text.size() && (is_digit(text[i]) || text[i] == '.' || text[i] == 'e' ||
+            while (i < text.size() && (is_json_digit(text[i]) || text[i] == '.' || text[i] == 'e' ||
                                        text[i] == 'E' || text[i] == '+' || text[i] == '-'))
                 ++i;
             continue;
@@ -372,4 +347,4 @@ bool widen_integers(std::string& text) {
     return true;
 }
 
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model

@@ -2,7 +2,7 @@
 // A float is an integer significand times a power of two. Scaled by a power of ten, its shortest
 // decimal form is an integer between the midpoints to its two neighbours. This follows Giulietti's
 // Schubfach algorithm. Within the supported range, all arithmetic is exact in 128 bits.
-#include "api/rest/json/short_float.hpp"
+#include "model/json/short_float.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <cstring>
 
-namespace qdrantd::rest {
+namespace qdrantd::model {
 
 namespace {
 
@@ -93,8 +93,8 @@ void write_digits(char* out, std::uint32_t digits, std::uint32_t count) {
     const auto first = static_cast<unsigned char>('0' + digits / 100'000'000);
     const auto nine = Wide{eight_digits(digits % 100'000'000)} << 8U | first;
     // This avoids an array, because a store-forwarding stall would cost more than all the rest.
-    const auto wanted = nine >> (8 * (9 - count));
-    std::memcpy(out, &wanted, sizeof(wanted));
+    const auto significant = nine >> (8 * (9 - count));
+    std::memcpy(out, &significant, sizeof(significant));
 }
 
 std::uint32_t length_of(std::uint32_t digits) {
@@ -142,4 +142,4 @@ char* write_short_float(char* out, float value) {
     return out + places;
 }
 
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model

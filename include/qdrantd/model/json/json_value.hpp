@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parsed request body that the decoders read. Every value knows its path, so that errors can
-// name it. `JsonParser::parse(text, issues)` returns the root, and read_fields() extracts the
-// fields of an object. Only json_value.cpp depends on simdjson.
+// The JSON reader. Every value knows its path, so that errors can name it. JsonParser returns the
+// root of a document, and json_fields.hpp decodes objects into structs.
 // Thread safety: none; use one parser per thread.
 // Ownership: a value borrows the parser's document, the text and its parent value. A parent must
 // not move while its children are in use.
-// Errors: kFormat with the complete response text, `Format error in JSON body: …`.
+// Errors: kFormat. For a request, the message is the complete response text, `Format error in JSON
+// body: …`.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +21,7 @@
 #include <qdrantd/base/result.hpp>
 #include <qdrantd/model/point/payload.hpp>
 
-namespace qdrantd::rest {
+namespace qdrantd::model {
 
 /// The nesting limit of a body, which equals that of a payload.
 inline constexpr std::size_t kMaxJsonDepth = 128;
@@ -41,6 +41,9 @@ class ValidationIssues {
     std::vector<std::string> issues_;
 };
 
+class JsonChildren;
+class JsonWriter;
+
 class JsonValue {
   public:
     enum class Kind { kNull, kBool, kInteger, kFloat, kString, kArray, kObject };
@@ -50,6 +53,9 @@ class JsonValue {
     [[nodiscard]] Kind kind() const;
     [[nodiscard]] bool is(Kind expected) const { return kind() == expected; }
     [[nodiscard]] bool is_null() const { return is(Kind::kNull); }
+    /// Whether a client sent the document. Otherwise it is stored JSON, which any version may have
+    /// written, and decoders skip the checks that apply only to new input.
+    [[nodiscard]] bool is_request() const { return issues_ != nullptr; }
 
     [[nodiscard]] Result<bool> boolean() const;
     [[nodiscard]] Result<std::uint64_t> u64() const;
@@ -63,14 +69,27 @@ class JsonValue {
     /// size.
     [[nodiscard]] std::size_t size() const;
 
+    /// These ranges are empty for a value of another type. The keys of an object may repeat.
+    [[nodiscard]] JsonChildren elements() const;
+    [[nodiscard]] JsonChildren members() const;
+    /// Like members(), for keys that the client chooses. Validation errors show them as `?`.
+    [[nodiscard]] JsonChildren map_entries() const;
+    /// Returns the first member of an object with this key.
+    [[nodiscard]] std::optional<JsonValue> find(std::string_view name) const;
+    /// REQUIRES: the value is a member of an object.
+    [[nodiscard]] std::string_view key() const { return key_; }
+    /// REQUIRES: the value is an element of an array.
+    [[nodiscard]] std::size_t index() const { return index_; }
+
     /// Appends an array of numbers. Fails if an element is not a number.
     Status append_floats(std::vector<float>& out) const;
     /// Appends an array of unsigned 32-bit integers.
     Status append_u32(std::vector<std::uint32_t>& out) const;
-    /// Appends the value as minified JSON text.
-    void append_text(std::string& out) const;
-    /// Converts an object to the stored form of model::Payload.
-    [[nodiscard]] Result<model::Payload> payload() const;
+    void write(JsonWriter& out) const;
+    /// Returns the value as minified JSON text.
+    [[nodiscard]] std::string text() const;
+    /// Converts an object to the stored form of Payload.
+    [[nodiscard]] Result<Payload> payload() const;
 
     /// Returns the same value with an extra path segment, which appears only in validation errors.
     [[nodiscard]] JsonValue with_path_segment(std::string_view internal) const;
@@ -78,6 +97,7 @@ class JsonValue {
     [[nodiscard]] Error fail(std::string_view detail) const;
     /// Returns the error `invalid type: string "x", expected <what>`.
     [[nodiscard]] Error wrong_type(std::string_view what) const;
+    [[nodiscard]] Error missing_field(std::string_view name) const;
     /// Records an out-of-range value as `<path>: <detail>`.
     void issue(std::string_view detail) const;
     /// Records an out-of-range value at the path `below`, relative to this value.
@@ -85,89 +105,43 @@ class JsonValue {
 
   private:
     friend class JsonParser;
-    friend class JsonArray;
-    friend class JsonObject;
+    friend class JsonChildren;
+    friend class JsonFieldFinder;
     enum class Segment : std::uint8_t { kNone, kKey, kIndex, kMapEntry, kInternal };
     using Handle = std::array<std::size_t, 2>;
 
-    JsonValue child(Handle handle, Segment segment) const;
+    JsonValue child(Handle handle, Segment segment, std::string_view name) const;
     void append_path(std::string& out, bool validation) const;
 
     Handle handle_{};
     const JsonValue* parent_ = nullptr;
-    ValidationIssues* issues_ = nullptr;
+    ValidationIssues* issues_ = nullptr;  // null for stored JSON
     std::string_view key_;
     std::size_t index_ = 0;
     Segment segment_ = Segment::kNone;
 };
 
-/// Iterates over an array with `while (array.next(element))`. REQUIRES: the value is an array.
-class JsonArray {
+/// The children of an array or object, in order. It is its own iterator.
+class JsonChildren {
   public:
-    explicit JsonArray(const JsonValue& array);
-    bool next(JsonValue& element);
+    [[nodiscard]] JsonChildren begin() const { return *this; }
+    [[nodiscard]] std::default_sentinel_t end() const { return {}; }
+    [[nodiscard]] bool empty() const { return done_; }
+    const JsonValue& operator*() const { return current_; }
+    const JsonValue* operator->() const { return &current_; }
+    void operator++();
+    bool operator==(std::default_sentinel_t /*end*/) const { return done_; }
 
   private:
-    const JsonValue& array_;
-    JsonValue::Handle at_;
-    JsonValue::Handle end_;
-    std::size_t index_ = 0;
+    friend class JsonValue;
+    JsonChildren(const JsonValue& parent, JsonValue::Segment segment);
+    void load();
+
+    JsonValue current_;
+    JsonValue::Handle at_{};
+    JsonValue::Handle end_{};
+    bool done_ = true;
 };
-
-/// Iterates over the entries of an object in order. Keys may repeat. REQUIRES: the value is an
-/// object.
-class JsonObject {
-  public:
-    /// Set `map` if the client chooses the keys. Validation errors then show a key as `?`.
-    explicit JsonObject(const JsonValue& object, bool map = false);
-    bool next(std::string_view& key, JsonValue& value);
-
-  private:
-    const JsonValue& object_;
-    JsonValue::Handle at_;
-    JsonValue::Handle end_;
-    bool map_;
-};
-
-/// The name of a field, with an optional alias.
-struct Field {
-    std::string_view name;
-    std::string_view alias = {};
-};
-
-/// The fields of an object, indexed like the list of names that read_fields() received.
-template <std::size_t N>
-class Fields {
-  public:
-    /// Returns null if the field is absent or a JSON null.
-    const JsonValue* operator[](std::size_t at) const {
-        return slots_[at] && !slots_[at]->is_null() ? &*slots_[at] : nullptr;
-    }
-    /// Returns null only if the field is absent.
-    const JsonValue* given(std::size_t at) const { return slots_[at] ? &*slots_[at] : nullptr; }
-    std::span<std::optional<JsonValue>> slots() { return slots_; }
-
-  private:
-    std::array<std::optional<JsonValue>, N> slots_;
-};
-
-enum class UnknownFields { kIgnore, kReject };
-
-/// The non-template part of read_fields().
-Status collect_fields(const JsonValue& object, std::span<const Field> names,
-                      std::span<std::optional<JsonValue>> out, UnknownFields unknown,
-                      std::string_view what);
-
-/// Finds the named fields of `object`. Fails if it is not an object or if a known field repeats.
-/// REQUIRES: `object` outlives the result.
-template <std::size_t N>
-Result<Fields<N>> read_fields(const JsonValue& object, const std::array<Field, N>& names,
-                              std::string_view what,
-                              UnknownFields unknown = UnknownFields::kIgnore) {
-    Fields<N> fields;
-    QD_TRY(collect_fields(object, names, fields.slots(), unknown, what));
-    return fields;
-}
 
 class JsonParser {
   public:
@@ -179,12 +153,17 @@ class JsonParser {
     /// May rewrite `text`, because integers beyond 64 bits become floats. `text` and `issues` must
     /// outlive the values, and the next parse() invalidates all values.
     Result<JsonValue> parse(std::string& text, ValidationIssues& issues);
+    /// Parses JSON that does not come from a client. It may nest kStoredJsonDepthMax levels deep,
+    /// and error messages consist of the path and the problem.
+    Result<JsonValue> parse_stored(std::string_view text);
     /// Releases the buffers after a large document, and invalidates all values.
     void trim();
 
   private:
+    Result<JsonValue> parse_text(std::string& text, ValidationIssues* issues);
+
     struct Impl;
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "api/rest/json/short_float.hpp"
+#include "model/json/short_float.hpp"
 
 #include <array>
 #include <bit>
@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-namespace qdrantd::rest {
+namespace qdrantd::model {
 namespace {
 
 std::string short_float_text(float value) {
@@ -56,4 +56,4 @@ TEST(ShortFloat, DeclinesValuesOutOfRange) {
 }
 
 }  // namespace
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The slow path for bodies that simdjson rejects: it locates the error, or repairs the text.
-// Thread safety: all functions are stateless.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace qdrantd::rest {
+namespace qdrantd::model {
 
 /// Returns a message such as `expected value at line 1 column 5`, or nullopt if the text is valid
 /// JSON within `max_depth`.
@@ -20,4 +19,4 @@ bool blank_trailing_commas(std::string& text);
 /// Turns integers beyond 64 bits into floats by appending `e0`. Returns false if there are none.
 bool widen_integers(std::string& text);
 
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Formats a float as the shortest text that round-trips, several times faster than std::to_chars().
-// Thread safety: the function is stateless.
 #pragma once
 
 #include <cstddef>
 
-namespace qdrantd::rest {
+namespace qdrantd::model {
 
 inline constexpr std::size_t kShortFloatCharsMax = 32;
 
@@ -14,4 +13,4 @@ inline constexpr std::size_t kShortFloatCharsMax = 32;
 /// REQUIRES: `out` has space for kShortFloatCharsMax characters.
 char* write_short_float(char* out, float value);
 
-}  // namespace qdrantd::rest
+}  // namespace qdrantd::model
