@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Defines the commands and their flags. parse_arguments() neither prints nor exits.
-// Thread safety: value types.
 // Errors: an invalid command line gives exit status 2 and a message for standard error.
 #pragma once
 

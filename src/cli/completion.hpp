@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Generates shell completion scripts.
-// Thread safety: pure functions.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The options and exit statuses that all commands share.
-// Thread safety: value types.
 #pragma once
 
 #include <string>

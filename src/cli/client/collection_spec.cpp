@@ -28,29 +28,19 @@ constexpr std::array<std::string_view, 5> kConfigurations = {
 constexpr std::array<std::string_view, 2> kUpdateOnlyParameters = {"read_fan_out_factor",
                                                                    "read_fan_out_delay_ms"};
 
-/// Copies the named fields. Returns true if `from` has any of them.
-bool add_fields(JsonObjectBuilder& out, const Json& from, Names names) {
-    bool added = false;
+/// Adds the named fields of `from` to the open object.
+void copy_fields(JsonWriter& out, const Json& from, Names names) {
     for (const auto name : names) {
-        const auto value = from[name];
-        if (!value.given()) continue;
-        out.add_json(name, value.dump());
-        added = true;
+        if (const auto value = from[name]; value.given()) out.member(name, RawJson{value.dump()});
     }
-    return added;
 }
 
+std::string in_braces(const JsonWriter& members) { return fmt::format("{{{}}}", members.text()); }
+
+/// The members of `vectors` and `sparse_vectors`, without braces.
 struct VectorConfigs {
-    JsonObjectBuilder dense, sparse;
-    bool has_dense = false, has_sparse = false;
+    JsonWriter dense, sparse;
 };
-
-std::string dense_config(std::size_t size, std::string_view distance, bool is_multivector) {
-    JsonObjectBuilder params;
-    params.add("size", std::uint64_t{size}).add("distance", distance);
-    if (is_multivector) params.add_json("multivector_config", R"({"comparator":"max_sim"})");
-    return params.done();
-}
 
 /// Adds the configuration for one sample vector. `name` is empty for the unnamed vector.
 Status add_vector_config(VectorConfigs& configs, const std::string& name, const Json& vector,
@@ -59,8 +49,7 @@ Status add_vector_config(VectorConfigs& configs, const std::string& name, const 
     if (vector["indices"].given() || vector["model"].text() == kBm25) {
         if (name.empty())
             return Error{ErrorCode::kBadInput, "sparse vectors must be named; pass --vector-name"};
-        configs.has_sparse = true;
-        configs.sparse.add_json(name, vector["indices"].given() ? "{}" : R"({"modifier":"idf"})");
+        configs.sparse.member(name, {{"modifier", only_if(!vector["indices"].given(), "idf")}});
         return {};
     }
     if (elements.empty()) {
@@ -70,13 +59,13 @@ Status add_vector_config(VectorConfigs& configs, const std::string& name, const 
     }
     const bool is_multivector = elements.front().is_array();
     const auto params =
-        dense_config(is_multivector ? elements.front().items().size() : elements.size(), distance,
-                     is_multivector);
+        json_text({{"size", is_multivector ? elements.front().items().size() : elements.size()},
+                   {"distance", distance},
+                   {"multivector_config", only_if(is_multivector, {{"comparator", "max_sim"}})}});
     if (name.empty()) {
         unnamed = params;
     } else {
-        configs.has_dense = true;
-        configs.dense.add_json(name, params);
+        configs.dense.member(name, RawJson{params});
     }
     return {};
 }
@@ -86,31 +75,34 @@ Status add_vector_config(VectorConfigs& configs, const std::string& name, const 
 Result<std::string> fetch_collection_spec(RestClient& server, const std::string& name) {
     QD_ASSIGN(const auto info, server.get(collection_path(name)));
     const auto config = info["result"]["config"];
-    JsonObjectBuilder create;
-    add_fields(create, config["params"], kParameters);
-    add_fields(create, config, kConfigurations);
+    const auto params = config["params"];
+    JsonWriter spec;
+    spec.begin_object();
+    spec.key("create").begin_object();
+    copy_fields(spec, params, kParameters);
+    copy_fields(spec, config, kConfigurations);
     // The field is `optimizer_config` in the response, but `optimizers_config` in the request.
     const auto optimizers = config["optimizer_config"];
-    if (optimizers.given()) create.add_json("optimizers_config", optimizers.dump());
-    JsonObjectBuilder indexes;
+    if (optimizers.given()) spec.member("optimizers_config", RawJson{optimizers.dump()});
+    spec.end_object();
+    spec.key("indexes").begin_object();
     for (const auto& [field, schema] : info["result"]["payload_schema"].members()) {
         const auto parameters = schema["params"];
-        indexes.add_json(field, (parameters.given() ? parameters : schema["data_type"]).dump());
+        spec.member(field, RawJson{(parameters.given() ? parameters : schema["data_type"]).dump()});
     }
-    JsonObjectBuilder spec;
-    spec.add_json("create", create.done()).add_json("indexes", indexes.done());
-    JsonObjectBuilder update_params;
-    if (add_fields(update_params, config["params"], kUpdateOnlyParameters))
-        spec.add_json("change",
-                      JsonObjectBuilder().add_json("params", update_params.done()).done());
-    if (config["params"]["sharding_method"].text() == "custom") {
+    spec.end_object();
+    JsonWriter changed;
+    copy_fields(changed, params, kUpdateOnlyParameters);
+    if (!changed.text().empty()) spec.member("change", {{"params", RawJson{in_braces(changed)}}});
+    if (params["sharding_method"].text() == "custom") {
         QD_ASSIGN(const auto shards, server.get(collection_path(name) + "/shards"));
-        std::vector<std::string> keys;
+        spec.key("shard_keys").begin_array();
         for (const auto& entry : shards["result"]["shard_keys"].items())
-            keys.push_back(entry["key"].dump());
-        spec.add_json("shard_keys", json_array(keys));
+            spec.value(RawJson{entry["key"].dump()});
+        spec.end_array();
     }
-    return spec.done();
+    spec.end_object();
+    return spec.take();
 }
 
 Result<std::string> infer_collection_spec(const Json& point, std::string_view distance) {
@@ -124,15 +116,16 @@ Result<std::string> infer_collection_spec(const Json& point, std::string_view di
     } else {
         QD_TRY(add_vector_config(configs, "", vector, distance, unnamed));
     }
-    if (unnamed.empty() && !configs.has_dense && !configs.has_sparse) {
+    const bool has_sparse = !configs.sparse.text().empty();
+    if (unnamed.empty() && configs.dense.text().empty() && !has_sparse) {
         return Error{ErrorCode::kBadInput,
                      "the collection does not exist, and the first point has no vector to infer "
                      "its configuration from; create it first with `qdrantd collections create`"};
     }
-    JsonObjectBuilder create;
-    create.add_json("vectors", unnamed.empty() ? configs.dense.done() : unnamed);
-    if (configs.has_sparse) create.add_json("sparse_vectors", configs.sparse.done());
-    return JsonObjectBuilder().add_json("create", create.done()).done();
+    return json_text(
+        {{"create",
+          {{"vectors", RawJson{unnamed.empty() ? in_braces(configs.dense) : unnamed}},
+           {"sparse_vectors", only_if(has_sparse, RawJson{in_braces(configs.sparse)})}}}});
 }
 
 Status create_collection_from_spec(RestClient& server, const std::string& name, const Json& spec) {
@@ -141,13 +134,11 @@ Status create_collection_from_spec(RestClient& server, const std::string& name, 
         QD_TRY(server.call("PATCH", collection_path(name), spec["change"].dump()));
     for (const auto& key : spec["shard_keys"].items()) {
         QD_TRY(server.put(collection_path(name) + "/shards",
-                          JsonObjectBuilder().add_json("shard_key", key.dump()).done()));
+                          json_text({{"shard_key", RawJson{key.dump()}}})));
     }
     for (const auto& [field, schema] : spec["indexes"].members()) {
-        const auto body = JsonObjectBuilder()
-                              .add("field_name", field)
-                              .add_json("field_schema", schema.dump())
-                              .done();
+        const auto body =
+            json_text({{"field_name", field}, {"field_schema", RawJson{schema.dump()}}});
         QD_TRY(server.put(collection_path(name) + "/index?wait=true", body));
     }
     return {};
@@ -160,12 +151,9 @@ Result<bool> collection_exists(RestClient& server, const std::string& name) {
 
 Result<std::uint64_t> count_points(RestClient& server, const std::string& name,
                                    std::string_view filter) {
-    JsonObjectBuilder body;
-    body.add("exact", true);
-    if (!filter.empty()) body.add_json("filter", filter);
-    QD_ASSIGN(const auto response,
-              server.post(collection_path(name) + "/points/count", body.done()));
-    return static_cast<std::uint64_t>(response["result"]["count"].integer());
+    const auto body = json_text({{"exact", true}, {"filter", raw_unless_empty(filter)}});
+    QD_ASSIGN(const auto response, server.post(collection_path(name) + "/points/count", body));
+    return response["result"]["count"].count();
 }
 
 }  // namespace qdrantd::cli

@@ -2,9 +2,8 @@
 #include "cli/client/overview.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <set>
-
-#include <fmt/format.h>
 
 #include "cli/client/collection_spec.hpp"
 
@@ -25,10 +24,10 @@ Result<CollectionSummary> fetch_collection_summary(RestClient& server, const std
     QD_ASSIGN(const auto info, server.get(collection_path(name)));
     const auto result = info["result"];
     summary.state = result["status"].text();
-    summary.points = static_cast<std::uint64_t>(result["points_count"].integer());
+    summary.points = result["points_count"].count();
     summary.reason = result["optimizer_status"]["error"].text();
     QD_ASSIGN(const auto cluster_info, server.get(collection_path(name) + "/cluster"));
-    summary.shards = static_cast<std::uint64_t>(cluster_info["result"]["shard_count"].integer());
+    summary.shards = cluster_info["result"]["shard_count"].count();
     for (const auto* location : {"local_shards", "remote_shards"}) {
         for (const auto& replica : cluster_info["result"][location].items()) {
             ++summary.replicas;
@@ -56,6 +55,25 @@ Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server,
                          cluster["peer_id"].dump() == id, unresponsive.contains(id)});
     }
     return peers;
+}
+
+std::map<std::string, std::uint64_t> collection_disk_bytes(std::string_view metrics) {
+    // The name may have a prefix. Collection names contain neither quotes nor backslashes, so a
+    // line feed is their only escape.
+    constexpr std::string_view kBeforeName = R"(qdrantd_collection_disk_bytes{id=")";
+    constexpr std::string_view kAfterName = R"("} )";
+    std::map<std::string, std::uint64_t> sizes;
+    for (auto at = metrics.find(kBeforeName); at != metrics.npos; at = metrics.find(kBeforeName)) {
+        metrics.remove_prefix(at + kBeforeName.size());
+        const auto end = metrics.find(kAfterName);
+        if (end == metrics.npos) break;
+        std::string name(metrics.substr(0, end));
+        for (auto escape = name.find("\\n"); escape != name.npos; escape = name.find("\\n"))
+            name.replace(escape, 2, "\n");
+        metrics.remove_prefix(end + kAfterName.size());
+        std::from_chars(metrics.data(), metrics.data() + metrics.size(), sizes[name]);
+    }
+    return sizes;
 }
 
 Result<Json> fetch_health(RestClient& server) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,8 @@ Result<CollectionSummary> fetch_collection_summary(RestClient& server, const std
 /// Returns an empty list for a standalone server.
 Result<std::vector<PeerSummary>> fetch_peer_summaries(RestClient& server,
                                                       const Json& unresponsive_peers);
+/// Returns the size of each collection's directory, from the output of GET /metrics.
+std::map<std::string, std::uint64_t> collection_disk_bytes(std::string_view metrics);
 Result<Json> fetch_health(RestClient& server);
 Health parse_health(const Json& response);
 

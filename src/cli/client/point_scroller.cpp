@@ -55,11 +55,10 @@ simdjson::error_code read_page(const std::string& body, std::vector<ScrolledPoin
 }  // namespace
 
 std::string ScrolledPoint::text(bool with_vector) const {
-    auto text = fmt::format(R"({{"id":{})", id);
-    if (with_vector) text += fmt::format(R"(,"vector":{})", vector.empty() ? "{}" : vector);
-    text += fmt::format(R"(,"payload":{})", payload.empty() ? "null" : payload);
-    if (!shard_key.empty()) text += fmt::format(R"(,"shard_key":{})", shard_key);
-    return text + "}";
+    return json_text({{"id", RawJson{id}},
+                      {"vector", only_if(with_vector, RawJson{vector.empty() ? "{}" : vector})},
+                      {"payload", or_null(raw_unless_empty(payload))},
+                      {"shard_key", raw_unless_empty(shard_key)}});
 }
 
 Result<bool> PointScroller::next() {
@@ -67,12 +66,12 @@ Result<bool> PointScroller::next() {
     const auto path = collection_path(options_.collection) + "/points/scroll";
     net::HttpResponse response;
     for (;; options_.points /= 2) {
-        JsonObjectBuilder request;
-        request.add("limit", options_.points);
-        request.add("with_payload", options_.payload).add("with_vector", options_.vectors);
-        if (!options_.filter.empty()) request.add_json("filter", options_.filter);
-        if (!options_.offset.empty()) request.add_json("offset", options_.offset);
-        QD_ASSIGN(response, server_.send_with_retries("POST", path, request.done()));
+        const auto request = json_text({{"limit", options_.points},
+                                        {"with_payload", options_.payload},
+                                        {"with_vector", options_.vectors},
+                                        {"filter", raw_unless_empty(options_.filter)},
+                                        {"offset", raw_unless_empty(options_.offset)}});
+        QD_ASSIGN(response, server_.send_with_retries("POST", path, request));
         // The page may exceed the strict mode limit or the maximum response size, so halve it.
         if (response.status != 400 || options_.points <= 1) break;
     }

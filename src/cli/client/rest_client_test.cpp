@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/client/rest_client.hpp"
+#include "cli/client/overview.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -29,6 +30,16 @@ TEST(RestClient, DisplayUrlOmitsCredentials) {
     address.url = "ann:secret@host:6333/";
     EXPECT_EQ(RestClient(address).display_url(), "http://host:6333");
     EXPECT_EQ(RestClient(address).address().url, "http://ann:secret@host:6333");
+}
+
+TEST(Overview, ReadsTheDiskSizesThatTheWebUiShows) {
+    const std::map<std::string, std::uint64_t> expected{{"a b", 5'000'000'000}, {"c\nd", 0}};
+    EXPECT_EQ(collection_disk_bytes("# TYPE x_qdrantd_collection_disk_bytes gauge\n"
+                                    "x_qdrantd_collection_disk_bytes{id=\"a b\"} 5000000000\n"
+                                    "x_qdrantd_collection_disk_bytes{id=\"c\\nd\"} 0\n"
+                                    "x_collection_points{id=\"e\"} 7\n"),
+              expected);
+    EXPECT_TRUE(collection_disk_bytes("Forbidden").empty());
 }
 
 }  // namespace

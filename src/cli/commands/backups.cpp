@@ -18,8 +18,6 @@ constexpr std::chrono::milliseconds kBackupPollInterval{200};
 
 std::string backup_path(std::string_view name) { return "/backups/" + url_encode(name); }
 
-std::uint64_t to_count(const Json& value) { return static_cast<std::uint64_t>(value.integer()); }
-
 /// Resolves `latest` to the newest complete backup.
 Result<std::string> resolve_backup_name(RestClient& server, const std::string& requested) {
     if (requested != "latest") return requested;
@@ -55,17 +53,9 @@ Result<std::string> name_to_restore(RestClient& server, const RestoreOptions& op
                  "`qdrantd backup list`"};
 }
 
-void add_collection_names(JsonObjectBuilder& body, const std::vector<std::string>& collections) {
-    if (collections.empty()) return;
-    std::vector<std::string> names;
-    for (const auto& collection : collections)
-        names.push_back(json_string(collection));
-    body.add_json("collections", json_array(names));
-}
-
 std::string contents_text(const Json& backup) {
     if (backup["state"].text() != "complete" || !backup["collection_count"].given()) return "";
-    return fmt::format("{}{}{}{}", pluralize(to_count(backup["collection_count"]), "collection"),
+    return fmt::format("{}{}{}{}", pluralize(backup["collection_count"].count(), "collection"),
                        backup["partial"].boolean() ? ", partial" : "",
                        backup["without_quorum"].boolean() ? ", without quorum" : "",
                        backup["this_cluster"].boolean() ? "" : ", other cluster");
@@ -92,7 +82,7 @@ Result<Json> wait_for_job(RestClient& server, const std::string& name, std::stri
                                      "--url points to a load balancer",
                                      name)};
         }
-        progress.show(to_count(job["done_bytes"]) >> 20, to_count(job["all_bytes"]) >> 20);
+        progress.show(job["done_bytes"].count() >> 20, job["all_bytes"].count() >> 20);
         std::this_thread::sleep_for(kBackupPollInterval);
     }
 }
@@ -113,15 +103,17 @@ Result<int> print_result(const Context& context, const Json& backup, const std::
 
 Result<int> create_backup(const Context& context, const std::vector<std::string>& collections) {
     RestClient server(context.server);
-    JsonObjectBuilder body;
-    add_collection_names(body, collections);
-    QD_ASSIGN(const auto started, server.post("/backups", body.done()));
+    JsonWriter body;
+    body.begin_object();
+    if (!collections.empty()) body.key("collections").array(collections);
+    body.end_object();
+    QD_ASSIGN(const auto started, server.post("/backups", body.text()));
     QD_ASSIGN(const auto backup, wait_for_job(server, started["result"]["name"].text(), "make"));
     return print_result(context, backup,
                         fmt::format("{}: {} in {}; {} uploaded", backup["name"].text(),
-                                    format_bytes(to_count(backup["size"])),
+                                    format_bytes(backup["size"].count()),
                                     pluralize(backup["collections"].items().size(), "collection"),
-                                    format_bytes(to_count(backup["new_bytes"]))));
+                                    format_bytes(backup["new_bytes"].count())));
 }
 
 Result<int> list_backups(const Context& context) {
@@ -134,9 +126,8 @@ Result<int> list_backups(const Context& context) {
     }
     Table table({"backup", "time (UTC)", ">size", ">new", "state", "verified", "contents"});
     for (const auto& backup : backups) {
-        table.add({backup["name"].text(), backup_time(backup),
-                   format_bytes(to_count(backup["size"])),
-                   format_bytes(to_count(backup["new_bytes"])), backup["state"].text(),
+        table.add({backup["name"].text(), backup_time(backup), format_bytes(backup["size"].count()),
+                   format_bytes(backup["new_bytes"].count()), backup["state"].text(),
                    verified_text(backup["verified"]), contents_text(backup)});
     }
     print(table.empty() ? "no backups\n" : table.text(terminal_columns()));
@@ -148,7 +139,7 @@ Result<int> verify_backup(const Context& context, const std::string& name) {
     QD_ASSIGN(const auto resolved, resolve_backup_name(server, name));
     QD_TRY(server.post(backup_path(resolved) + "/verify"));
     QD_ASSIGN(const auto backup, wait_for_job(server, resolved, "verify"));
-    const auto corrupt = to_count(backup["verified"]["damaged_parts"]);
+    const auto corrupt = backup["verified"]["damaged_parts"].count();
     QD_TRY(print_result(context, backup,
                         corrupt == 0 ? fmt::format("{} is intact", resolved)
                                      : fmt::format("{} has {}; the next backup uploads them again",
@@ -166,18 +157,19 @@ Result<int> delete_backup(const Context& context, const std::string& name, bool 
 Result<int> restore_backup(const Context& context, const RestoreOptions& options) {
     RestClient server(context.server);
     QD_ASSIGN(const auto name, name_to_restore(server, options));
-    JsonObjectBuilder request;
-    request.add("overwrite", options.overwrite);
-    add_collection_names(request, options.collections);
-    JsonObjectBuilder renamed;
+    JsonWriter request;
+    request.begin_object({{"overwrite", options.overwrite}});
+    if (!options.collections.empty()) request.key("collections").array(options.collections);
+    request.key("rename").begin_object();
     for (const auto& pair : options.rename) {
         const auto equals = pair.find('=');
         if (equals == std::string::npos)
             return Error{ErrorCode::kBadInput, fmt::format("--rename {}: expected OLD=NEW", pair)};
-        renamed.add(pair.substr(0, equals), pair.substr(equals + 1));
+        request.member(pair.substr(0, equals), pair.substr(equals + 1));
     }
-    if (!options.rename.empty()) request.add_json("rename", renamed.done());
-    QD_TRY(server.post(backup_path(name) + "/restore", request.done()));
+    request.end_object();
+    request.end_object();
+    QD_TRY(server.post(backup_path(name) + "/restore", request.text()));
     QD_ASSIGN(const auto backup, wait_for_job(server, name, "restore"));
     return print_result(context, backup, fmt::format("restored from {}", name));
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd backup` and `qdrantd restore` (docs/operations/backups.md). The commands wait for
 // long-running jobs and show their progress.
-// Thread safety: stateless functions.
 #pragma once
 
 #include <string>

@@ -98,12 +98,12 @@ std::string generated_vector(std::uint64_t number, std::uint64_t size) {
 std::string generated_points(std::uint64_t batch, const BenchOptions& options) {
     const auto first = batch * kBatchPoints;
     if (first >= options.points) return {};
-    std::string body = R"({"points":[)";
-    for (auto id = first; id < std::min(first + kBatchPoints, options.points); ++id) {
-        body += fmt::format(R"({}{{"id":{},"vector":{}}})", id == first ? "" : ",", id,
-                            generated_vector(id, options.size));
-    }
-    return body + "]}";
+    JsonWriter body;
+    body.begin_list_object("points");
+    for (auto id = first; id < std::min(first + kBatchPoints, options.points); ++id)
+        body.value({{"id", id}, {"vector", RawJson{generated_vector(id, options.size)}}});
+    body.end_list_object();
+    return body.take();
 }
 
 Result<std::vector<std::string>> queries_of_file(const std::string& path) {
@@ -122,12 +122,10 @@ Result<std::vector<std::string>> queries_of_file(const std::string& path) {
 Result<std::vector<std::string>> queries_of_points(RestClient& server,
                                                    const std::string& collection,
                                                    const std::string& name) {
-    const auto body =
-        JsonObjectBuilder()
-            .add_json("query", R"({"sample":"random"})")
-            .add("limit", std::uint64_t{kQueries})
-            .add_json("with_vector", name.empty() ? "true" : json_array({json_string(name)}))
-            .done();
+    const auto body = json_text(
+        {{"query", {{"sample", "random"}}},
+         {"limit", kQueries},
+         {"with_vector", RawJson{name.empty() ? "true" : json_array({json_text(name)})}}});
     QD_ASSIGN(const auto response,
               server.post(collection_path(collection) + "/points/query", body));
     std::vector<std::string> queries;
@@ -152,11 +150,19 @@ Result<bool> has_distances(RestClient& server, const std::string& collection,
 
 struct Search {
     std::string path;
-    std::string options;  // the request's JSON members after the vector
+    std::uint64_t limit = 0;
+    std::string using_vector;
+    std::string filter = {};  // JSON, or empty
+    std::uint64_t ef = 0;     // 0: the server's default
 
     [[nodiscard]] std::string body(const std::string& vector, bool exact) const {
-        return fmt::format(R"({{"query":{}{}{}}})", vector, options,
-                           exact ? R"(,"params":{"exact":true})" : "");
+        return json_text(
+            {{"query", RawJson{vector}},
+             {"limit", limit},
+             {"using", unless_empty(using_vector)},
+             {"filter", raw_unless_empty(filter)},
+             {"params", only_if(exact || ef > 0, {{"exact", only_if(exact, true)},
+                                                  {"hnsw_ef", only_if(!exact, ef)}})}});
     }
 };
 
@@ -182,15 +188,13 @@ std::string measured_text(std::string_view phase, const Measurement& measured,
         unit, ms(0.5), ms(0.95), ms(0.99));
 }
 
-std::string measured_json(const Measurement& measured) {
+void write_measurement(JsonWriter& out, const Measurement& measured) {
     const auto requests = static_cast<double>(measured.latencies.size());
-    return JsonObjectBuilder()
-        .add("requests", std::uint64_t{measured.latencies.size()})
-        .add("requests_per_second", requests / measured.seconds)
-        .add("p50_ms", percentile(measured.latencies, 0.5) * 1000)
-        .add("p95_ms", percentile(measured.latencies, 0.95) * 1000)
-        .add("p99_ms", percentile(measured.latencies, 0.99) * 1000)
-        .done();
+    out.value({{"requests", measured.latencies.size()},
+               {"requests_per_second", requests / measured.seconds},
+               {"p50_ms", percentile(measured.latencies, 0.5) * 1000},
+               {"p95_ms", percentile(measured.latencies, 0.95) * 1000},
+               {"p99_ms", percentile(measured.latencies, 0.99) * 1000}});
 }
 
 class Bench {
@@ -207,21 +211,20 @@ class Bench {
     RestClient server_;
     bool json_;
     BenchOptions options_;
-    JsonObjectBuilder report_;
+    JsonWriter report_;
 };
 
 Status Bench::upload(const std::string& collection) {
-    const auto vectors =
-        JsonObjectBuilder().add("size", options_.size).add("distance", "Cosine").done();
-    QD_TRY(server_.put(collection_path(collection),
-                       JsonObjectBuilder().add_json("vectors", vectors).done()));
+    QD_TRY(
+        server_.put(collection_path(collection),
+                    json_text({{"vectors", {{"size", options_.size}, {"distance", "Cosine"}}}})));
     QD_ASSIGN(auto measured,
               run_load(server_.address(), "PUT", collection_path(collection) + "/points?wait=true",
                        options_.clients, Clock::time_point::max(), [this](std::uint64_t number) {
                            return generated_points(number, options_);
                        }));
     measured.units_per_request = kBatchPoints;
-    report_.add_json("upload", measured_json(measured));
+    write_measurement(report_.key("upload"), measured);
     if (!json_) print(measured_text("upload", measured, "points"));
     // Search is measured only once the index is complete.
     for (const auto until = Clock::now() + kIndexTimeout; Clock::now() < until;) {
@@ -238,18 +241,12 @@ Status Bench::search(const std::string& collection) {
                        : queries_of_file(options_.queries);
     if (!queries.ok()) return queries.error();
     if (queries->empty()) return Error{ErrorCode::kBadInput, "there are no vectors to search with"};
-    Search search{collection_path(collection) + "/points/query",
-                  fmt::format(R"(,"limit":{})", options_.limit)};
-    if (!options_.using_vector.empty())
-        search.options += fmt::format(R"(,"using":{})", json_string(options_.using_vector));
+    Search search{collection_path(collection) + "/points/query", options_.limit,
+                  options_.using_vector};
+    search.ef = options_.ef;
     if (!options_.filter.empty()) {
-        QD_ASSIGN(const auto filter,
-                  filter_json(fmt::format("{}", fmt::join(options_.filter, " "))));
-        search.options += fmt::format(R"(,"filter":{})", filter);
+        QD_ASSIGN(search.filter, filter_json(fmt::format("{}", fmt::join(options_.filter, " "))));
     }
-    const auto exact = search;
-    if (options_.ef > 0)
-        search.options += fmt::format(R"(,"params":{{"hnsw_ef":{}}})", options_.ef);
     const auto until = Clock::now() + std::chrono::seconds(options_.seconds);
     QD_ASSIGN(const auto measured, run_load(server_.address(), "POST", search.path,
                                             options_.clients, until, [&](std::uint64_t number) {
@@ -261,12 +258,13 @@ Status Bench::search(const std::string& collection) {
     const auto recall_queries = std::min(queries->size(), kRecallQueries);
     for (std::size_t i = 0; i < recall_queries; ++i) {
         const auto& query = (*queries)[i];
-        QD_ASSIGN(const auto exact_scores, scores_of(server_, exact, exact.body(query, true)));
+        QD_ASSIGN(const auto exact_scores, scores_of(server_, search, search.body(query, true)));
         QD_ASSIGN(const auto scores, scores_of(server_, search, search.body(query, false)));
         sum += recall(exact_scores, scores, distances);
     }
     const auto mean_recall = sum / static_cast<double>(recall_queries);
-    report_.add_json("search", measured_json(measured)).add("recall", mean_recall);
+    write_measurement(report_.key("search"), measured);
+    report_.member("recall", mean_recall);
     if (!json_) {
         print(measured_text("search", measured, "requests"));
         print(fmt::format("{:<9} {:.3f} (recall@{} against exact search, {} queries)\n", "recall",
@@ -276,6 +274,7 @@ Status Bench::search(const std::string& collection) {
 }
 
 Result<int> Bench::run() {
+    report_.begin_object();
     if (!options_.collection.empty()) {
         QD_TRY(search(options_.collection));
     } else {
@@ -286,7 +285,8 @@ Result<int> Bench::run() {
         if (!status.ok()) return status.error();
         QD_TRY(removed);
     }
-    if (json_) print(report_.done() + "\n");
+    report_.end_object();
+    if (json_) print(report_.take() + "\n");
     return kDone;
 }
 

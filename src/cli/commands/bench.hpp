@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd bench` measures search throughput, latency and recall. Without a collection, it first
 // measures upload throughput into a temporary one.
-// Thread safety: stateless function.
 #pragma once
 
 #include <cstdint>

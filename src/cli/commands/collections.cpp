@@ -21,8 +21,7 @@ namespace {
 constexpr std::size_t kConfigBytesMax = std::size_t{1} << 20;
 
 std::string vector_text(const Json& vector) {
-    auto text = fmt::format("{} dimensions, {}",
-                            format_count(static_cast<std::uint64_t>(vector["size"].integer())),
+    auto text = fmt::format("{} dimensions, {}", format_count(vector["size"].count()),
                             vector["distance"].text());
     if (vector["multivector_config"].given()) text += ", multivector";
     if (vector["datatype"].given()) text += ", " + vector["datatype"].text();
@@ -46,8 +45,7 @@ std::string vectors_text(const Json& parameters) {
 std::string indexes_text(const Json& schema) {
     Table table({"payload index", "type", ">points"});
     for (const auto& [field, index] : schema.members()) {
-        table.add({field, index["data_type"].text(),
-                   format_count(static_cast<std::uint64_t>(index["points"].integer()))});
+        table.add({field, index["data_type"].text(), format_count(index["points"].count())});
     }
     return table.empty() ? "\nno payload indexes\n" : "\n" + table.text();
 }
@@ -74,16 +72,14 @@ Result<int> list_collections(const Context& context) {
         if (!summary.ok()) return summary.error();
         table.add({name, format_count(summary->points), format_count(summary->shards),
                    format_count(summary->replicas), summary->state});
-        rows.push_back(JsonObjectBuilder()
-                           .add("name", name)
-                           .add("points", summary->points)
-                           .add("shards", summary->shards)
-                           .add("copies", summary->replicas)
-                           .add("status", summary->state)
-                           .done());
+        rows.push_back(json_text({{"name", name},
+                                  {"points", summary->points},
+                                  {"shards", summary->shards},
+                                  {"copies", summary->replicas},
+                                  {"status", summary->state}}));
     }
     if (context.json) {
-        print(JsonObjectBuilder().add_json("collections", json_array(rows)).done() + "\n");
+        print(json_line({{"collections", RawJson{json_array(rows)}}}));
     } else {
         print(table.empty() ? "no collections\n" : table.text(terminal_columns()));
     }
@@ -120,13 +116,9 @@ Result<int> create_collection(const Context& context, const CreateOptions& optio
         return Error{ErrorCode::kBadInput,
                      "pass the vector dimensions with --size, or the whole request with --config"};
     } else {
-        JsonObjectBuilder request;
-        request.add_json(
-            "vectors",
-            JsonObjectBuilder().add("size", options.size).add("distance", options.distance).done());
-        if (options.shards > 0) request.add("shard_number", options.shards);
-        if (options.replicas > 0) request.add("replication_factor", options.replicas);
-        body = request.done();
+        body = json_text({{"vectors", {{"size", options.size}, {"distance", options.distance}}},
+                          {"shard_number", only_if(options.shards > 0, options.shards)},
+                          {"replication_factor", only_if(options.replicas > 0, options.replicas)}});
     }
     QD_ASSIGN(const auto response, server.put(collection_path(options.name), body));
     print(context.json ? response.dump() + "\n"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd collections` lists, shows, creates and deletes collections.
-// Thread safety: stateless functions.
 #pragma once
 
 #include <cstdint>

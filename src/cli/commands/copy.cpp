@@ -63,20 +63,21 @@ class CollectionCopy {
 /// Applies --shards and --replicas to the source's collection spec.
 Result<Json> apply_overrides(const std::string& spec, const CopyOptions& options) {
     QD_ASSIGN(const auto parsed, Json::parse(spec));
-    JsonObjectBuilder create;
+    JsonWriter out;
+    out.begin_object();
+    out.key("create").begin_object();
     for (const auto& [key, value] : parsed["create"].members()) {
         const bool replaced = (key == "shard_number" && options.shards > 0) ||
                               (key == "replication_factor" && options.replicas > 0);
-        if (!replaced) create.add_json(key, value.dump());
+        if (!replaced) out.member(key, RawJson{value.dump()});
     }
-    if (options.shards > 0) create.add("shard_number", options.shards);
-    if (options.replicas > 0) create.add("replication_factor", options.replicas);
-    return Json::parse(JsonObjectBuilder()
-                           .add_json("create", create.done())
-                           .add_json("indexes", parsed["indexes"].dump())
-                           .add_json("shard_keys", parsed["shard_keys"].dump())
-                           .add_json("change", parsed["change"].dump())
-                           .done());
+    if (options.shards > 0) out.member("shard_number", options.shards);
+    if (options.replicas > 0) out.member("replication_factor", options.replicas);
+    out.end_object();
+    for (const auto* section : {"indexes", "shard_keys", "change"})
+        out.member(section, RawJson{parsed[section].dump()});
+    out.end_object();
+    return Json::parse(out.text());
 }
 
 Status CollectionCopy::prepare() {
@@ -140,17 +141,17 @@ Status CollectionCopy::transfer(Uploader& uploader, std::uint64_t expected) {
 
 Status CollectionCopy::copy_aliases() {
     QD_ASSIGN(const auto response, source_.get(collection_path(name_) + "/aliases"));
-    std::vector<std::string> actions;
-    for (const auto& alias : response["result"]["aliases"].items()) {
-        const auto action = JsonObjectBuilder()
-                                .add("collection_name", target_name_)
-                                .add("alias_name", alias["alias_name"].text())
-                                .done();
-        actions.push_back(JsonObjectBuilder().add_json("create_alias", action).done());
+    const auto aliases = response["result"]["aliases"].items();
+    if (aliases.empty()) return {};
+    JsonWriter body;
+    body.begin_list_object("actions");
+    for (const auto& alias : aliases) {
+        body.value(
+            {{"create_alias",
+              {{"collection_name", target_name_}, {"alias_name", alias["alias_name"].text()}}}});
     }
-    if (actions.empty()) return {};
-    QD_TRY(target_.post("/collections/aliases",
-                        JsonObjectBuilder().add_json("actions", json_array(actions)).done()));
+    body.end_list_object();
+    QD_TRY(target_.post("/collections/aliases", body.text()));
     return {};
 }
 
@@ -207,7 +208,7 @@ Result<int> copy_collections(const Context& context, const CopyOptions& requeste
         const auto started = std::chrono::steady_clock::now();
         QD_ASSIGN(const auto points, CollectionCopy(context, options, name).run());
         const std::chrono::duration<double> time = std::chrono::steady_clock::now() - started;
-        copied.push_back(JsonObjectBuilder().add("name", name).add("points", points).done());
+        copied.push_back(json_text({{"name", name}, {"points", points}}));
         if (context.json) continue;
         print(fmt::format("{}: copied {} in {}; the point counts match\n", sanitize(name),
                           pluralize(points, "point"), format_duration(time)));
@@ -215,8 +216,7 @@ Result<int> copy_collections(const Context& context, const CopyOptions& requeste
     // The resume files were kept until now, so that a rerun would skip finished collections.
     for (const auto& name : names)
         CollectionCopy(context, options, name).remove_resume_file();
-    if (context.json)
-        print(JsonObjectBuilder().add_json("copied", json_array(copied)).done() + "\n");
+    if (context.json) print(json_line({{"copied", RawJson{json_array(copied)}}}));
     return kDone;
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd collections copy` copies collections from another qdrantd or Qdrant server over REST.
-// Thread safety: stateless function.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns the responses of a server into findings for `qdrantd doctor`.
-// Thread safety: pure functions.
 #pragma once
 
 #include <chrono>

@@ -102,17 +102,11 @@ Result<int> run_doctor(const Context& context, const DoctorOptions& options) {
     if (context.json) {
         std::vector<std::string> list;
         for (const auto& finding : findings) {
-            list.push_back(JsonObjectBuilder()
-                               .add("level", severity_name(finding.severity))
-                               .add("message", finding.message)
-                               .add("next", finding.remedy)
-                               .done());
+            list.push_back(json_text({{"level", severity_name(finding.severity)},
+                                      {"message", finding.message},
+                                      {"next", finding.remedy}}));
         }
-        print(JsonObjectBuilder()
-                  .add("problems", problems)
-                  .add_json("findings", json_array(list))
-                  .done() +
-              "\n");
+        print(json_line({{"problems", problems}, {"findings", RawJson{json_array(list)}}}));
     } else {
         std::string text;
         for (const auto& finding : findings) {

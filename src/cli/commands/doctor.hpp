@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd doctor` checks for common problems and suggests fixes.
-// Thread safety: stateless function.
 #pragma once
 
 #include <cstdint>

@@ -85,9 +85,7 @@ Result<int> drain_peer(const Context& context, const DrainOptions& options) {
             text += " and no member any more; stop its process";
         }
     }
-    print(context.json
-              ? JsonObjectBuilder().add_json("peer_id", peer).add("done", text).done() + "\n"
-              : text + "\n");
+    print(context.json ? json_line({{"peer_id", RawJson{peer}}, {"done", text}}) : text + "\n");
     return kDone;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd drain` moves all replicas off a peer and shows the progress
 // (docs/operations/placement.md).
-// Thread safety: stateless function.
 #pragma once
 
 #include <string>

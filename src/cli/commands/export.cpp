@@ -41,17 +41,14 @@ class JsonLinesWriter : public PointWriter {
 
     Status begin(const std::string& collection, const std::string& spec) {
         if (plain_) return {};
-        const auto header =
-            JsonObjectBuilder().add("collection", collection).add_json("recipe", spec).done();
-        return file_.write(JsonObjectBuilder().add_json("export_begin", header).done() + "\n");
+        return file_.write(
+            json_line({{"export_begin", {{"collection", collection}, {"recipe", RawJson{spec}}}}}));
     }
     Status write(const ScrolledPoint& point) override {
         return file_.write(point.text(vectors_) + "\n");
     }
     Status finish(std::uint64_t points) override {
-        const auto end = JsonObjectBuilder().add("points", points).done();
-        if (!plain_)
-            QD_TRY(file_.write(JsonObjectBuilder().add_json("export_end", end).done() + "\n"));
+        if (!plain_) QD_TRY(file_.write(json_line({{"export_end", {{"points", points}}}})));
         return file_.finish();
     }
 
@@ -239,12 +236,8 @@ Result<int> export_points(const Context& context, const ExportOptions& options) 
     const auto time = progress.time();
     const auto rate = static_cast<std::uint64_t>(static_cast<double>(points) / time.count());
     if (context.json && options.file != "-") {
-        print(JsonObjectBuilder()
-                  .add("points", points)
-                  .add("seconds", time.count())
-                  .add("points_per_second", rate)
-                  .done() +
-              "\n");
+        print(json_line(
+            {{"points", points}, {"seconds", time.count()}, {"points_per_second", rate}}));
     } else {
         note(fmt::format("{} in {} ({}/s)", pluralize(points, "point"), format_duration(time),
                          format_count(rate)));

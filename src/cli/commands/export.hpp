@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd export` writes the points of a collection to a file that `import` can read.
-// Thread safety: stateless function.
 #pragma once
 
 #include <string>

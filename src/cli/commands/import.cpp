@@ -194,13 +194,10 @@ Result<int> import_files(const Context& context, const ImportOptions& options) {
     const std::chrono::duration<double> time = std::chrono::steady_clock::now() - started;
     const auto rate = static_cast<std::uint64_t>(static_cast<double>(totals.points) / time.count());
     if (context.json) {
-        print(JsonObjectBuilder()
-                  .add("points", totals.points)
-                  .add("left_out", totals.skipped)
-                  .add("seconds", time.count())
-                  .add("points_per_second", rate)
-                  .done() +
-              "\n");
+        print(json_line({{"points", totals.points},
+                         {"left_out", totals.skipped},
+                         {"seconds", time.count()},
+                         {"points_per_second", rate}}));
     } else {
         print(fmt::format("{} in {} ({}/s) into {}{}\n", pluralize(totals.points, "point"),
                           format_duration(time), format_count(rate), sanitize(options.collection),

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd import` loads points from files into a collection.
-// Thread safety: stateless function.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Latency percentiles and recall for `qdrantd bench`.
-// Thread safety: pure functions.
 #pragma once
 
 #include <cstddef>

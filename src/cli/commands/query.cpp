@@ -62,30 +62,28 @@ Result<std::string> request_of(RestClient& server, const QueryOptions& options) 
     const int query_inputs = !options.id.empty() + !options.vector.empty() + !options.text.empty();
     if (query_inputs > 1)
         return Error{ErrorCode::kBadInput, "pass only one of --id, --vector and --text"};
-    JsonObjectBuilder body;
+    std::string query, filter;
     auto name = options.using_vector;
     if (!options.id.empty()) {
         QD_ASSIGN(name, select_vector(server, options));
-        const auto id = imported_id(options.id);
-        body.add_json("query", id.json);
+        query = imported_id(options.id).json;
     } else if (!options.vector.empty()) {
         QD_ASSIGN(name, select_vector(server, options));
-        QD_ASSIGN(const auto vector, vector_json(options.vector));
-        body.add_json("query", vector);
+        QD_ASSIGN(query, vector_json(options.vector));
     } else if (!options.text.empty()) {
         QD_ASSIGN(name, select_text_vector(server, options));
-        body.add_json("query", document_json(options.text, options.model));
+        query = document_json(options.text, options.model);
     }
-    if (!name.empty()) body.add("using", name);
     if (!options.filter.empty()) {
-        QD_ASSIGN(const auto filter,
-                  filter_json(fmt::format("{}", fmt::join(options.filter, " "))));
-        body.add_json("filter", filter);
+        QD_ASSIGN(filter, filter_json(fmt::format("{}", fmt::join(options.filter, " "))));
     }
-    body.add("limit", options.limit).add("with_payload", true);
-    if (options.with_vectors) body.add("with_vector", true);
-    if (options.explain) body.add("explain", true);
-    return body.done();
+    return json_text({{"query", raw_unless_empty(query)},
+                      {"using", unless_empty(name)},
+                      {"filter", raw_unless_empty(filter)},
+                      {"limit", options.limit},
+                      {"with_payload", true},
+                      {"with_vector", only_if(options.with_vectors, true)},
+                      {"explain", only_if(options.explain, true)}});
 }
 
 std::string cell_of(const Json& value) {
@@ -138,14 +136,14 @@ std::string explain_text(const Json& explain) {
     for (const auto& stage : explain["stages"].items()) {
         for (const auto& shard : stage["shards"].items()) {
             const auto count_cell = [&](const char* name) {
-                return format_count(static_cast<std::uint64_t>(shard[name].integer()));
+                return format_count(shard[name].count());
             };
             const auto found = shard["matches"]["found"];
-            table.add(
-                {stage["name"].text(), count_cell("shard_id"), shard["strategy"].text("unknown"),
-                 found.given() ? format_count(static_cast<std::uint64_t>(found.integer())) : "",
-                 count_cell("points_scored"), count_cell("payloads_read"),
-                 fmt::format("{:.1f} ms", shard["time"].number() * 1000)});
+            table.add({stage["name"].text(), count_cell("shard_id"),
+                       shard["strategy"].text("unknown"),
+                       found.given() ? format_count(found.count()) : "",
+                       count_cell("points_scored"), count_cell("payloads_read"),
+                       fmt::format("{:.1f} ms", shard["time"].number() * 1000)});
         }
     }
     return text + table.text(terminal_columns());
@@ -192,11 +190,8 @@ Result<int> run_query(const Context& context, const QueryOptions& options) {
     QD_ASSIGN(const auto response,
               server.post(collection_path(options.collection) + "/points/query", body));
     if (context.json) {
-        print(JsonObjectBuilder()
-                  .add_json("points", response["result"]["points"].dump())
-                  .add_json("explain", response["explain"].dump())
-                  .done() +
-              "\n");
+        print(json_line({{"points", RawJson{response["result"]["points"].dump()}},
+                         {"explain", RawJson{response["explain"].dump()}}}));
         return kDone;
     }
     const bool scored = !options.id.empty() || !options.vector.empty() || !options.text.empty();

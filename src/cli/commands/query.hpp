@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd query` searches for nearest neighbours, or lists the points that match a filter.
-// Thread safety: stateless functions.
 #pragma once
 
 #include <cstdint>

@@ -49,40 +49,44 @@ Result<Overview> fetch_overview(RestClient& server, const StatusOptions& options
     const auto sized = options.all || json
                            ? overview.collections.size()
                            : std::min(overview.collections.size(), kCollectionsShown);
+    // The web UI shows the same metric. A key that is limited to some collections cannot read it.
+    const auto metrics = server.send("GET", "/metrics", {});
+    const auto on_disk = collection_disk_bytes(metrics.ok() ? metrics->body : "");
     for (std::size_t i = 0; i < sized; ++i) {
-        const auto memory =
-            server.get(collection_path(overview.collections[i].summary.name) + "/memory");
-        if (!memory.ok()) continue;  // older servers lack this route
-        const auto disk = (*memory)["result"]["total"]["disk_bytes"];
-        overview.collections[i].disk = static_cast<std::uint64_t>(disk.integer());
+        auto& [summary, disk] = overview.collections[i];
+        if (const auto found = on_disk.find(summary.name); found != on_disk.end()) {
+            disk = found->second;
+        } else if (const auto memory = server.get(collection_path(summary.name) + "/memory");
+                   memory.ok()) {
+            disk = (*memory)["result"]["total"]["disk_bytes"].count();
+        }
     }
     return overview;
 }
 
 std::string json_of(const Overview& overview) {
-    std::vector<std::string> peers;
-    for (const auto& peer : overview.peers) {
-        peers.push_back(JsonObjectBuilder()
-                            .add_json("id", peer.id)
-                            .add("uri", peer.uri)
-                            .add("leader", peer.is_leader)
-                            .add("silent", peer.unresponsive)
-                            .done());
-    }
-    std::vector<std::string> collections;
+    JsonWriter out;
+    out.begin_object({{"health", RawJson{overview.health.dump()}}});
+    out.key("peers").begin_array();
+    for (const auto& peer : overview.peers)
+        out.value({{"id", RawJson{peer.id}},
+                   {"uri", peer.uri},
+                   {"leader", peer.is_leader},
+                   {"silent", peer.unresponsive}});
+    out.end_array();
+    out.key("collections").begin_array();
     for (const auto& [summary, disk] : overview.collections) {
-        JsonObjectBuilder entry;
-        entry.add("name", summary.name).add("status", summary.state).add("points", summary.points);
-        entry.add("shards", summary.shards).add("copies", summary.replicas);
-        entry.add("active_copies", summary.active_replicas);
-        if (disk) entry.add("disk_bytes_here", *disk);
-        collections.push_back(entry.done());
+        out.value({{"name", summary.name},
+                   {"status", summary.state},
+                   {"points", summary.points},
+                   {"shards", summary.shards},
+                   {"copies", summary.replicas},
+                   {"active_copies", summary.active_replicas},
+                   {"disk_bytes_here", disk}});
     }
-    return JsonObjectBuilder()
-        .add_json("health", overview.health.dump())
-        .add_json("peers", json_array(peers))
-        .add_json("collections", json_array(collections))
-        .done();
+    out.end_array();
+    out.end_object();
+    return out.take();
 }
 
 std::string findings_text(const Health& health) {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // `qdrantd status` shows cluster health, peers and collections on one screen.
-// Thread safety: stateless function.
 #pragma once
 
 #include "cli/context.hpp"

@@ -2,7 +2,6 @@
 // Infers lossless types for CSV columns. A column stays text if it has leading zeros, more digits
 // than a number can hold, or an ambiguous decimal separator.
 // How to use: observe() every cell of a column, then call type().
-// Thread safety: value types and pure functions.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Detects the separator and the header row of a CSV file.
 // How to use: pass the beginning of the text to detect_layout().
-// Thread safety: pure functions.
 // Errors: kBadInput, with a hint, if the text has no rows or no header.
 #pragma once
 

@@ -360,7 +360,7 @@ Status CsvRecords::make_point(Record& record) {
     if (columns_.id == kNoColumn) {
         std::string content;
         for (const auto& cell : cells)
-            content += json_string(cell);
+            content += json_text(cell);
         id = record_id(content, record_, hints_);
     } else {
         const auto& cell = cells[columns_.id];

@@ -97,11 +97,11 @@ bool is_integer(const std::string& text) {
 std::string match_of(const Value& value) {
     const bool plain =
         !value.quoted && (is_integer(value.text) || value.text == "true" || value.text == "false");
-    return plain ? value.text : json_string(value.text);
+    return plain ? value.text : json_text(value.text);
 }
 
-std::string with_key(const Condition& condition, std::string_view kind, const std::string& body) {
-    return JsonObjectBuilder().add("key", condition.key).add_json(kind, body).done();
+std::string with_key(const Condition& condition, std::string_view kind, model::JsonMembers clause) {
+    return json_text({{"key", condition.key}, {kind, clause}});
 }
 
 /// Converts `=` or `!=` with one or more values.
@@ -111,17 +111,14 @@ std::string equal_json(const Condition& condition) {
         std::vector<std::string> alternatives;
         for (const auto& value : condition.values)
             alternatives.push_back(match_of(value));
-        return with_key(condition, "match",
-                        JsonObjectBuilder().add_json("any", json_array(alternatives)).done());
+        return with_key(condition, "match", {{"any", RawJson{json_array(alternatives)}}});
     }
     // The API cannot match floats, so use a range that contains only this value.
     if (!first.quoted && is_json_number(first.text) && !is_integer(first.text)) {
-        return with_key(
-            condition, "range",
-            JsonObjectBuilder().add_json("gte", first.text).add_json("lte", first.text).done());
+        return with_key(condition, "range",
+                        {{"gte", RawJson{first.text}}, {"lte", RawJson{first.text}}});
     }
-    return with_key(condition, "match",
-                    JsonObjectBuilder().add_json("value", match_of(first)).done());
+    return with_key(condition, "match", {{"value", RawJson{match_of(first)}}});
 }
 
 Result<std::string> range_json(const Condition& condition) {
@@ -132,9 +129,8 @@ Result<std::string> range_json(const Condition& condition) {
     }
     // Anything but a number is sent as a datetime, which the server validates.
     const auto text =
-        !value.quoted && is_json_number(value.text) ? value.text : json_string(value.text);
-    return with_key(condition, "range",
-                    JsonObjectBuilder().add_json(range_key(condition.op), text).done());
+        !value.quoted && is_json_number(value.text) ? value.text : json_text(value.text);
+    return with_key(condition, "range", {{range_key(condition.op), RawJson{text}}});
 }
 
 }  // namespace
@@ -162,10 +158,8 @@ Result<std::string> filter_json(std::string_view text) {
             return Error{ErrorCode::kBadInput, fmt::format("a space is missing before '{}'", rest)};
         rest.remove_prefix(std::min(next, rest.size()));
     }
-    JsonObjectBuilder filter;
-    if (!must.empty()) filter.add_json("must", json_array(must));
-    if (!must_not.empty()) filter.add_json("must_not", json_array(must_not));
-    return filter.done();
+    return json_text({{"must", only_if(!must.empty(), RawJson{json_array(must)})},
+                      {"must_not", only_if(!must_not.empty(), RawJson{json_array(must_not)})}});
 }
 
 }  // namespace qdrantd::cli

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The shorthand syntax for filters: `city=Berlin year>=2020 tag!=old`.
-// Thread safety: pure functions.
 // Errors: kBadInput, which names the invalid condition.
 #pragma once
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps spreadsheets from evaluating exported text as a formula (CSV injection, CWE-1236), by
 // prefixing it with an apostrophe. Text that already looks escaped gets another apostrophe, so
-// unescape_formula(escape_formula(text)) == text for every text. Thread safety: pure functions.
+// unescape_formula(escape_formula(text)) == text for every text.
 #pragma once
 
 #include <string>

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/formats/json.hpp"
 
-#include <cmath>
-
 #include <fmt/format.h>
 
 namespace qdrantd::cli {
@@ -70,54 +68,6 @@ bool Json::boolean(bool fallback) const {
 
 std::string Json::dump() const {
     return owner_ == nullptr ? "null" : std::string(simdjson::minify(element_));
-}
-
-void JsonObjectBuilder::name(std::string_view key) {
-    if (!std::exchange(first_, false)) out_.character(',');
-    out_.string(key);
-    out_.character(':');
-}
-
-JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::string_view value) {
-    name(key);
-    out_.string(value);
-    return *this;
-}
-
-JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::uint64_t value) {
-    name(key);
-    out_.integer(value);
-    return *this;
-}
-
-JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, std::int64_t value) {
-    name(key);
-    out_.integer(value);
-    return *this;
-}
-
-JsonObjectBuilder& JsonObjectBuilder::add(std::string_view key, double value) {
-    if (!std::isfinite(value)) return add_json(key, "null");
-    name(key);
-    out_.real(value);
-    return *this;
-}
-
-JsonObjectBuilder& JsonObjectBuilder::add_json(std::string_view key, std::string_view json) {
-    name(key);
-    out_.text(json);
-    return *this;
-}
-
-std::string JsonObjectBuilder::done() {
-    out_.character('}');
-    return std::string(out_.text());
-}
-
-std::string json_string(std::string_view text) {
-    model::JsonWriter out;
-    out.string(text);
-    return std::string(out.text());
 }
 
 std::string json_array(const std::vector<std::string>& values) {

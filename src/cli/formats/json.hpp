@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON reading and writing for the commands.
+// A lenient view of the responses of a server, which may be of any version.
 // How to use: `response["result"]["count"].integer()`. A value that is absent or has another type
 // reads as the given default.
 // Thread safety: value types; a parsed document is immutable.
@@ -38,6 +38,7 @@ class Json {
     [[nodiscard]] bool is_string() const;
     [[nodiscard]] std::string text(std::string_view fallback = {}) const;
     [[nodiscard]] std::int64_t integer(std::int64_t fallback = 0) const;
+    [[nodiscard]] std::uint64_t count() const { return static_cast<std::uint64_t>(integer()); }
     [[nodiscard]] double number(double fallback = 0) const;
     [[nodiscard]] bool boolean(bool fallback = false) const;
     /// Returns minified JSON, or `null` if the value is absent.
@@ -52,36 +53,20 @@ class Json {
     Element element_;
 };
 
-/// Writes one object, member by member: `JsonObjectBuilder().add("a", 1).done()`.
-class JsonObjectBuilder {
-  public:
-    JsonObjectBuilder() { out_.character('{'); }
-    JsonObjectBuilder& add(std::string_view key, std::string_view value);
-    JsonObjectBuilder& add(std::string_view key, const char* value) {
-        return add(key, std::string_view(value));
-    }
-    JsonObjectBuilder& add(std::string_view key, std::uint64_t value);
-    JsonObjectBuilder& add(std::string_view key, std::int64_t value);
-    JsonObjectBuilder& add(std::string_view key, int value) {
-        return add(key, std::int64_t{value});
-    }
-    JsonObjectBuilder& add(std::string_view key, double value);
-    JsonObjectBuilder& add(std::string_view key, bool value) {
-        return add_json(key, value ? "true" : "false");
-    }
-    /// Adds `json` verbatim.
-    JsonObjectBuilder& add_json(std::string_view key, std::string_view json);
-    std::string done();
+using model::json_text;
+using model::JsonWriter;
+using model::only_if;
+using model::RawJson;
+using model::unless_empty;
 
-  private:
-    void name(std::string_view key);
+/// Returns JSON text to copy verbatim, or an absent value if the text is empty.
+inline model::JsonLiteral raw_unless_empty(std::string_view json) {
+    return only_if(!json.empty(), RawJson{json});
+}
 
-    model::JsonWriter out_;
-    bool first_ = true;
-};
+/// Returns a value as one line of output.
+inline std::string json_line(const model::JsonLiteral& value) { return json_text(value) + "\n"; }
 
-/// Returns `text` as a quoted and escaped JSON string.
-std::string json_string(std::string_view text);
 /// Joins serialized JSON values into an array.
 std::string json_array(const std::vector<std::string>& values);
 

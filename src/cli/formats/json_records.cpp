@@ -214,7 +214,7 @@ Result<bool> JsonRecords::take_export_marker() {
     }
     if (field.key != "export_end") return false;
     QD_ASSIGN(const auto marker, Json::parse(field.json));
-    end_ = static_cast<std::uint64_t>(marker["points"].integer());
+    end_ = marker["points"].count();
     return true;
 }
 
@@ -302,7 +302,7 @@ Status JsonRecords::convert_api_point(Record& record, const RawMember* id,
     } else if (point_id.derived) {
         auto object = payload->json;
         object.remove_prefix(object.find_first_not_of(kWhitespace, 1));
-        point.raw_payload(fmt::format("{{{}:{}{}{}", json_string(id->key), id->json,
+        point.raw_payload(fmt::format("{{{}:{}{}{}", json_text(id->key), id->json,
                                       object.starts_with('}') ? "" : ",", object));
     } else if (payload != nullptr && !payload->is_null()) {
         point.raw_payload(payload->json);

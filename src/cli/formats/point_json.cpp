@@ -47,7 +47,7 @@ ImportedId imported_id(std::string_view text) {
     const bool number = !digits.empty() && (digits == "0" || digits.front() != '0') &&
                         digits.find_first_not_of("0123456789") == std::string_view::npos;
     const auto id = model::PointId::parse(number ? digits : text);
-    if (!id.ok() || (!number && !id->is_uuid())) return {json_string(uuid_v5(text)), true};
+    if (!id.ok() || (!number && !id->is_uuid())) return {json_text(uuid_v5(text)), true};
     ImportedId imported;
     id->append_json(imported.json);
     return imported;
@@ -60,14 +60,14 @@ PointJsonBuilder::PointJsonBuilder(std::string& out, std::string_view id) : out_
 
 void PointJsonBuilder::vector(std::string_view json, std::string_view name) {
     out_ += R"(,"vector":)";
-    if (!name.empty()) out_ += fmt::format("{{{}:", json_string(name));
+    if (!name.empty()) out_ += fmt::format("{{{}:", json_text(name));
     out_ += json;
     if (!name.empty()) out_.push_back('}');
 }
 
 void PointJsonBuilder::payload(std::string_view key, std::string_view json) {
     out_ += std::exchange(payload_open_, true) ? "," : R"(,"payload":{)";
-    out_ += json_string(key);
+    out_ += json_text(key);
     out_.push_back(':');
     out_ += json;
 }
@@ -80,7 +80,7 @@ void PointJsonBuilder::raw_payload(std::string_view json) {
 void PointJsonBuilder::done() { out_ += payload_open_ ? "}}" : "}"; }
 
 std::string document_json(std::string_view text, std::string_view model) {
-    return JsonObjectBuilder().add("text", text).add("model", model).done();
+    return json_text({{"text", text}, {"model", model}});
 }
 
 bool is_id_column(std::string_view column) {

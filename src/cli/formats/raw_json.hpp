@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Splits a JSON object into raw members, so that numbers and payloads pass through unchanged.
-// Thread safety: pure functions.
 #pragma once
 
 #include <string>

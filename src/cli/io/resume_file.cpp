@@ -43,7 +43,7 @@ void ResumeFile::save(const std::string& position) {
     // Write a temporary file and rename it, so that the update is atomic.
     const auto temp_path = path_ + ".new";
     std::ofstream file(temp_path, std::ios::trunc);
-    file << JsonObjectBuilder().add("work", work_).add("where", position).done() << '\n';
+    file << json_line({{"work", work_}, {"where", position}});
     file.close();
     std::error_code code;
     if (file) std::filesystem::rename(temp_path, path_, code);

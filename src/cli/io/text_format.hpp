@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Formats numbers, names and tables for a terminal. Control characters in text from servers and
 // files are replaced, so that the terminal does not interpret them.
-// Thread safety: value types and pure functions.
 #pragma once
 
 #include <chrono>

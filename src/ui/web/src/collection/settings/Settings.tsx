@@ -126,7 +126,7 @@ function Memory({ report }: { report: MemoryReport }) {
   const largest = Math.max(1, ...components.map(({ usage }) => Math.max(ramBytes(usage), usage.disk_bytes)));
   return (
     <section className="stack">
-      <h2>Memory and disk <span className="soft small">on this peer: <Bytes value={ramBytes(report.total)} /> in memory, <Bytes value={report.total.disk_bytes} /> on disk</span></h2>
+      <h2>Memory and disk <span className="soft small">components on this peer, without the write-ahead log: <Bytes value={ramBytes(report.total)} /> in memory, <Bytes value={report.total.disk_bytes} /> on disk</span></h2>
       <table className="usage-table">
         <thead><tr><th scope="col">Component</th><th scope="col">Memory</th><th scope="col" title="File data that the operating system caches and evicts under memory pressure.">Page cache</th><th scope="col">Disk</th><th /></tr></thead>
         <tbody>
