@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // Verifies JSON web tokens that are signed with HS256 by one of the API keys.
-// Thread safety: pure functions.
 // Errors: see access/authenticator.hpp.
 // Units: seconds since the Unix epoch.
 #pragma once

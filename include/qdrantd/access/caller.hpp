@@ -2,7 +2,6 @@
 // Authorization: the permission that a request needs, and the access that its caller has.
 // How to use: an API front end authenticates the caller, then calls check() with the permission of
 // the route or method, before anything can reveal whether the collection exists.
-// Thread safety: value types and pure functions.
 // Errors: kForbidden, with Qdrant's messages.
 #pragma once
 

@@ -5,7 +5,6 @@
 // versions), and the state stores the version that all members support (RaiseFeatureVersion). A new
 // cluster starts at the version of its first peer. Propose a command only once
 // State::feature_version() has reached the version that the command requires.
-// Thread safety: pure functions.
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,6 @@
 // The metadata of a backup restore. While the cluster key restore_key() exists, the restore may
 // create staged collections, which clients do not see. FinishRestore publishes or discards all of
 // them in one step.
-// Thread safety: values and pure functions.
 // Invariants: every staged collection belongs to a restore whose key exists.
 #pragma once
 

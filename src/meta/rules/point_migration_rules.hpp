@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // How a point migration from one shard to another starts, advances and ends in a collection record.
-// Thread safety: pure functions.
 // Invariants: every stage change advances the record's keys_version.
 #pragma once
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // The metadata's own operations on replica sets, built on replication::apply().
-// Thread safety: pure functions.
 // Invariants: every change advances the set's version.
 #pragma once
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies resharding commands to a collection record. The result is false if another step came
 // first.
-// Thread safety: pure functions.
 // Errors: the same as Qdrant's. After an error, the record may be partly modified and must be
 // discarded.
 #pragma once

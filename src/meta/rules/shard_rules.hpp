@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Applies the commands for shard keys, transfers and single replicas to a collection record. The
 // result is false if nothing changed.
-// Thread safety: pure functions.
 // Errors: the same as Qdrant's. After an error, the record may be partly modified and must be
 // discarded.
 #pragma once
