@@ -4,7 +4,7 @@
 # only the code under test: the sources that a module lists as FUZZED, and the modules that are entirely pure.
 option(QD_FUZZ "Build the fuzz targets, and nothing else" OFF)
 set(QD_FUZZED_WHOLE base text raft model access replication meta)
-set(QD_FUZZED_IN_PART storage segment shard cluster/services cluster/calls cluster/replicas cluster/placement cluster/snapshots cluster/backups
+set(QD_FUZZED_IN_PART storage segment shard cluster/services cluster/calls cluster/transfer cluster/replicas cluster/placement cluster/snapshots cluster/backups
                       p2p api/rest api/grpc cli server)
 
 if(QD_FUZZ)

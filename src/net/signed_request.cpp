@@ -79,7 +79,7 @@ Result<HttpResponse> SignedSession::send(const SignedRequest& request,
     receive_into(curl, received);
     set_option(curl, CURLOPT_USERAGENT, "qdrantd");
     set_option(curl, CURLOPT_HTTPHEADER, headers.get());
-    if (request.method == "PUT") {
+    if (request.method == "PUT" || request.method == "POST") {
         set_option(curl, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
         set_option(curl, CURLOPT_POSTFIELDS, request.body.data());
     }
@@ -94,7 +94,11 @@ Result<HttpResponse> SignedSession::send(const SignedRequest& request,
     if (code != CURLE_OK)
         return Error{ErrorCode::kUnavailable,
                      fmt::format("{}: {}", host, describe_curl_error(code, options.trust))};
-    return completed_response(curl, received);
+    auto response = completed_response(curl, received);
+    if (curl_header* etag = nullptr;
+        curl_easy_header(curl, "etag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK)
+        response.etag = etag->value;
+    return response;
 }
 
 }  // namespace qdrantd::net

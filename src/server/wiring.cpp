@@ -155,6 +155,8 @@ cluster::SnapshotOptions to_snapshot_options(const Settings& settings) {
     cluster::SnapshotOptions options;
     options.path = settings.storage.snapshots_path;
     options.temp_path = settings.storage.temp_path.value_or(std::string());
+    options.s3 = settings.storage.snapshots_s3;
+    if (options.s3) options.s3->trust = to_tls_client_config(settings);
     options.url_recovery = settings.service.enable_snapshot_url_recovery;
     const auto trust = to_download_tls_config(settings);
     options.fetch = [trust](const std::string& url, const std::string& api_key,

@@ -19,7 +19,6 @@
 #include "api/rest/codec/point/decode_points.hpp"
 #include "api/rest/codec/point/encode_points.hpp"
 #include "api/rest/handlers/routes.hpp"
-#include "api/rest/json/json_text.hpp"
 
 /// The profiler separates the counts by the name of this function.
 extern "C" __attribute__((noinline)) void counted_path(const std::function<void()>& path) {
@@ -145,7 +144,9 @@ class HotPaths {
         std::string body = R"({"points":[)";
         for (int i = 0; i < 100; ++i) {
             body += fmt::format(R"({}{{"id":{},"vector":)", i == 0 ? "" : ",", i);
-            rest::append_vectors(body, {{"", dense()}});
+            model::JsonWriter vector;
+            vector.floats(dense());
+            body += vector.text();
             body += fmt::format(R"(,"payload":{{"title":"number {}","tags":["a","b"]}}}})", i);
         }
         body += "]}";
@@ -165,9 +166,9 @@ class HotPaths {
             hits[i].vectors = model::NamedVectors{{"", dense()}};
         }
         run("JSON of a response", [&] {
-            std::string out;
+            model::JsonWriter out;
             rest::append_scored_points(out, hits);
-            require(!out.empty());
+            require(!out.text().empty());
         });
     }
 

@@ -29,6 +29,7 @@ struct HttpResponse {
     long status = 0;
     std::string body;
     std::chrono::seconds retry_after{0};  // from the Retry-After header; 0 if it is absent
+    std::string etag = {};                // set only by SignedSession
 };
 
 }  // namespace qdrantd::net

@@ -7,6 +7,7 @@ qd_module(cluster/calls
     shard_call.cpp
   TESTS
     collection_registry_test.cpp
+    peer_method_test.cpp
     shard_call_test.cpp
   FUZZ shard_call_fuzz.cpp
   FUZZED shard_call.cpp)

@@ -31,7 +31,6 @@ qd_module(cluster/replicas
     degraded/unmerged_rules.cpp
     degraded/unmerged_tracker.cpp
   TESTS
-    resync/byte_rate_limiter_test.cpp
     repair/scrub_schedule_test.cpp
     failover/failover_controller_degraded_test.cpp
     failover/failover_controller_test.cpp

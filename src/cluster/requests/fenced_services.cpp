@@ -183,13 +183,8 @@ FencedServices::FencedServices(PointService& points, QueryService& queries,
                                ReplicaControlLoop& control_loop, const LeaseClient& lease,
                                const Reconciler& reconciler, consensus::MetaLog& log,
                                Executor& executor, Duration read_timeout)
-    : control_loop_(control_loop),
-      fence_(make_fence(control_loop, lease, reconciler, log, executor)),
+    : fence_(make_fence(control_loop, lease, reconciler, log, executor)),
       deps_{&points, &queries, fence_.get(), &lease, &reconciler, read_timeout} {}
-
-PeerCatchUp::LeaseRemaining FencedServices::lease_remaining() {
-    return std::bind_front(&ReplicaControlLoop::lease_remaining, &control_loop_);
-}
 
 void FencedServices::update(const std::string& collection,
                             std::vector<model::UpdateOperation> operations, WriteContext context,

@@ -14,7 +14,6 @@
 #include <qdrantd/cluster/services/point_service.hpp>
 #include <qdrantd/cluster/services/query_service.hpp>
 
-#include "cluster/catalog/peer_catch_up.hpp"
 #include "cluster/catalog/reconciler.hpp"
 
 namespace qdrantd::cluster {
@@ -37,8 +36,6 @@ class FencedServices final : public PointService, public QueryService {
     PointService& points() { return *this; }
     QueryService& queries() { return *this; }
     MetadataFence& fence() { return *fence_; }
-    /// For the components that acknowledge metadata changes.
-    PeerCatchUp::LeaseRemaining lease_remaining();
 
     void update(const std::string& collection, std::vector<model::UpdateOperation> operations,
                 WriteContext context, Reply<std::vector<model::UpdateResult>> reply) override;
@@ -62,7 +59,6 @@ class FencedServices final : public PointService, public QueryService {
                Reply<std::vector<model::FacetHit>> reply) override;
 
   private:
-    ReplicaControlLoop& control_loop_;
     const std::shared_ptr<MetadataFence> fence_;
     const Dependencies deps_;
 };

@@ -12,10 +12,16 @@ namespace {
 
 Status get_cluster(const Services& services, Request& request, Responder& responder) {
     QD_ASSIGN(const bool digests, query_flag(request, "digests", false));
-    const auto read = [&services, name = request.params[0], digests](Responder reply) {
-        services.collections.cluster_info(name, digests,
-                                          Deadline::after(services.options.read_timeout),
-                                          reply_with(std::move(reply), append_collection_cluster));
+    QD_ASSIGN(const bool primaries, query_flag(request, "primaries", false));
+    const auto read = [&services, name = request.params[0], digests, primaries](Responder reply) {
+        services.collections.cluster_info(
+            name, digests, Deadline::after(services.options.read_timeout),
+            [reply = std::move(reply),
+             primaries](const Result<cluster::CollectionClusterInfo>& info) mutable {
+                if (!info.ok()) return reply.error(info.error());
+                reply.ok(
+                    [&](JsonWriter& out) { append_collection_cluster(out, *info, primaries); });
+            });
     };
     read_metadata(services, request, std::move(responder), read);
     return {};

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handlers for partial snapshots, which contain only what another replica of the shard lacks.
-#include <array>
-
 #include "api/rest/handlers/reply_json.hpp"
 #include "api/rest/handlers/routes.hpp"
 #include "api/rest/handlers/snapshots_request.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -19,7 +16,7 @@ void manifest(const Services& services, Request& request, Responder responder) {
     services.snapshots->manifest(
         *subject, [responder = std::move(responder)](const Result<std::string>& result) mutable {
             if (!result.ok()) return responder.error(result.error());
-            responder.ok([&](std::string& out) { out += *result; });
+            responder.ok_with(RawJson{*result});
         });
 }
 
@@ -59,9 +56,7 @@ Reply<cluster::PartialRecoveryOutcome> reply_partial(bool wait, Responder respon
             busy.body = R"({"status":"already_in_progress","time":0.0})";
             return responder.send(std::move(busy));
         }
-        responder.ok([&](std::string& out) {
-            out += *outcome == cluster::PartialRecoveryOutcome::kDone ? "true" : "false";
-        });
+        responder.ok_with(*outcome == cluster::PartialRecoveryOutcome::kDone);
     };
 }
 
@@ -79,14 +74,9 @@ struct Source {
 };
 
 Result<Source> decode_source(const JsonValue& root) {
-    constexpr std::array<Field, 2> kNames{{{"peer_url"}, {"api_key"}}};
-    QD_ASSIGN(const auto fields, read_fields(root, kNames, "struct PartialSnapshotRecoverFrom"));
     Source source;
-    if (fields[0] == nullptr) return missing_field(root, kNames[0].name);
-    QD_ASSIGN(source.url, decode_string(*fields[0]));
-    if (fields[1] != nullptr) {
-        QD_ASSIGN(source.api_key, decode_string(*fields[1]));
-    }
+    QD_TRY(read_object(root, "struct PartialSnapshotRecoverFrom",
+                       {{"peer_url", source.url, kRequired}, {"api_key", source.api_key}}));
     return source;
 }
 

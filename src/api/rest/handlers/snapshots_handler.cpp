@@ -7,7 +7,6 @@
 #include "api/rest/handlers/snapshots_request.hpp"
 #include "api/rest/http/error_response.hpp"
 #include "api/rest/http/query_params.hpp"
-#include "api/rest/json/json_text.hpp"
 
 namespace qdrantd::rest {
 
@@ -18,41 +17,34 @@ using cluster::SnapshotScope;
 /// Returns the snapshot's name, which is the last path parameter.
 const std::string& name_of(const Request& request) { return request.params.back(); }
 
-void append_description(std::string& out, const cluster::SnapshotDescription& snapshot) {
-    out += R"({"name":)";
-    append_json_string(out, snapshot.name);
-    out += R"(,"creation_time":)";
-    if (snapshot.creation_time) {
-        append_json_string(out, *snapshot.creation_time);
-    } else {
-        out += "null";
-    }
-    out += R"(,"size":)";
-    append_int(out, snapshot.size);
-    if (snapshot.checksum) {
-        out += R"(,"checksum":)";
-        append_json_string(out, *snapshot.checksum);
-    }
-    out.push_back('}');
+void append_description(JsonWriter& out, const cluster::SnapshotDescription& snapshot) {
+    out.value({{"name", snapshot.name},
+               {"creation_time", or_null(snapshot.creation_time)},
+               {"size", snapshot.size},
+               {"checksum", snapshot.checksum}});
+}
+
+void append_descriptions(JsonWriter& out, const std::vector<cluster::SnapshotDescription>& all) {
+    out.array(all, append_description);
 }
 
 /// Responds with the result if `wait` is set. Otherwise it responds with 202 immediately and only
 /// logs a failure.
 template <typename T>
 Reply<T> reply_or_accept(bool wait, Responder responder,
-                         void (*append)(std::string&, const T& result),
+                         void (*append)(JsonWriter&, const T& result),
                          std::shared_ptr<std::vector<std::string>> warnings = nullptr) {
     if (!wait) return accept<T>(responder);
     return [responder = std::move(responder), append,
             warnings = std::move(warnings)](Result<T> result) mutable {
         if (!result.ok()) return responder.error(result.error());
         if (warnings) responder.warn(std::move(*warnings));
-        responder.ok([&](std::string& out) { append(out, *result); });
+        responder.ok([&](JsonWriter& out) { append(out, *result); });
     };
 }
 
-void append_true(std::string& out, const bool& /*result*/) { out += "true"; }
-void append_null(std::string& out, const bool& /*result*/) { out += "null"; }
+void append_true(JsonWriter& out, const bool& /*result*/) { out.value(true); }
+void append_null(JsonWriter& out, const bool& /*result*/) { out.value(nullptr); }
 
 void create_snapshot(const Services& services, Scope scope, Request& request, Responder responder) {
     const auto subject = snapshot_subject(scope, request);
@@ -66,26 +58,14 @@ void create_snapshot(const Services& services, Scope scope, Request& request, Re
                                              Result<cluster::SnapshotDescription> created) mutable {
         if (!created.ok()) return responder.error(created.error());
         responder.warn(std::move(created->warnings));
-        responder.ok([&](std::string& out) { append_description(out, *created); });
+        responder.ok([&](JsonWriter& out) { append_description(out, *created); });
     });
 }
 
 void list_snapshots(const Services& services, Scope scope, Request& request, Responder responder) {
     const auto subject = snapshot_subject(scope, request);
     if (!subject.ok()) return responder.reject(subject.error());
-    services.snapshots->list(*subject,
-                             [responder = std::move(responder)](
-                                 Result<std::vector<cluster::SnapshotDescription>> found) mutable {
-                                 if (!found.ok()) return responder.error(found.error());
-                                 responder.ok([&](std::string& out) {
-                                     out.push_back('[');
-                                     for (std::size_t i = 0; i < found->size(); ++i) {
-                                         if (i > 0) out.push_back(',');
-                                         append_description(out, (*found)[i]);
-                                     }
-                                     out.push_back(']');
-                                 });
-                             });
+    services.snapshots->list(*subject, reply_with(std::move(responder), append_descriptions));
 }
 
 void delete_snapshot(const Services& services, Scope scope, Request& request, Responder responder) {
@@ -223,25 +203,26 @@ struct RecoverRequest {
     cluster::SnapshotRecoveryOptions options;
 };
 
+Result<cluster::SnapshotPriority> decode_priority(const JsonValue& value) {
+    QD_ASSIGN(const auto word, value.string());
+    auto priority = parse_snapshot_priority(word);
+    if (!priority.ok()) return value.fail(priority.error().message);
+    return priority;
+}
+
+Result<std::string> decode_checksum(const JsonValue& value) {
+    QD_ASSIGN(const auto checksum, value.string());
+    if (!is_sha256(checksum)) value.issue("invalid SHA-256 checksum");
+    return std::string(checksum);
+}
+
 Result<RecoverRequest> decode_recover(const JsonValue& root) {
-    constexpr std::array<Field, 4> kNames{{{"location"}, {"priority"}, {"checksum"}, {"api_key"}}};
-    QD_ASSIGN(const auto fields, read_fields(root, kNames, "struct SnapshotRecover"));
     RecoverRequest request;
-    if (fields[0] == nullptr) return missing_field(root, kNames[0].name);
-    QD_ASSIGN(request.location, decode_string(*fields[0]));
-    if (fields[1] != nullptr) {
-        QD_ASSIGN(const auto word, decode_string(*fields[1]));
-        auto priority = parse_snapshot_priority(word);
-        if (!priority.ok()) return fields[1]->fail(priority.error().message);
-        request.options.priority = *priority;
-    }
-    if (fields[2] != nullptr) {
-        QD_ASSIGN(request.options.checksum, decode_string(*fields[2]));
-        if (!is_sha256(*request.options.checksum)) fields[2]->issue("invalid SHA-256 checksum");
-    }
-    if (fields[3] != nullptr) {
-        QD_ASSIGN(request.options.api_key, decode_string(*fields[3]));
-    }
+    QD_TRY(read_object(root, "struct SnapshotRecover",
+                       {{"location", request.location, kRequired},
+                        {"priority", request.options.priority, decode_priority},
+                        {"checksum", request.options.checksum, decode_checksum},
+                        {"api_key", request.options.api_key}}));
     return request;
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -57,6 +58,8 @@ struct FileBody {
     std::uint64_t offset = 0;
     std::uint64_t bytes = 0;
     std::shared_ptr<const void> temp_file_guard;  // deletes the file when released; may be null
+    /// If set, it replaces the file at `path`. It fills `part` from `offset`, and may block.
+    std::function<Status(std::uint64_t offset, std::string& part)> read = nullptr;
 };
 
 struct Response {

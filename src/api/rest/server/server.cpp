@@ -171,7 +171,7 @@ Status Server::start() {
     auto& impl = *impl_;
     impl.decoder.emplace(impl.options);
     impl.files.emplace(
-        TaskQueue::Options{.name = "rest-files", .concurrency = 2, .queue_capacity = 1000});
+        TaskQueue::Options{.name = "rest-files", .concurrency = 16, .queue_capacity = 1000});
     for (std::size_t i = 0; i < impl.options.threads; ++i) {
         impl.workers.push_back(std::make_shared<Worker>(impl.services, impl.router, impl.budget,
                                                         *impl.decoder, *impl.files));

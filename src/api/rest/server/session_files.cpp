@@ -32,6 +32,7 @@ Error disconnected_error() { return {ErrorCode::kCancelled, "the connection ende
 class ResponseFile {
   public:
     explicit ResponseFile(int file) : file_(file) {}
+    explicit ResponseFile(const FileBody& body) : file_(-1), read_(body.read) {}
     ResponseFile(const ResponseFile&) = delete;
     ResponseFile& operator=(const ResponseFile&) = delete;
     ~ResponseFile() {
@@ -39,6 +40,7 @@ class ResponseFile {
     }
     /// Fills `part` from `offset`. Fails if the file ends first.
     Status read(std::uint64_t offset, std::string& part) const {
+        if (read_) return read_(offset, part);
         for (std::size_t done = 0; done < part.size();) {
             const auto n = ::pread(file_, part.data() + done, part.size() - done,
                                    static_cast<off_t>(offset + done));
@@ -51,6 +53,7 @@ class ResponseFile {
 
   private:
     const int file_;
+    const std::function<Status(std::uint64_t, std::string&)> read_;
 };
 
 asio::awaitable<Status> Session::run_on_io_pool(UniqueFunction<Status()> work) {
@@ -158,6 +161,7 @@ asio::awaitable<Status> Session::read_upload(Request& request, const UploadTarge
 }
 
 asio::awaitable<Result<std::shared_ptr<ResponseFile>>> Session::open_file(const FileBody& body) {
+    if (body.read) co_return std::make_shared<ResponseFile>(body);
     auto file = std::make_shared<std::shared_ptr<ResponseFile>>();
     UniqueFunction<Status()> open = [file, path = body.path]() -> Status {
         const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);

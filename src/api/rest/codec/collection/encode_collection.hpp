@@ -20,7 +20,9 @@ void append_optimization_outcome(JsonWriter& out, const model::Optimization& opt
 /// Appends the schema of a payload index and the number of points that it covers.
 void append_field(JsonWriter& out, const cluster::CollectionInfo::FieldInfo& field);
 void append_collection_list(JsonWriter& out, const std::vector<std::string>& names);
-void append_collection_cluster(JsonWriter& out, const cluster::CollectionClusterInfo& info);
+/// Qdrant has no field for the primary, so it appears only on request.
+void append_collection_cluster(JsonWriter& out, const cluster::CollectionClusterInfo& info,
+                               bool with_primaries);
 void append_shard_transfers(JsonWriter& out, const cluster::CollectionClusterInfo& info);
 /// Appends a list that has one entry during resharding and is empty otherwise.
 void append_reshardings(JsonWriter& out, const cluster::CollectionClusterInfo& info,

@@ -8,13 +8,15 @@ namespace qdrantd::rest {
 
 namespace {
 
-void append_replica(JsonWriter& out, const cluster::ShardReplicaInfo& replica, bool is_local) {
+void append_replica(JsonWriter& out, const cluster::ShardReplicaInfo& replica, bool is_local,
+                    bool with_primary) {
     constexpr std::uint64_t kMicrosPerSecond = 1'000'000;
     out.begin_object({{"shard_id", replica.shard},
                       {"shard_key", replica.key},
                       {"points_count", only_if(is_local, replica.points)},
                       {"peer_id", only_if(!is_local, replica.peer)},
-                      {"state", replica.state}});
+                      {"state", replica.state},
+                      {"primary", only_if(with_primary, replica.primary)}});
     if (const auto& degraded = replica.degraded_primary) {
         out.member("stand_in", {{"peer_id", replica.peer},
                                 {"since_unix_time", degraded->since.value / kMicrosPerSecond},
@@ -72,12 +74,13 @@ void append_reshardings(JsonWriter& out, const cluster::CollectionClusterInfo& i
     out.end_array();
 }
 
-void append_collection_cluster(JsonWriter& out, const cluster::CollectionClusterInfo& info) {
+void append_collection_cluster(JsonWriter& out, const cluster::CollectionClusterInfo& info,
+                               bool with_primaries) {
     out.begin_object({{"peer_id", info.peer}, {"shard_count", info.shard_count}});
     for (const bool is_local : {true, false}) {
         out.key(is_local ? "local_shards" : "remote_shards").begin_array();
         for (const auto& replica : is_local ? info.local : info.remote)
-            append_replica(out, replica, is_local);
+            append_replica(out, replica, is_local, with_primaries);
         out.end_array();
     }
     append_shard_transfers(out.key("shard_transfers"), info);
