@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.seeds import Seed
 from support.server_process import ServerProcess
 
@@ -27,8 +27,8 @@ def new_server(tmp_path):
     servers = []
     numbers = itertools.count()
 
-    def make(folder=None, kind=ServerProcess, **options):
-        server = kind(folder or tmp_path / f"server{next(numbers)}", **options)
+    def make(directory=None, kind=ServerProcess, **options):
+        server = kind(directory or tmp_path / f"server{next(numbers)}", **options)
         servers.append(server)
         _running.append(server)
         return server
@@ -42,7 +42,7 @@ def new_server(tmp_path):
 @pytest.fixture(scope="session")
 def shared_server(tmp_path_factory):
     """A server shared by all tests that leave its state unchanged."""
-    with folder_in_memory(tmp_path_factory.mktemp("shared")) as directory:
+    with directory_in_memory(tmp_path_factory.mktemp("shared")) as directory:
         server = ServerProcess(directory)
         _running.append(server)
         try:
@@ -57,7 +57,7 @@ def shared_server(tmp_path_factory):
 
 
 @pytest.fixture
-def say(capsys):
+def print_result(capsys):
     """Prints a measurement, bypassing output capture so that it appears in every run."""
     def show(text):
         with capsys.disabled():
@@ -88,4 +88,4 @@ def pytest_runtest_makereport(item, call):
     if used is not None:
         report.sections.append(("replay", used.replay()))
     for server in _running:
-        report.sections.append((f"server in {server.folder}", server.log_tail(25)))
+        report.sections.append((f"server in {server.directory}", server.log_tail(25)))

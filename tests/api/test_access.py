@@ -9,7 +9,7 @@ import grpc
 import pytest
 from qdrant_client import QdrantClient, models
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.server_process import ServerProcess
 from support.tokens import for_collection, token
 
@@ -21,7 +21,7 @@ BODY = {"vectors": {"size": 2, "distance": "Dot"}}
 def secured(tmp_path_factory: Any) -> Iterator[ServerProcess]:
     settings = {"QDRANT__SERVICE__API_KEY": API_KEY, "QDRANT__SERVICE__ALT_API_KEY": ALT_API_KEY,
                 "QDRANT__SERVICE__READ_ONLY_API_KEY": READ_ONLY_KEY, "QDRANT__SERVICE__JWT_RBAC": "true"}
-    with folder_in_memory(tmp_path_factory.mktemp("secured")) as directory:
+    with directory_in_memory(tmp_path_factory.mktemp("secured")) as directory:
         server = ServerProcess(directory, settings=settings)
         try:
             server.start()

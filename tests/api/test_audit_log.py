@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from qdrant_client import QdrantClient
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.server_process import ServerProcess, StartFailed
 from support.tokens import for_collection
 from support.waiting import wait_until
@@ -21,7 +21,7 @@ LOCAL = {"remote": "127.0.0.1"}
 
 @pytest.fixture(scope="module")
 def audited(tmp_path_factory: Any) -> Iterator[ServerProcess]:
-    with folder_in_memory(tmp_path_factory.mktemp("audited")) as directory:
+    with directory_in_memory(tmp_path_factory.mktemp("audited")) as directory:
         # A POSIX TZ rule works without the time zone database.
         settings = {"QDRANT__SERVICE__API_KEY": API_KEY, "QDRANT__SERVICE__JWT_RBAC": "true", "QDRANT__AUDIT__ENABLED": "true",
                     "QDRANT__AUDIT__DIR": str(directory / "audit"), "QDRANT__AUDIT__OUTPUT": "file_and_stdout", "TZ": "IST-5:30"}
@@ -95,7 +95,7 @@ def test_unauthenticated_clients_cannot_flood_the_audit_log(new_server: Any) -> 
     for number in range(100):
         assert send(server, "GET", "/aliases", **{"x-request-id": f"n{number}"}).status == 200
     server.stop()
-    lines = [json.loads(line) for file in (server.folder / "audit").iterdir() for line in file.read_text().splitlines()]
+    lines = [json.loads(line) for file in (server.directory / "audit").iterdir() for line in file.read_text().splitlines()]
     assert len([line for line in lines if line["result"] == "ok"]) == 100
     suppressed = [int(match[1]) for line in lines if (match := re.match(r"(\d+) more requests were refused", line.get("error", "")))]
     denied = len(lines) - 100 - len(suppressed)
@@ -122,14 +122,14 @@ def test_audit_search_applies_filters_and_time_range(audited: ServerProcess) -> 
 
 def test_audit_entries_go_to_file_and_stdout(audited: ServerProcess) -> None:
     assert send(audited, "GET", "/telemetry").result["app"]["audit"] == {
-        "dir": str(audited.folder / "audit"), "rotation": "daily", "max_log_files": 7, "trust_forwarded_headers": False,
+        "dir": str(audited.directory / "audit"), "rotation": "daily", "max_log_files": 7, "trust_forwarded_headers": False,
         "log_api": True, "output": "file_and_stdout"}
     search_audit_log(audited)
     text = audited.log_text()
     entries = [json.loads(line) for line in text.splitlines() if line.startswith("{")]
     assert entries and all(entry["kind"] == "audit" for entry in entries)
     assert re.search(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}\+05:30  INFO qdrantd::", text, re.MULTILINE), text[:2000]
-    assert len(list((audited.folder / "audit").iterdir())) in (1, 2)  # The log may have rotated at midnight.
+    assert len(list((audited.directory / "audit").iterdir())) in (1, 2)  # The log may have rotated at midnight.
 
 
 def test_logger_can_be_reconfigured_at_runtime(audited: ServerProcess) -> None:

@@ -11,7 +11,7 @@ import zlib
 
 import pytest
 
-from support.hostile_client import read_answer, send_until_refused
+from support.hostile_client import read_response, send_until_rejected
 from support.server_process import MEMORY_FACTOR
 from support.waiting import wait_until
 
@@ -202,7 +202,7 @@ def test_content_length_above_the_limit_is_rejected(canary):
     with canary.client.raw_socket() as connection:
         length = LIMIT + 1
         connection.sendall(f"PUT {canary.path}/points HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n".encode())
-        status, body = read_answer(connection)
+        status, body = read_response(connection)
     assert status == 400
     assert f"JSON payload ({length} bytes) is larger than allowed (limit: {LIMIT} bytes)." in json.loads(body)["status"]["error"]
 
@@ -211,7 +211,7 @@ def test_content_length_above_the_limit_is_rejected(canary):
 def test_invalid_content_length_is_rejected(canary, length):
     with canary.client.raw_socket() as connection:
         connection.sendall(f"PUT {canary.path}/points HTTP/1.1\r\nHost: x\r\nContent-Length: {length}\r\n\r\n".encode())
-        status, _ = read_answer(connection)
+        status, _ = read_response(connection)
     assert status in (400, None)
 
 
@@ -219,9 +219,9 @@ def test_unbounded_chunked_body_is_rejected(canary):
     with canary.client.raw_socket() as connection:
         connection.sendall(f"PUT {canary.path}/points HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n".encode())
         chunk = b"10000\r\n" + b" " * 0x10000 + b"\r\n"
-        sent = send_until_refused(connection, iter(lambda: chunk, None), 3 * LIMIT)
+        sent = send_until_rejected(connection, iter(lambda: chunk, None), 3 * LIMIT)
         assert LIMIT - 1 <= sent < 2 * LIMIT, "the body must be rejected soon after it exceeds the limit, and not before"
-        status, body = read_answer(connection)
+        status, body = read_response(connection)
     if status is not None:
         assert status == 400
         assert f"JSON payload has exceeded limit ({LIMIT} bytes)." in json.loads(body)["status"]["error"]
@@ -253,7 +253,7 @@ def test_content_length_shorter_than_the_body(canary):
     raw = b'{"points":[{"id":99,"vector":[1,2,3,4]}]}'
     with canary.client.raw_socket() as connection:
         connection.sendall(f"PUT {canary.path}/points HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\n".encode() + raw)
-        status, _ = read_answer(connection)
+        status, _ = read_response(connection)
     assert status == 400
 
 
@@ -272,8 +272,8 @@ def test_content_length_shorter_than_the_body(canary):
 def test_malformed_http_is_rejected(canary, raw):
     """The server promptly returns an error or closes the connection."""
     with canary.client.raw_socket() as connection:
-        send_until_refused(connection, (raw[i:i + 65536] for i in range(0, len(raw), 65536)), len(raw))
-        status, _ = read_answer(connection)
+        send_until_rejected(connection, (raw[i:i + 65536] for i in range(0, len(raw), 65536)), len(raw))
+        status, _ = read_response(connection)
     assert status is None or 400 <= status < 600
 
 

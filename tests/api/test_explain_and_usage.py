@@ -10,7 +10,7 @@ import pytest
 from qdrant_client import grpc as messages
 from qdrant_client.grpc import points_service_pb2_grpc as points_grpc
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.server_process import ServerProcess
 from support.tokens import for_collection
 from support.waiting import wait_until
@@ -116,7 +116,7 @@ def reporting(tmp_path_factory: Any) -> Iterator[ServerProcess]:
     """A server that reports hardware usage for every request and treats every request as slow."""
     settings = {"QDRANT__SERVICE__HARDWARE_REPORTING": "true", "QDRANT__SERVICE__SLOW_QUERY_SECS": "0",
                 "QDRANT__SERVICE__API_KEY": API_KEY, "QDRANT__SERVICE__JWT_RBAC": "true"}
-    with folder_in_memory(tmp_path_factory.mktemp("reporting")) as directory:
+    with directory_in_memory(tmp_path_factory.mktemp("reporting")) as directory:
         server = ServerProcess(directory, settings=settings)
         try:
             yield server.start()

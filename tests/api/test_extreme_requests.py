@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from support import extreme_requests as extreme
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.peer_process import PeerProcess
 from support.server_process import ServerProcess
 from support.waiting import SLOWDOWN
@@ -70,7 +70,7 @@ class Target:
 
 @pytest.fixture
 def target(request, new_server, tmp_path):
-    with folder_in_memory(tmp_path) as directory:
+    with directory_in_memory(tmp_path) as directory:
         server = new_server(directory, kind=getattr(request, "param", ServerProcess)).start()
         try:
             with grpc.insecure_channel(f"{server.host}:{server.grpc_port}", [("grpc.max_receive_message_length", -1)]) as channel:

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from support.hostile_client import dribble, is_cut, raise_descriptor_limit
+from support.hostile_client import dribble, is_closed, raise_descriptor_limit
 from support.server_process import MEMORY_FACTOR
 from support.waiting import SLOWDOWN, Deadline, wait_until
 
@@ -62,7 +62,7 @@ def test_thousands_of_idle_connections(start_server):
         per_connection = (server.resident_bytes() - before) / IDLE
         print(f"{IDLE} idle connections: {per_connection / 1024:.1f} KiB resident each")
         assert per_connection <= 32 * 1024 * MEMORY_FACTOR
-        assert not any(is_cut(connection) for connection in connections)
+        assert not any(is_closed(connection) for connection in connections)
         assert collection.count().result == {"count": 50}
     finally:
         for connection in connections:
@@ -77,7 +77,7 @@ def test_idle_connections_are_closed_after_the_timeout(start_server):
     silent, served = connect_many(server, 20), connect_many(server, 20)
     for connection in served:
         connection.sendall(b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n")
-    wait_until(lambda: all(is_cut(c) for c in silent + served), "idle connections are closed", 20)
+    wait_until(lambda: all(is_closed(c) for c in silent + served), "idle connections are closed", 20)
     for connection in silent + served:
         connection.close()
     assert_descriptors_released(server, descriptors)
@@ -97,7 +97,7 @@ def test_slow_senders_are_disconnected_and_other_clients_are_served(start_server
     alive = list(connections)
 
     def all_disconnected():
-        alive[:] = [c for c in alive if not is_cut(c) and dribble(c)]
+        alive[:] = [c for c in alive if not is_closed(c) and dribble(c)]
         return not alive
     try:
         slowest = slowest_request(collection, all_disconnected)

@@ -85,7 +85,7 @@ class Worker:
             assert ("n" in info["payload_schema"]) == (name in self.indexed), name
 
 
-def test_more_collections_than_descriptors(new_server, seed, say):
+def test_more_collections_than_descriptors(new_server, seed, print_result):
     assert shutil.which("prlimit"), "this test requires prlimit from util-linux"
     server = new_server(kind=FewDescriptors, durability="os").start()
     workers = [Worker(server.client, number, seed.rng(f"thread{number}")) for number in range(THREADS)]
@@ -113,4 +113,4 @@ def test_more_collections_than_descriptors(new_server, seed, say):
     server.start(60)
     for worker in workers:
         worker.verify(server.client)
-    say(f"{COLLECTIONS} collections with a limit of {DESCRIPTORS} descriptors, {open_descriptors} of them in use")
+    print_result(f"{COLLECTIONS} collections with a limit of {DESCRIPTORS} descriptors, {open_descriptors} of them in use")

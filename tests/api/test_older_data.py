@@ -50,7 +50,7 @@ def test_old_collections_support_new_features(new_server: Any, tmp_path: Path, r
 @pytest.mark.parametrize("release", RELEASES)
 def test_old_snapshot_is_recovered(new_server: Any, tmp_path: Path, release: str) -> None:
     server = new_server().start()
-    snapshot = unpack_snapshot(release, server.folder / "snapshots" / "older.snapshot")
+    snapshot = unpack_snapshot(release, server.directory / "snapshots" / "older.snapshot")
     assert server.client.put("/collections/plain/snapshots/recover?wait=true", {"location": f"file://{snapshot}"}).result is True
     found = described(server.client, ["plain"])["plain"]
     assert found == expected(release, "single")["plain"]

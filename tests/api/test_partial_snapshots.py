@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.server_process import ServerProcess
 from support.uploads import upload
 from support.waiting import wait_until
@@ -18,7 +18,7 @@ SIZE = 64
 
 @pytest.fixture(scope="module")
 def pair(tmp_path_factory):
-    with folder_in_memory(tmp_path_factory.mktemp("partial")) as memory:
+    with directory_in_memory(tmp_path_factory.mktemp("partial")) as memory:
         servers = [ServerProcess(memory / name).start() for name in ("first", "second")]
         yield servers
         for server in servers:

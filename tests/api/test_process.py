@@ -12,8 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support.peer_process import lasting_port
-from support.rest_client import NotAnswering, RestClient
+from support.peer_process import reserve_port
+from support.rest_client import NoResponse, RestClient
 from support.server_process import StartFailed, binary_path
 from support.waiting import SLOWDOWN, wait_until
 
@@ -122,7 +122,7 @@ def test_signals_shut_down_gracefully_without_data_loss(new_server, signal_numbe
 def test_restarts_never_drop_an_accepted_connection(new_server):
     """A client that connects during shutdown or startup gets a response or a refused connection, never a dropped one."""
     server = new_server()
-    port = lasting_port()
+    port = reserve_port()
     server.choose_http_port = lambda: port
     served, dropped, done = [0] * 12, [], threading.Event()
 
@@ -132,7 +132,7 @@ def test_restarts_never_drop_an_accepted_connection(new_server):
             try:
                 client.get("/collections").result
                 served[worker] += 1
-            except NotAnswering as failed:
+            except NoResponse as failed:
                 if isinstance(failed.__cause__, ConnectionRefusedError):
                     done.wait(0.001)
                 else:
@@ -179,7 +179,7 @@ def test_non_local_address_fails_startup(new_server):
 
 
 def test_unusable_storage_path_fails_startup(new_server, tmp_path):
-    (tmp_path / "file").write_text("not a folder")
+    (tmp_path / "file").write_text("not a directory")
     server = new_server(storage=tmp_path / "file" / "storage")
     with pytest.raises(StartFailed) as failed:
         server.start()

@@ -266,7 +266,7 @@ def fill(collection) -> None:
         for i, point in enumerate(ids, start=1)]).result
 
 
-def test_every_variant_of_every_request(collection, say):
+def test_every_variant_of_every_request(collection, print_result):
     served, failures = 0, []
     for operation in SCHEMA["operations"]:
         method, path = operation["method"], operation["path"]
@@ -286,5 +286,5 @@ def test_every_variant_of_every_request(collection, say):
                     failures.append(f"{method} {path} {union}: {variant}: {str(response)[:400]}")
                 if is_update:
                     fill(collection)
-    say(f"{served} of {served + len(failures)} request variants served")
+    print_result(f"{served} of {served + len(failures)} request variants served")
     assert not failures, f"{len(failures)} variants are not served:\n" + "\n".join(failures[:60])

@@ -26,7 +26,7 @@ def test_snapshots_of_collections_with_unusual_names(new_server):
             collection.delete(points=[number]).result
             assert upload(rest, f"{path}/upload", archive).status == 200
             assert collection.ids() == [number]
-    full_snapshot = server.folder / "snapshots" / rest.post("/snapshots").result["name"]
+    full_snapshot = server.directory / "snapshots" / rest.post("/snapshots").result["name"]
     restored = new_server(arguments=["--storage-snapshot", str(full_snapshot)]).start()
     assert [restored.client.collection(name).ids() for name in NAMES] == [[number] for number in range(len(NAMES))]
 

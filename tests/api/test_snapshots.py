@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from qdrant_client import QdrantClient
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.server_process import ServerProcess, StartFailed
 from support.uploads import upload
 from support.waiting import wait_until
@@ -24,7 +24,7 @@ from support.waiting import wait_until
 @pytest.fixture(scope="module")
 def snapshot_server(tmp_path_factory):
     """A dedicated server for this module, because snapshots outlive their collections."""
-    with folder_in_memory(tmp_path_factory.mktemp("snapshots")) as memory:
+    with directory_in_memory(tmp_path_factory.mktemp("snapshots")) as memory:
         server = ServerProcess(memory).start()
         yield server
         assert server.stop() == 0, server.log_tail()
@@ -53,7 +53,7 @@ def snapshots_url(collection, shard=None):
 
 
 def snapshots_root(snapshot_server):
-    return snapshot_server.folder / "snapshots"
+    return snapshot_server.directory / "snapshots"
 
 
 def all_points(collection):
@@ -288,7 +288,7 @@ def test_shutdown_does_not_wait_for_a_recovery(new_server):
         client = threading.Thread(target=lambda: responses.append(server.client.put("/collections/c/snapshots/recover", body)))
         client.start()
         assert started.wait(20)
-        server.ask_to_stop()
+        server.request_stop()
         # This is less than half of the grace period for other requests.
         assert server.wait_exit(12) == 0
         client.join()
@@ -520,7 +520,7 @@ def test_full_snapshot_is_consistent_while_collections_are_created_and_deleted(n
     try:
         for _ in range(6):
             name = rest.post("/snapshots").result["name"]
-            with tarfile.open(server.folder / "snapshots" / name) as archive:
+            with tarfile.open(server.directory / "snapshots" / name) as archive:
                 mapping = json.load(archive.extractfile("config.json"))["collections_mapping"]
                 assert {f"stay{i}" for i in range(8)} <= set(mapping)
                 assert set(mapping.values()) | {"config.json"} == set(archive.getnames())

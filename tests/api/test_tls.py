@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 from qdrant_client import QdrantClient, models
 
-from support.certificates import Authority, Pair, TlsServer
-from support.file_systems import folder_in_memory
-from support.rest_client import NotAnswering
+from support.certificates import CertificateAuthority, KeyPair, TlsServer
+from support.file_systems import directory_in_memory
+from support.rest_client import NoResponse
 from support.server_process import ServerProcess, StartFailed
 from support.waiting import wait_until
 
@@ -21,20 +21,20 @@ ENABLE = {"QDRANT__SERVICE__ENABLE_TLS": "true"}
 
 
 @pytest.fixture(scope="module")
-def authority(tmp_path_factory: Any) -> Authority:
-    return Authority(tmp_path_factory.mktemp("certificates"))
+def ca(tmp_path_factory: Any) -> CertificateAuthority:
+    return CertificateAuthority(tmp_path_factory.mktemp("certificates"))
 
 
 @pytest.fixture(scope="module")
-def server_certificate(authority: Authority) -> Pair:
-    return authority.issue("server")
+def server_certificate(ca: CertificateAuthority) -> KeyPair:
+    return ca.issue("server")
 
 
 @pytest.fixture(scope="module")
-def server(tmp_path_factory: Any, authority: Authority, server_certificate: Pair) -> Iterator[TlsServer]:
-    settings = authority.settings(server_certificate, QDRANT__TLS__CERT_TTL="1", QDRANT__SERVICE__HTTP_CLIENT_REQUEST_TIMEOUT_SEC="1", **ENABLE)
-    with folder_in_memory(tmp_path_factory.mktemp("tls")) as directory:
-        process = TlsServer(directory, authority.trusting(), settings=settings)
+def server(tmp_path_factory: Any, ca: CertificateAuthority, server_certificate: KeyPair) -> Iterator[TlsServer]:
+    settings = ca.settings(server_certificate, QDRANT__TLS__CERT_TTL="1", QDRANT__SERVICE__HTTP_CLIENT_REQUEST_TIMEOUT_SEC="1", **ENABLE)
+    with directory_in_memory(tmp_path_factory.mktemp("tls")) as directory:
+        process = TlsServer(directory, ca.trusting(), settings=settings)
         try:
             yield process.start()
             # Shutdown must not wait for a client that never starts its handshake.
@@ -54,11 +54,11 @@ def handshake(server: ServerProcess, port: int, **options: Any) -> dict[str, Any
         return {"serial": found["serialNumber"], "protocol": connection.selected_alpn_protocol(), "version": connection.version()}
 
 
-def test_official_client_works_over_rest_and_grpc(server: TlsServer, authority: Authority) -> None:
-    roots = authority.certificate.read_bytes()
+def test_official_client_works_over_rest_and_grpc(server: TlsServer, ca: CertificateAuthority) -> None:
+    roots = ca.certificate.read_bytes()
     for grpc in (False, True):
         client = QdrantClient(host="localhost", port=server.http_port, grpc_port=server.grpc_port, https=True, prefer_grpc=grpc,
-                              verify=str(authority.certificate), grpc_options={"root_certificates": roots}, check_compatibility=False)
+                              verify=str(ca.certificate), grpc_options={"root_certificates": roots}, check_compatibility=False)
         name = f"over_{'grpc' if grpc else 'rest'}"
         client.create_collection(name, vectors_config=models.VectorParams(size=300, distance=models.Distance.DOT))
         # Both the request and the response span several TLS records.
@@ -69,14 +69,14 @@ def test_official_client_works_over_rest_and_grpc(server: TlsServer, authority: 
         client.close()
 
 
-def test_negotiated_protocol_version_and_cipher(server: TlsServer, authority: Authority) -> None:
-    trusted = str(authority.certificate)
+def test_negotiated_protocol_version_and_cipher(server: TlsServer, ca: CertificateAuthority) -> None:
+    trusted = str(ca.certificate)
     rest = handshake(server, server.http_port, trusted=trusted, protocols=["h2", "http/1.1"])
     assert (rest["protocol"], rest["version"]) == ("http/1.1", "TLSv1.3")
     assert handshake(server, server.grpc_port, trusted=trusted, protocols=["h2"])["protocol"] == "h2"
     with pytest.raises(ssl.SSLError):
         handshake(server, server.http_port, trusted=trusted, protocols=["h2"])
-    old = authority.trusting()
+    old = ca.trusting()
     old.maximum_version = ssl.TLSVersion.TLSv1_2
     with socket.create_connection((server.host, server.http_port), 10) as plain, old.wrap_socket(plain, server_hostname="localhost") as connection:
         cipher = connection.cipher()
@@ -95,9 +95,9 @@ def test_plaintext_gets_an_error_and_a_stalled_handshake_times_out(server: TlsSe
     assert server.client.get("/readyz").status == 200
 
 
-def test_renewed_certificates_are_reloaded_without_a_restart(server: TlsServer, authority: Authority, server_certificate: Pair) -> None:
+def test_renewed_certificates_are_reloaded_without_a_restart(server: TlsServer, ca: CertificateAuthority, server_certificate: KeyPair) -> None:
     def serials() -> set[str]:
-        trusted = str(authority.certificate)
+        trusted = str(ca.certificate)
         return {handshake(server, server.http_port, trusted=trusted, protocols=["http/1.1"])["serial"],
                 handshake(server, server.grpc_port, trusted=trusted, protocols=["h2"])["serial"]}
     before = serials()
@@ -107,7 +107,7 @@ def test_renewed_certificates_are_reloaded_without_a_restart(server: TlsServer, 
     wait_until(lambda: "certificate_reload_failed" in server.log_text(), "the invalid key is logged")
     assert serials() == before
     server_certificate.key.write_bytes(key)
-    server_certificate.replace(authority.issue("renewed"))
+    server_certificate.replace(ca.issue("renewed"))
     wait_until(lambda: len(found := serials()) == 1 and found != before, "REST and gRPC present the new certificate")
     assert server.client.get("/readyz").status == 200
 
@@ -122,12 +122,12 @@ def test_snapshot_download_verifies_the_server_certificate(server: TlsServer, ne
     assert "no CA of the system or of tls.ca_cert signed it" in rejected.error
 
 
-def test_mutual_tls_requires_a_trusted_client_certificate(new_server: Any, authority: Authority, server_certificate: Pair, tmp_path: Path) -> None:
-    settings = authority.settings(server_certificate, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
-    strict = new_server(kind=TlsServer, tls=authority.trusting(authority.issue("client")), settings=settings).start()
-    for client_certificate in (None, Authority(tmp_path, "another").issue("stranger")):
-        with pytest.raises(NotAnswering):
-            strict.client_with(authority.trusting(client_certificate)).get("/readyz")
+def test_mutual_tls_requires_a_trusted_client_certificate(new_server: Any, ca: CertificateAuthority, server_certificate: KeyPair, tmp_path: Path) -> None:
+    settings = ca.settings(server_certificate, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
+    strict = new_server(kind=TlsServer, tls=ca.trusting(ca.issue("client")), settings=settings).start()
+    for client_certificate in (None, CertificateAuthority(tmp_path, "another").issue("stranger")):
+        with pytest.raises(NoResponse):
+            strict.client_with(ca.trusting(client_certificate)).get("/readyz")
     # For downloads, the server presents its own certificate as the client certificate.
     assert strict.client.put("/collections/kept", {"vectors": {"size": 2, "distance": "Dot"}}).result
     name = strict.client.post("/collections/kept/snapshots").result["name"]
@@ -135,19 +135,19 @@ def test_mutual_tls_requires_a_trusted_client_certificate(new_server: Any, autho
     assert strict.client.put("/collections/again/snapshots/recover", location).result is True
 
 
-def test_an_intermediate_ca_is_a_trust_anchor(new_server: Any, authority: Authority, server_certificate: Pair, tmp_path: Path) -> None:
-    intermediate = Authority(tmp_path, "intermediate", parent=authority)
+def test_an_intermediate_ca_is_a_trust_anchor(new_server: Any, ca: CertificateAuthority, server_certificate: KeyPair, tmp_path: Path) -> None:
+    intermediate = CertificateAuthority(tmp_path, "intermediate", parent=ca)
     settings = intermediate.settings(server_certificate, QDRANT__SERVICE__VERIFY_HTTPS_CLIENT_CERTIFICATE="true", **ENABLE)
-    strict = new_server(kind=TlsServer, tls=authority.trusting(intermediate.issue("client")), settings=settings).start()
+    strict = new_server(kind=TlsServer, tls=ca.trusting(intermediate.issue("client")), settings=settings).start()
     assert strict.client.get("/collections").status == 200
     # The root above the anchor is not trusted by implication.
-    with pytest.raises(NotAnswering):
-        strict.client_with(authority.trusting(authority.issue("sibling"))).get("/readyz")
+    with pytest.raises(NoResponse):
+        strict.client_with(ca.trusting(ca.issue("sibling"))).get("/readyz")
 
 
-def test_startup_error_names_the_missing_certificate_or_key(new_server: Any, authority: Authority, server_certificate: Pair) -> None:
+def test_startup_error_names_the_missing_certificate_or_key(new_server: Any, ca: CertificateAuthority, server_certificate: KeyPair) -> None:
     for variable, setting in (("QDRANT__TLS__CERT", "tls.cert"), ("QDRANT__TLS__KEY", "tls.key")):
-        broken = new_server(settings={**authority.settings(server_certificate), **ENABLE, variable: "absent.pem"})
+        broken = new_server(settings={**ca.settings(server_certificate), **ENABLE, variable: "absent.pem"})
         with pytest.raises(StartFailed) as failed:
             broken.start()
         assert failed.value.exit_code == 1 and f"Error: {setting}: no file absent.pem" in str(failed.value)

@@ -24,7 +24,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import grpc  # noqa: E402
 from qdrant_client import grpc as api  # noqa: E402
 
-from support.certificates import Authority, TlsServer  # noqa: E402
+from support.certificates import CertificateAuthority, TlsServer  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 from support.tokens import for_collection  # noqa: E402
 
@@ -55,12 +55,12 @@ FEATURES = {
 class BenchServer:
     """A server with 100 points, and one prepared search request for each of REST and gRPC."""
 
-    def __init__(self, directory: Path, authority: Authority, feature: Feature) -> None:
+    def __init__(self, directory: Path, ca: CertificateAuthority, feature: Feature) -> None:
         self._feature = feature
-        self._roots = authority.certificate.read_bytes()
-        server_options: dict[str, Any] = {"settings": authority.settings(authority.issue(directory.name), **feature.settings)
+        self._roots = ca.certificate.read_bytes()
+        server_options: dict[str, Any] = {"settings": ca.settings(ca.issue(directory.name), **feature.settings)
                                           if feature.tls else feature.settings}
-        tls = authority.trusting()
+        tls = ca.trusting()
         # Some systems' openssl.cnf prefers P-384, whose key exchange takes four times as long.
         tls.set_ecdh_curve("prime256v1")
         self.server = TlsServer(directory, tls, **server_options) if feature.tls else ServerProcess(directory, **server_options)
@@ -150,12 +150,12 @@ def main() -> None:
     print(f"{'microseconds per search':28}" + "".join(f"{title:>15}" for title in ("REST: CPU", "latency", "gRPC: CPU", "latency")))
     with tempfile.TemporaryDirectory() as name:
         directory, targets = Path(name), []
-        authority = Authority(directory)
+        ca = CertificateAuthority(directory)
         try:
-            targets.append(BenchServer(directory / "plain", authority, Feature()))
+            targets.append(BenchServer(directory / "plain", ca, Feature()))
             base = targets[0]
             for number, (title, feature) in enumerate(FEATURES.items()):
-                target = BenchServer(directory / f"guarded{number}", authority, feature)
+                target = BenchServer(directory / f"guarded{number}", ca, feature)
                 targets.append(target)
                 compare(title, [(Cost(base, base.rest), Cost(target, target.rest)), (Cost(base, base.grpc), Cost(target, target.grpc))],
                         args.rounds, args.searches)

@@ -53,8 +53,8 @@ def elections(cluster, rounds):
         changed.append(time.monotonic() - start_time)
         leader.start()
         cluster.wait_formed()
-    return {"rounds": rounds, "leader_known_median_s": statistics.median(known), "leader_known_max_s": max(known),
-            "change_done_median_s": statistics.median(changed), "change_done_max_s": max(changed)}
+    return {"rounds": rounds, "leader_election_median_s": statistics.median(known), "leader_election_max_s": max(known),
+            "change_commit_median_s": statistics.median(changed), "change_commit_max_s": max(changed)}
 
 
 def creates(cluster, count):
@@ -73,7 +73,7 @@ def changes_per_second(cluster, clients, seconds):
 
     def work(index):
         peer = cluster[index % 3]
-        rest = RestClient(peer.host, peer.lasting_http_port)
+        rest = RestClient(peer.host, peer.reserved_http_port)
         while not stop.is_set():
             assert rest.put(f"/cluster/metadata/keys/k{index}", next(numbers), wait=True).result is True
             done[index] += 1
@@ -99,7 +99,7 @@ def searches(cluster, count, points=5000, size=128):
     holder = next(peer for peer in cluster if list((peer.storage / "collections").glob("*/0")))
     wait_until(lambda: holder.client.collection("searched").info().result["status"] == "green", "the points are indexed", 60)
     entry_peers = {"with": holder, "without": next(peer for peer in cluster if peer is not holder)}
-    clients = {name: RestClient(peer.host, peer.lasting_http_port).collection("searched") for name, peer in entry_peers.items()}
+    clients = {name: RestClient(peer.host, peer.reserved_http_port).collection("searched") for name, peer in entry_peers.items()}
     latencies = {name: [] for name in clients}
     for number in range(count):
         query = [rng.uniform(-1, 1) for _ in range(size)]

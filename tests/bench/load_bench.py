@@ -20,9 +20,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from support.figures import Figures  # noqa: E402
+from support.benchmark_results import BenchmarkResults  # noqa: E402
 from support.hostile_client import raise_descriptor_limit  # noqa: E402
-from support.rest_client import NotAnswering, RestClient  # noqa: E402
+from support.rest_client import NoResponse, RestClient  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 from support.waiting import wait_until  # noqa: E402
 
@@ -65,7 +65,7 @@ def write_from_one_process(port, path, first, clients, seconds, rate):
             body = body_of(first + next(numbers) * POINTS)
             try:
                 response = client.put(path, raw=body)
-            except NotAnswering:
+            except NoResponse:
                 status, advised = "disconnected", True
             else:
                 status, advised = response.status, response.status == 200 or "Retry-After" in response.headers
@@ -142,7 +142,7 @@ def p99(times):
     return statistics.quantiles(times, n=100)[98]
 
 
-def measure_overload(server, figures, seconds):
+def measure_overload(server, results, seconds):
     collection = server.client.collection("overload")
     collection.create({"vectors": {"size": DIMENSION, "distance": "Dot"}}).result
     writers = Writers(server, "overload")
@@ -154,14 +154,14 @@ def measure_overload(server, figures, seconds):
     start_time = time.monotonic()
     wait_until(lambda: collection.info().result["update_queue"]["length"] == 0, "the queue drains", 60)
     drained = time.monotonic() - start_time
-    figures.add("overload_capacity", capacity * POINTS, "points/s")
-    figures.add("overload_offered_share", offered / capacity, "")
-    figures.add("overload_goodput_share", goodput / capacity, "")
-    figures.add("overload_refused", sum(n for status, n in writers.statuses.items() if status != 200), "requests")
-    figures.add("overload_resident_rise", (monitor.peak - before) / MIB, "MiB")
-    figures.add("overload_drained_after", drained, "s")
-    figures.add("overload_query_p99_before", baseline_p99 * 1e3, "ms")
-    figures.add("overload_query_p99_after", p99(query_times(collection)) * 1e3, "ms")
+    results.add("overload_capacity", capacity * POINTS, "points/s")
+    results.add("overload_offered_share", offered / capacity, "")
+    results.add("overload_goodput_share", goodput / capacity, "")
+    results.add("overload_rejected", sum(n for status, n in writers.statuses.items() if status != 200), "requests")
+    results.add("overload_resident_growth", (monitor.peak - before) / MIB, "MiB")
+    results.add("overload_drain_time", drained, "s")
+    results.add("overload_query_p99_before", baseline_p99 * 1e3, "ms")
+    results.add("overload_query_p99_after", p99(query_times(collection)) * 1e3, "ms")
     print(f"  response statuses: {dict(writers.statuses)}", flush=True)
     unexpected = set(writers.statuses) - {200, 429, 503}
     assert not unexpected, f"unexpected statuses {unexpected} under load"
@@ -172,7 +172,7 @@ def measure_overload(server, figures, seconds):
     collection.drop()
 
 
-def measure_idle(server, figures, number):
+def measure_idle(server, results, number):
     collection = server.client.collection("idle")
     collection.create({"vectors": {"size": DIMENSION, "distance": "Dot"}}).result
     collection.upsert([{"id": i, "vector": [0.1] * DIMENSION} for i in range(100)]).result
@@ -185,17 +185,17 @@ def measure_idle(server, figures, number):
             connection.sendall(b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n")
         for connection in connections:
             assert connection.recv(4096).startswith(b"HTTP/1.1 200"), "a connection below the limit was rejected"
-        figures.add("idle_connections", number, "connections")
-        figures.add("idle_bytes_per_connection", (server.resident_bytes() - before) / number, "B")
-        figures.add("idle_query_p99_alone", baseline_p99 * 1e3, "ms")
-        figures.add("idle_query_p99_beside", p99(query_times(collection, 300)) * 1e3, "ms")
+        results.add("idle_connections", number, "connections")
+        results.add("idle_bytes_per_connection", (server.resident_bytes() - before) / number, "B")
+        results.add("idle_query_p99_baseline", baseline_p99 * 1e3, "ms")
+        results.add("idle_query_p99_with_connections", p99(query_times(collection, 300)) * 1e3, "ms")
     finally:
         for connection in connections:
             connection.close()
     collection.drop()
 
 
-def measure_collections(server, figures, number):
+def measure_collections(server, results, number):
     resident, descriptors = server.resident_bytes(), server.open_descriptors()
     times = []
     for i in range(number):
@@ -204,28 +204,28 @@ def measure_collections(server, figures, number):
         collection.create({"vectors": {"size": 4, "distance": "Dot"}}).result
         times.append(time.monotonic() - start_time)
         collection.upsert([{"id": i, "vector": [1, 2, 3, 4], "payload": {"n": i}}]).result
-    figures.add("collections", number, "collections")
-    figures.add("collections_create_median", statistics.median(times) * 1e3, "ms")
-    figures.add("collections_create_last_tenth_median", statistics.median(times[-max(number // 10, 1):]) * 1e3, "ms")
-    figures.add("collections_memory_each", (server.resident_bytes() - resident) / number / 1024, "KiB")
-    figures.add("collections_descriptors_each", (server.open_descriptors() - descriptors) / number, "")
+    results.add("collections", number, "collections")
+    results.add("collections_create_median", statistics.median(times) * 1e3, "ms")
+    results.add("collections_create_last_tenth_median", statistics.median(times[-max(number // 10, 1):]) * 1e3, "ms")
+    results.add("memory_per_collection", (server.resident_bytes() - resident) / number / 1024, "KiB")
+    results.add("descriptors_per_collection", (server.open_descriptors() - descriptors) / number, "")
     start_time = time.monotonic()
     assert server.stop(300) == 0
-    figures.add("collections_stop", time.monotonic() - start_time, "s")
+    results.add("collections_stop", time.monotonic() - start_time, "s")
     start_time = time.monotonic()
     server.start(300)
-    figures.add("collections_start_until_ready", time.monotonic() - start_time, "s")
-    figures.add("collections_resident_after_start", server.resident_bytes() / MIB, "MiB")
+    results.add("collections_start_until_ready", time.monotonic() - start_time, "s")
+    results.add("collections_resident_after_start", server.resident_bytes() / MIB, "MiB")
     times = []
     for i in range(0, number, 37):
         start_time = time.monotonic()
         assert server.client.collection(f"small{i}").point(i).result["payload"] == {"n": i}
         times.append(time.monotonic() - start_time)
-    figures.add("collections_first_use_median", statistics.median(times) * 1e3, "ms")
+    results.add("collections_first_use_median", statistics.median(times) * 1e3, "ms")
     start_time = time.monotonic()
     for i in range(number):
         server.client.collection(f"small{i}").drop().result
-    figures.add("collections_drop_each", (time.monotonic() - start_time) / number * 1e3, "ms")
+    results.add("collections_drop_mean", (time.monotonic() - start_time) / number * 1e3, "ms")
 
 
 def main():
@@ -235,21 +235,21 @@ def main():
     parser.add_argument("--connections", type=int, default=10000)
     parser.add_argument("--collections", type=int, default=2000)
     args = parser.parse_args()
-    figures = Figures(args.json)
+    results = BenchmarkResults(args.json)
     directory = Path(tempfile.mkdtemp(prefix="qdrantd-load-"))
     settings = {"QDRANT__SERVICE__HTTP_KEEP_ALIVE_TIMEOUT_SEC": "300"}
     server = ServerProcess(directory, settings=settings)
     try:
         server.start()
         if args.seconds > 0:
-            measure_overload(server, figures, args.seconds)
+            measure_overload(server, results, args.seconds)
         if args.connections > 0:
-            measure_idle(server, figures, args.connections)
+            measure_idle(server, results, args.connections)
         if args.collections > 0:
-            measure_collections(server, figures, args.collections)
+            measure_collections(server, results, args.collections)
         assert server.stop(120) == 0
     finally:
-        figures.write()
+        results.write()
         server.kill()
         shutil.rmtree(directory, ignore_errors=True)
     return 0

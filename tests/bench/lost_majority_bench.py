@@ -17,10 +17,10 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from support.copy_digests import wait_copies_equal  # noqa: E402
 from support.peer_group import PeerGroup  # noqa: E402
 from support.peer_process import PeerProcess  # noqa: E402
-from support.rest_client import NotAnswering  # noqa: E402
+from support.replica_digests import wait_replicas_converged  # noqa: E402
+from support.rest_client import NoResponse  # noqa: E402
 
 
 class DefaultPeer(PeerProcess):
@@ -35,7 +35,7 @@ def write(peer: PeerProcess, number: int) -> bool:
     body = {"points": [{"id": number, "vector": [number % 7 + 1, 1]}]}
     try:
         return peer.client.put("/collections/c/points", body, wait=True).status == 200
-    except NotAnswering:
+    except NoResponse:
         return False
 
 
@@ -85,7 +85,7 @@ def main() -> int:
             pauses.append(pause)
             missing += len(acknowledged - ids(survivor))
             victim.start(60)
-            wait_copies_equal(cluster, "c", copies=2)
+            wait_replicas_converged(cluster, "c", replicas=2)
             print(f"round {round_number}: writes resumed after {pause:.2f} s", flush=True)
     finally:
         for peer in cluster:

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-Figure = dict[str, Any]
+Result = dict[str, Any]
 
 # Maps a server result to the index benchmark result, with the same ef_construct, that provides its baseline.
 BASELINES = {
@@ -28,25 +28,25 @@ BASELINES = {
 SECONDS = {"s": 1.0, "ms": 1e-3, "us": 1e-6}
 
 
-def read(path: Path) -> list[Figure]:
+def read(path: Path) -> list[Result]:
     return json.loads(path.read_text()) if path.is_file() else []
 
 
-def with_baseline(figure: Figure, index: list[Figure]) -> Figure:
-    baseline_name = BASELINES.get(figure["name"])
+def with_baseline(result: Result, index: list[Result]) -> Result:
+    baseline_name = BASELINES.get(result["name"])
     for other in index:
         if other["name"] == baseline_name and other["peer"]:
-            return figure | {"peer": other["peer"] * SECONDS[other["unit"]] / SECONDS[figure["unit"]], "peer_name": "hnswlib"}
-    return figure
+            return result | {"peer": other["peer"] * SECONDS[other["unit"]] / SECONDS[result["unit"]], "peer_name": "hnswlib"}
+    return result
 
 
-def complete(figure: Figure) -> Figure:
+def complete(result: Result) -> Result:
     """Returns the result with all fields filled in, including the ratio."""
-    value, baseline = figure["value"], figure.get("peer") or None
-    ratio = None if baseline is None else value / baseline if figure["unit"].endswith("/s") else baseline / value
-    recall = figure.get("recall") or None
-    return {"name": figure["name"], "value": value, "unit": figure["unit"], "recall": recall, "peer": baseline,
-            "peer_name": figure.get("peer_name") if baseline else None, "peer_recall": figure.get("peer_recall", recall)
+    value, baseline = result["value"], result.get("peer") or None
+    ratio = None if baseline is None else value / baseline if result["unit"].endswith("/s") else baseline / value
+    recall = result.get("recall") or None
+    return {"name": result["name"], "value": value, "unit": result["unit"], "recall": recall, "peer": baseline,
+            "peer_name": result.get("peer_name") if baseline else None, "peer_recall": result.get("peer_recall", recall)
             if baseline else None, "ratio": ratio}
 
 
@@ -79,17 +79,17 @@ def main() -> int:
     parser.add_argument("--searches", type=Path, required=True, nargs="+")
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
-    index = [figure | {"peer_name": "hnswlib"} for figure in read(args.index)]
-    searches = [figure for path in args.searches for figure in read(path)]
-    results = [complete(figure) for figure in index + [with_baseline(figure, index) for figure in read(args.server)] + searches]
+    index = [result | {"peer_name": "hnswlib"} for result in read(args.index)]
+    searches = [result for path in args.searches for result in read(path)]
+    results = [complete(result) for result in index + [with_baseline(result, index) for result in read(args.server)] + searches]
     if not results:
         raise SystemExit("no benchmark results to merge")
     args.out.write_text(json.dumps(results, indent=1) + "\n")
     print(f"machine: {machine()}\nflags:   {flags()}\n{'':44}{'qdrantd':>10} {'unit':9} {'recall':>6}{'baseline':>10} {'recall':>6} {'ratio':>6}")
-    for figure in results:
-        print(f"{figure['name']:44}{figure['value']:10.4g} {figure['unit']:9} {number(figure['recall'], '.3f'):>6}"
-              f"{number(figure['peer']):>10} {number(figure['peer_recall'], '.3f'):>6} {number(figure['ratio'], '.2f'):>6}"
-              f"  {figure['peer_name'] or ''}".rstrip())
+    for result in results:
+        print(f"{result['name']:44}{result['value']:10.4g} {result['unit']:9} {number(result['recall'], '.3f'):>6}"
+              f"{number(result['peer']):>10} {number(result['peer_recall'], '.3f'):>6} {number(result['ratio'], '.2f'):>6}"
+              f"  {result['peer_name'] or ''}".rstrip())
     print("Server results include HTTP and JSON; library baselines are called in process. A ratio above 1 means that qdrantd is faster.\n"
           f"Results written to {args.out}")
     return 0

@@ -86,7 +86,7 @@ def main() -> None:
         shutil.rmtree(directory, ignore_errors=True)
     ratios = [two / one for one, two in zip(throughputs[1], throughputs[2], strict=True)]
     print(json.dumps({"points_per_cpu_s": {factor: round(statistics.median(speeds)) for factor, speeds in throughputs.items()},
-                      "factor_2_against_1": round(statistics.median(ratios), 3), "rounds": [round(ratio, 3) for ratio in ratios]}))
+                      "factor_2_vs_1": round(statistics.median(ratios), 3), "rounds": [round(ratio, 3) for ratio in ratios]}))
 
 
 if __name__ == "__main__":

@@ -26,10 +26,10 @@ import numpy
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from support.copy_digests import compare_copies, wait_copies_equal  # noqa: E402
 from support.peer_group import PeerGroup  # noqa: E402
 from support.peer_network import NetworkedPeer, network  # noqa: E402
-from support.rest_client import NotAnswering, RestClient  # noqa: E402
+from support.replica_digests import compare_replicas, wait_replicas_converged  # noqa: E402
+from support.rest_client import NoResponse, RestClient  # noqa: E402
 from support.shared_data import load  # noqa: E402
 from support.steady_writer import start_writers  # noqa: E402
 from support.waiting import let_run, wait_until  # noqa: E402
@@ -66,7 +66,7 @@ def peers(count, **settings):
 
 
 def client(peer):
-    return RestClient(peer.host, peer.lasting_http_port, timeout=60, retry=False)
+    return RestClient(peer.host, peer.reserved_http_port, timeout=60, retry=False)
 
 
 def percentile(values, fraction):
@@ -157,7 +157,7 @@ def uploads(cluster, points, rounds):
             results |= {f"{name}_factor{factor}_points_per_s": statistics.median(speeds[factor]),
                         f"{name}_factor{factor}_points_per_cpu_s": statistics.median(values)}
             if factor > 1:
-                results[f"{name}_factor{factor}_per_cpu_against_1"] = statistics.median(
+                results[f"{name}_factor{factor}_per_cpu_vs_factor1"] = statistics.median(
                     one / unreplicated for one, unreplicated in zip(values, costs[1], strict=True))
     return results
 
@@ -199,7 +199,7 @@ def reads(cluster, count, rounds):
     It is measured without writes, with a concurrent writer at full speed, and with a writer that pauses 20 ms between requests.
     At replication factor 1, no read waits for another replica.
     """
-    kinds, durations = {"alone": None, "beside_writes": 0, "beside_paced_writes": 0.02}, {}
+    kinds, durations = {"no_writes": None, "during_writes": 0, "during_paced_writes": 0.02}, {}
     for _ in range(rounds):
         for factor in (1, 3):
             create(cluster, factor)
@@ -233,7 +233,7 @@ class Searcher(threading.Thread):
             response = self._clients[number % len(self._clients)].request(
                 "POST", "/collections/c/points/query", {"query": [1.0] * SIZE, "limit": 3})
             return "" if response.status == 200 else str(response)
-        except NotAnswering as error:
+        except NoResponse as error:
             return str(error)
 
     def run(self):
@@ -257,7 +257,7 @@ def pauses(cluster, rounds):
     searcher = Searcher(cluster)
     searcher.start()
     for number in range(rounds):
-        wait_copies_equal(cluster, "c", copies=2)
+        wait_replicas_converged(cluster, "c", replicas=2)
         leader, kind = cluster.wait_leader(), "other" if number % 3 else "leader"
         victim = leader if kind == "leader" else [peer for peer in cluster if peer is not leader][number % 2]
         writers = start_writers(12, SIZE, [peer for peer in cluster if peer is not victim])
@@ -273,7 +273,7 @@ def pauses(cluster, rounds):
     searcher.stop_requested.set()
     searcher.join(120)
     drop(cluster)
-    results = {"kills": rounds, "searches_beside_kills": searcher.done, "searches_sent_again": searcher.retried,
+    results = {"kills": rounds, "searches_during_kills": searcher.done, "searches_retried": searcher.retried,
                "searches_failed": len(searcher.failed)}
     print("\n".join(searcher.failed[:5]), end="\n" if searcher.failed else "")
     for name, values in (*found.items(), ("all", [*found["leader"], *found["other"]])):
@@ -290,7 +290,7 @@ def stops(cluster, rounds):
     create(cluster, 2)
     found, baseline, durations, failed = [], [], [], []
     for number in range(rounds):
-        wait_copies_equal(cluster, "c", copies=2)
+        wait_replicas_converged(cluster, "c", replicas=2)
         leader = cluster.wait_leader()
         victim = leader if number % 3 == 0 else [peer for peer in cluster if peer is not leader][number % 2]
         writers = start_writers(12, SIZE, cluster)
@@ -310,9 +310,9 @@ def stops(cluster, rounds):
         cluster.wait_formed()
     drop(cluster)
     print("\n".join(failed[:5]), end="\n" if failed else "")
-    return {"stops": rounds, "stop_takes_median_s": statistics.median(durations), "write_pause_stop_median_s": statistics.median(found),
-            "write_pause_stop_max_s": max(found), "write_pause_usual_median_s": statistics.median(baseline),
-            "write_pause_usual_max_s": max(baseline), "writes_failed_beside_stops": len(failed)}
+    return {"stops": rounds, "stop_duration_median_s": statistics.median(durations), "write_pause_stop_median_s": statistics.median(found),
+            "write_pause_stop_max_s": max(found), "write_pause_baseline_median_s": statistics.median(baseline),
+            "write_pause_baseline_max_s": max(baseline), "writes_failed_during_stops": len(failed)}
 
 
 def recovery(cluster, missed, killed=True):
@@ -320,13 +320,13 @@ def recovery(cluster, missed, killed=True):
 
     An Active replica has every acknowledged write. That the replicas are identical is checked after the measurement.
     """
-    wait_copies_equal(cluster, "c", copies=2)
+    wait_replicas_converged(cluster, "c", replicas=2)
     victim, others = cluster[1], [cluster[0], cluster[2]]
     if killed:
         victim.kill()
     else:
         victim.process.send_signal(signal.SIGSTOP)
-    wait_until(lambda: "do not respond" not in compare_copies(others, "c"), "the other peers respond", 20)
+    wait_until(lambda: "do not respond" not in compare_replicas(others, "c"), "the other peers respond", 20)
     upload(others, batches(0, missed, seed=missed))
     cluster.wait_leader(peers=others)
     let_run(3)
@@ -343,7 +343,7 @@ def recovery(cluster, missed, killed=True):
         victim.process.send_signal(signal.SIGCONT)
     wait_until(lambda: set(states()) == {"Active"}, "all replicas are Active again", 300, poll=0.01)
     duration = time.monotonic() - start_time
-    wait_copies_equal(cluster, "c", copies=2, seconds=300)
+    wait_replicas_converged(cluster, "c", replicas=2, seconds=300)
     cluster.wait_formed()
     return duration
 
@@ -368,11 +368,11 @@ def recoveries(points):
         create(cluster, 2)
         upload(cluster, batches(0, points))
         # The peer misses so many writes that they exceed even the part of the log that is retained for a restart.
-        results["recovery_whole_copy_s"] = median_recovery(cluster, points // 10, 3)
-        results["return_whole_copy_s"] = median_recovery(cluster, points // 10, 3, killed=False)
+        results["recovery_full_resync_s"] = median_recovery(cluster, points // 10, 3)
+        results["return_full_resync_s"] = median_recovery(cluster, points // 10, 3, killed=False)
         resyncs = cluster[1].log_text().count("snapshot_transfer_finished")
         assert resyncs >= 6 * 2, f"only {resyncs} replicas were recovered by snapshot transfer"
-    return results | {f"{kind}_1_percent_against_whole": results[f"{kind}_1_percent_missed_s"] / results[f"{kind}_whole_copy_s"]
+    return results | {f"{kind}_1_percent_vs_full_resync": results[f"{kind}_1_percent_missed_s"] / results[f"{kind}_full_resync_s"]
                       for kind in ("recovery", "return")}
 
 
@@ -417,7 +417,7 @@ def transfers(cluster, points, rounds):
     drop(cluster)
     elapsed = statistics.median(durations)
     return {"transfer_s": elapsed, "transfer_points_per_s": points / elapsed, "transfer_vectors_mb_per_s": points * SIZE * 4 / 1e6 / elapsed,
-            "search_before_transfer_p99_ms": percentile(before, 0.99), "search_beside_transfer_p99_ms": percentile(during, 0.99)}
+            "search_before_transfer_p99_ms": percentile(before, 0.99), "search_during_transfer_p99_ms": percentile(during, 0.99)}
 
 
 def searches(peer_count, points, seconds, layouts):
@@ -451,7 +451,7 @@ def searches(peer_count, points, seconds, layouts):
                 thread.join(30)
             elapsed, used = time.monotonic() - start_time, cpu_seconds(cluster) - cpu
             name = f"search_{peer_count}_peers_{shards}_shards_factor{factor}"
-            results |= {f"{name}_per_s": sum(done) / elapsed, f"{name}_cpu_ms_each": used / sum(done) * 1000}
+            results |= {f"{name}_per_s": sum(done) / elapsed, f"{name}_cpu_ms_per_request": used / sum(done) * 1000}
             drop(cluster)
     return results
 

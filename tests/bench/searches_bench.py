@@ -25,7 +25,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from milvus_baseline import milvus_baseline  # noqa: E402
 from support import shared_data  # noqa: E402
-from support.figures import Figures  # noqa: E402
+from support.benchmark_results import BenchmarkResults  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 from support.waiting import wait_until  # noqa: E402
 
@@ -167,7 +167,7 @@ def milvus_graph(case: Case, recall_min: float) -> Iterator[tuple[Search, Clock]
         yield tune_ef(case, search, recall_min, lambda ef: setattr(baseline, "ef", ef)), baseline.cpu_seconds
 
 
-def compare(case: Case, figures: Figures, name: str, request: tuple[Optional[float], bool], ours: tuple[Search, Clock],
+def compare(case: Case, results: BenchmarkResults, name: str, request: tuple[Optional[float], bool], ours: tuple[Search, Clock],
             baselines: dict[str, tuple[Search, Clock]]) -> None:
     """Measures qdrantd and each baseline alternately, because the speed of the machine drifts."""
     search, clock = ours
@@ -175,11 +175,11 @@ def compare(case: Case, figures: Figures, name: str, request: tuple[Optional[flo
     for baseline_name, (baseline, baseline_clock) in baselines.items():
         times = [(microseconds(search, clock, case, *request), microseconds(baseline, baseline_clock, case, *request)) for _ in range(3)]
         our_time, other = (float(np.median([pair[index] for pair in times])) for index in (0, 1))
-        figures.add(name, our_time, "us", recall=found, peer=other, peer_name=baseline_name, peer_recall=case.recall(baseline, *request))
+        results.add(name, our_time, "us", recall=found, peer=other, peer_name=baseline_name, peer_recall=case.recall(baseline, *request))
 
 
 def name_of(selectivity: Optional[float], exact: bool) -> str:
-    return ("exact search" if exact else "search") + ("" if selectivity is None else f", a filter keeps {selectivity:.1%}")
+    return ("exact search" if exact else "search") + ("" if selectivity is None else f", {selectivity:.1%} selectivity")
 
 
 def main() -> int:
@@ -189,7 +189,7 @@ def main() -> int:
     parser.add_argument("--queries", type=int, default=200)
     args = parser.parse_args()
     case = Case(shared_data.load(args.limit), args.queries)
-    figures = Figures(args.json)
+    results = BenchmarkResults(args.json)
     print(f"{case.data.name}: {len(case.data)} x {case.data.vectors.shape[1]}, {case.queries} queries")
     own_clock = time.process_time
     scan = faiss_search(case, faiss.IndexFlatIP(case.data.vectors.shape[1])), own_clock
@@ -200,17 +200,17 @@ def main() -> int:
             rounds = [(microseconds(search_empty, clock, case, None, False),
                        microseconds(edge_search, own_clock, case, SELECTIVITIES[1], False)) for _ in range(5)]
             our_time, other = np.median(rounds, axis=0).tolist()
-            figures.add("request to an empty collection", our_time, "us", peer=other, peer_name="the original engine, a filter keeps 0.1%")
+            results.add("request to an empty collection", our_time, "us", peer=other, peer_name="Qdrant Edge, 0.1% selectivity")
             faiss_baselines: dict[tuple[Optional[float], bool], dict[str, tuple[Search, Clock]]] = {
-                (None, False): {"faiss, a graph": (faiss_graph(case, recall_min), own_clock)}, (None, True): {"faiss, a scan": scan}}
+                (None, False): {"faiss HNSW": (faiss_graph(case, recall_min), own_clock)}, (None, True): {"faiss flat": scan}}
             for exact in (False, True):
                 for selectivity in SELECTIVITIES if not exact else (None, 0.1):
-                    baselines = {"the original engine": (edge_search, own_clock)} | faiss_baselines.get((selectivity, exact), {})
-                    compare(case, figures, name_of(selectivity, exact), (selectivity, exact), ours, baselines)
+                    baselines = {"Qdrant Edge": (edge_search, own_clock)} | faiss_baselines.get((selectivity, exact), {})
+                    compare(case, results, name_of(selectivity, exact), (selectivity, exact), ours, baselines)
         with milvus_graph(case, recall_min) as other:
             for selectivity in SELECTIVITIES:
-                compare(case, figures, name_of(selectivity, False), (selectivity, False), ours, {"Milvus": other})
-    figures.write()
+                compare(case, results, name_of(selectivity, False), (selectivity, False), ours, {"Milvus": other})
+    results.write()
     return 0
 
 

@@ -20,7 +20,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from support import shared_data  # noqa: E402
-from support.figures import Figures  # noqa: E402
+from support.benchmark_results import BenchmarkResults  # noqa: E402
 from support.process_costs import cpu_seconds  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 from support.waiting import wait_until  # noqa: E402
@@ -56,7 +56,7 @@ def send(server, method, path, body):
     return response
 
 
-def measure_starts(directory, figures):
+def measure_starts(directory, results):
     """Measures the median time from exec to the first response of an empty server."""
     seconds = []
     for number in range(STARTS):
@@ -66,11 +66,11 @@ def measure_starts(directory, figures):
         seconds.append(time.monotonic() - start_time)
         resident = server.resident_bytes()
         server.stop()
-    figures.add("server_start_to_first_answer", statistics.median(seconds), "s")
-    figures.add("server_resident_empty", resident / 2**20, "MiB")
+    results.add("server_start_to_first_response", statistics.median(seconds), "s")
+    results.add("server_resident_empty", resident / 2**20, "MiB")
 
 
-def measure_upload(server, data, figures):
+def measure_upload(server, data, results):
     path = f"/collections/{COLLECTION}"
     send(server, "PUT", path, json.dumps({
         "vectors": {"size": data.vectors.shape[1], "distance": "Cosine"},
@@ -89,10 +89,10 @@ def measure_upload(server, data, figures):
 
     wait_until(indexed, "all points indexed", INDEX_SECONDS, poll=0.1)
     done = time.monotonic()
-    figures.add("server_upload_rate", len(data) / (uploaded - start_time), "points/s")
-    figures.add("server_cpu_per_uploaded_point", (cpu_uploaded - cpu_before) / len(data) * 1e6, "us")
-    figures.add("server_seconds_until_indexed", done - start_time, "s")
-    figures.add("server_cpu_until_indexed", cpu_seconds(pid) - cpu_before, "s")
+    results.add("server_upload_rate", len(data) / (uploaded - start_time), "points/s")
+    results.add("server_cpu_per_uploaded_point", (cpu_uploaded - cpu_before) / len(data) * 1e6, "us")
+    results.add("server_seconds_until_indexed", done - start_time, "s")
+    results.add("server_cpu_until_indexed", cpu_seconds(pid) - cpu_before, "s")
 
 
 def sweep(server, data):
@@ -135,22 +135,22 @@ def main():
     data = shared_data.load(args.limit)
     print(f"server benchmark on {data.name}: {len(data)} points of {data.vectors.shape[1]} dimensions, "
           f"m {M}, ef_construct {EF_CONSTRUCT}", flush=True)
-    figures = Figures(args.json)
+    results = BenchmarkResults(args.json)
     directory = Path(tempfile.mkdtemp(prefix="qdrantd-bench-"))
     server = ServerProcess(directory / "loaded")
     try:
-        measure_starts(directory, figures)
+        measure_starts(directory, results)
         server.start()
-        measure_upload(server, data, figures)
+        measure_upload(server, data, results)
         points = sweep(server, data)
-        figures.add(f"server_cpu_per_search_at_recall_{TARGET_RECALL}", cost_at(points, TARGET_RECALL), "us", recall=TARGET_RECALL)
-        figures.add("server_resident_loaded", server.resident_bytes() / 2**20, "MiB")
+        results.add(f"server_cpu_per_search_at_recall_{TARGET_RECALL}", cost_at(points, TARGET_RECALL), "us", recall=TARGET_RECALL)
+        results.add("server_resident_loaded", server.resident_bytes() / 2**20, "MiB")
         server.stop()
         start_time = time.monotonic()
         server.start(120)
-        figures.add("server_start_to_first_answer_loaded", time.monotonic() - start_time, "s")
+        results.add("server_start_to_first_response_loaded", time.monotonic() - start_time, "s")
         server.stop()
-        figures.write()
+        results.write()
     finally:
         server.kill()
         shutil.rmtree(directory, ignore_errors=True)

@@ -129,7 +129,7 @@ def measure_searches(server: ServerProcess, points: Points, quantized: bool) -> 
     kinds: dict[str, tuple[Optional[float], bool]] = {"search": (None, False)}
     if quantized:
         kinds["search, rescored"] = (None, True)
-    kinds |= {f"search, a filter keeps {selectivity:.1%}": (selectivity, quantized) for selectivity in SELECTIVITIES if selectivity is not None}
+    kinds |= {f"search, {selectivity:.1%} selectivity": (selectivity, quantized) for selectivity in SELECTIVITIES if selectivity is not None}
     for name, (selectivity, rescored) in kinds.items():
         bound = None if selectivity is None else points.bound(selectivity)
         for _ in range(2):  # The first pass is a warm-up.
@@ -186,8 +186,8 @@ def load(server: ServerProcess, points: Points, config: dict[str, Any]) -> dict[
         wait_until(lambda: is_idle(server), "all points indexed", INDEX_SECONDS)
     indexed = server.client.get("/collections/sized").result["indexed_vectors_count"]
     return {"upload, s": uploaded, "until indexed, s": time.monotonic() - start_time, "until indexed: CPU, s": cpu_seconds(pid) - before,
-            "not indexed, points": points.count - indexed, "most resident, MiB": server.peak_bytes() / 2**20,
-            "most anonymous, MiB": anonymous.peak_mib}
+            "not indexed, points": points.count - indexed, "peak resident, MiB": server.peak_bytes() / 2**20,
+            "peak anonymous, MiB": anonymous.peak_mib}
 
 
 def drop_from_cache(directory: Path) -> None:
@@ -203,7 +203,7 @@ def start(server: ServerProcess, points: Points) -> dict[str, float]:
     start_time = time.monotonic()
     server.start(300)
     search(server, points.queries[0], None)
-    return {"restart to the first answer, s": time.monotonic() - start_time, "restart: CPU, s": cpu_seconds(server.process.pid),
+    return {"restart to first response, s": time.monotonic() - start_time, "restart: CPU, s": cpu_seconds(server.process.pid),
             "restart: anonymous, MiB": anonymous_bytes(server.process.pid) / 2**20}
 
 

@@ -23,8 +23,8 @@ import qdrant_edge as edge
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
+from support.benchmark_results import BenchmarkResults  # noqa: E402
 from support.edge_oracle import edge_filter  # noqa: E402
-from support.figures import Figures  # noqa: E402
 from support.process_costs import anonymous_bytes, cpu_seconds  # noqa: E402
 from support.server_process import ServerProcess  # noqa: E402
 from support.waiting import let_run, wait_until  # noqa: E402
@@ -36,7 +36,7 @@ VOCABULARY = 30_522
 BATCH = 500
 INDEX_SECONDS = 600
 ROUNDS = 5
-LEARNT_TERMS = (20, 50, 100)
+LEARNED_TERMS = (20, 50, 100)
 WORDS = (2, 4, 8)
 K1, B, MEAN_WORDS = 1.2, 0.75, 60
 # The `group` of a document is uniform in [0, 1000).
@@ -56,7 +56,7 @@ class Documents:
         frequencies = 1 / (np.arange(VOCABULARY) + 50.0)
         self.cumulative = np.cumsum(frequencies / frequencies.sum())
         self.term_ids = self.rng.permutation(VOCABULARY).astype(np.uint32)
-        self.learnt = [self.learnt_vector(size) for size in self.rng.poisson(120, count)]
+        self.learned = [self.learned_vector(size) for size in self.rng.poisson(120, count)]
         self.texts = [self.text() for _ in range(count)]
         self.groups = self.rng.integers(0, 1000, count)
 
@@ -70,7 +70,7 @@ class Documents:
             drawn = np.concatenate([found, self.draw(count - len(found))])
         return found
 
-    def learnt_vector(self, size: int) -> Sparse:
+    def learned_vector(self, size: int) -> Sparse:
         return self.terms(size), self.rng.lognormal(-0.7, 0.6, size).astype(np.float32)
 
     def text(self) -> Sparse:
@@ -100,10 +100,10 @@ class Server:
         self.process = ServerProcess(directory / "server")
         self.process.start()
         self.collection = self.process.client.collection("sparse")
-        self.collection.create({"vectors": {}, "sparse_vectors": {"learnt": {}, "words": {"modifier": "idf"}}}).result
+        self.collection.create({"vectors": {}, "sparse_vectors": {"learned": {}, "words": {"modifier": "idf"}}}).result
         self.process.client.put(f"{self.collection.path}/index?wait=true", {"field_name": "group", "field_schema": "integer"}).result
-        for rows in batches(len(documents.learnt)):
-            points = ",".join(f'{{"id":{i},"vector":{{"learnt":{body_of(documents.learnt[i])},"words":{body_of(documents.texts[i])}}},'
+        for rows in batches(len(documents.learned)):
+            points = ",".join(f'{{"id":{i},"vector":{{"learned":{body_of(documents.learned[i])},"words":{body_of(documents.texts[i])}}},'
                               f'"payload":{{"group":{documents.groups[i]}}}}}' for i in rows)
             self.process.client.put(f"{self.collection.path}/points?wait=true", raw=f'{{"points":[{points}]}}').result
 
@@ -128,11 +128,11 @@ class Server:
 class EdgeBaseline:
     def __init__(self, directory: Path, documents: Documents) -> None:
         self.shard = edge.EdgeShard.create(str(directory / "edge"), edge.EdgeConfig(
-            sparse_vectors={"learnt": edge.EdgeSparseVectorParams(), "words": edge.EdgeSparseVectorParams(modifier=edge.Modifier.Idf)}))
+            sparse_vectors={"learned": edge.EdgeSparseVectorParams(), "words": edge.EdgeSparseVectorParams(modifier=edge.Modifier.Idf)}))
         self.shard.update(edge.UpdateOperation.create_field_index("group", edge.IntegerIndexParams()))
-        for rows in batches(len(documents.learnt)):
+        for rows in batches(len(documents.learned)):
             self.shard.update(edge.UpdateOperation.upsert_points([
-                edge.Point(i, {"learnt": edge_vector(documents.learnt[i]), "words": edge_vector(documents.texts[i])},
+                edge.Point(i, {"learned": edge_vector(documents.learned[i]), "words": edge_vector(documents.texts[i])},
                            {"group": int(documents.groups[i])}) for i in rows]))
         self.shard.optimize()
 
@@ -168,17 +168,17 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1)
     args = parser.parse_args()
     count = args.documents
-    figures = Figures(args.json)
+    results = BenchmarkResults(args.json)
     directory = Path(tempfile.mkdtemp(prefix="qdrantd-sparse-"))
     server = None
     try:
         documents = Documents(count, args.seed)
         baseline = EdgeBaseline(directory, documents)
         server = Server(directory, documents)
-        entries = sum(len(terms) for terms, _ in itertools.chain(documents.learnt, documents.texts))
+        entries = sum(len(terms) for terms, _ in itertools.chain(documents.learned, documents.texts))
         print(f"{count} documents, {entries} postings, {anonymous_bytes(server.pid) / entries:.1f} bytes of memory per posting\n"
               f"{'vectors':8} {'terms':>5} {'filter':>6} {'ours, us':>9} {'Edge, us':>10} {'ratio':>6}", flush=True)
-        for using, sizes, make_query in (("learnt", LEARNT_TERMS, documents.learnt_vector), ("words", WORDS, documents.text_query)):
+        for using, sizes, make_query in (("learned", LEARNED_TERMS, documents.learned_vector), ("words", WORDS, documents.text_query)):
             for size in sizes:
                 queries = [make_query(size) for _ in range(args.queries)]
                 for name, filter in FILTERS.items():
@@ -190,11 +190,11 @@ def main() -> int:
                                microseconds(theirs, time.process_time, args.seconds / ROUNDS)) for _ in range(ROUNDS)]
                     our_time, their_time = np.median(rounds, axis=0).tolist()
                     if filter is None:
-                        figures.note(f"sparse search, {size} {'words' if using == 'words' else 'learnt terms'}", our_time, "us",
-                                     recall=1, peer=their_time, peer_name="the original engine")
+                        results.note(f"sparse search, {size} {'words' if using == 'words' else 'learned terms'}", our_time, "us",
+                                     recall=1, peer=their_time, peer_name="Qdrant Edge")
                     print(f"{using:8} {size:5} {name:>6} {our_time:9.0f} {their_time:10.0f} {our_time / their_time:6.2f}", flush=True)
         server.process.stop()
-        figures.write()
+        results.write()
     finally:
         if server is not None:
             server.process.kill()

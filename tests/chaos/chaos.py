@@ -33,7 +33,7 @@ def plan_of(options, number):
 def one_run(options, number, reports):
     """Returns whether the run passed. The directory of a failed run is kept."""
     plan = plan_of(options, number)
-    directory = options.folder / f"run{number}"
+    directory = options.directory / f"run{number}"
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
     print(f"run {number}, replication factor {plan.factor}{', transfers' if plan.transfers else ''}: {', '.join(plan.faults)}", flush=True)
@@ -55,16 +55,16 @@ def one_run(options, number, reports):
 def summary(reports):
     """Prints the totals of all completed runs, and how long each kind of fault blocked writes."""
     writes, reads = (sum(getattr(one, f"acknowledged_{kind}") for one in reports) for kind in ("writes", "reads"))
-    print(f"\n{writes} writes and {reads} reads acknowledged; replicas converged within {max(one.equal_seconds for one in reports):.1f} s")
+    print(f"\n{writes} writes and {reads} reads acknowledged; replicas converged within {max(one.convergence_seconds for one in reports):.1f} s")
     print(f"| {'fault':<16} | count |  write stall, median |   max | compared | convergence max |\n"
           f"|{'-' * 18}|------:|---------------------:|------:|---------:|----------------:|")
     kinds = {}
     for fault in (fault for one in reports for fault in one.faults):
         kinds.setdefault(fault.name, []).append(fault)
     for name, faults in sorted(kinds.items()):
-        gaps, equal = [one.gap for one in faults], [one.equal for one in faults if one.equal is not None]
-        print(f"| {name:<16} | {len(faults):>5} | {statistics.median(gaps):>18.1f} s | {max(gaps):>3.1f} s | {len(equal):>8} "
-              f"| {max(equal, default=0):>13.1f} s |")
+        gaps, convergence_seconds = [one.gap for one in faults], [one.convergence_seconds for one in faults if one.convergence_seconds is not None]
+        print(f"| {name:<16} | {len(faults):>5} | {statistics.median(gaps):>18.1f} s | {max(gaps):>3.1f} s | {len(convergence_seconds):>8} "
+              f"| {max(convergence_seconds, default=0):>13.1f} s |")
 
 
 def main():
@@ -78,7 +78,7 @@ def main():
     parser.add_argument("--factor", type=int, help="replication factor (default: 2 or 3, depending on seed and run)")
     parser.add_argument("--durability", choices=["disk", "interval", "os"], help="durability mode of the peers (default: the server's default)")
     parser.add_argument("--fault", action="append", choices=ClusterFaults.NAMES + ClusterFaults.LONGER, help="inject only these faults, in this order")
-    parser.add_argument("--folder", type=Path, default=DIRECTORY, help="directory for the files of failed runs (default build/chaos)")
+    parser.add_argument("--directory", "--folder", type=Path, default=DIRECTORY, help="directory for the files of failed runs (default build/chaos)")
     parser.add_argument("--transfers", action=argparse.BooleanOptionalAction,
                         help="move and replicate shards during the run (default: in every second pair of runs)")
     options = parser.parse_args()

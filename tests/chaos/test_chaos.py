@@ -31,11 +31,11 @@ def chaos_seed():
 def start(number, seed, directory):
     """Starts a run in a separate process, because its clients saturate a Python interpreter."""
     return subprocess.Popen([sys.executable, CHAOS, "--minutes", "0", "--seed", str(seed), "--start", str(number), "--seconds",
-                             str(SECONDS), "--folder", directory], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                             str(SECONDS), "--directory", directory], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
 @pytest.mark.parametrize("pair", [0, pytest.param(1, marks=pytest.mark.deep)])
-def test_no_acknowledged_write_is_lost(pair, chaos_seed, tmp_path, say):
+def test_no_acknowledged_write_is_lost(pair, chaos_seed, tmp_path, print_result):
     with no_periodic_write_back():
         runs = [start(number, chaos_seed, tmp_path) for number in (2 * pair, 2 * pair + 1)]
         outputs = []
@@ -49,6 +49,6 @@ def test_no_acknowledged_write_is_lost(pair, chaos_seed, tmp_path, say):
                     run.send_signal(signal.SIGINT)
                     run.communicate(timeout=60)
     for text in outputs:
-        say(text.split("\n\n")[0].strip().replace("\n", "\n    "))
+        print_result(text.split("\n\n")[0].strip().replace("\n", "\n    "))
     for run, text in zip(runs, outputs):
         assert run.returncode == 0, text

@@ -7,7 +7,7 @@ import math
 import pytest
 
 from support.linearizability import UNKNOWN
-from support.point_checker import MISSING, PointOperation, Undecided, _apply, excerpt, judge
+from support.point_checker import MISSING, PointOperation, Undecided, _apply, excerpt, find_violations
 
 
 def done(began, ended, kind, argument=None, outcome="done"):
@@ -55,13 +55,13 @@ INVALID = {
 
 @pytest.mark.parametrize("name", VALID)
 def test_valid_histories_pass(name):
-    assert judge(VALID[name]) == []
+    assert find_violations(VALID[name]) == []
 
 
 @pytest.mark.parametrize("name", INVALID)
 def test_invalid_histories_are_reported(name):
     history, expected = INVALID[name]
-    violations = judge(history)
+    violations = find_violations(history)
     assert violations and expected in violations[0], violations
 
 
@@ -113,7 +113,7 @@ def test_checker_agrees_with_brute_force(seed):
     rng, valid, invalid = seed.rng("histories"), 0, 0
     for _ in range(6000):
         history = random_history(rng)
-        violations = judge(history)
+        violations = find_violations(history)
         if violations and violations[0].startswith(("phantom", "torn")):
             assert not brute_force(history), seed.replay()
             continue
@@ -140,11 +140,11 @@ def test_long_histories_are_checked_quickly(seed):
         if happens:
             state = _apply(state, one)
         history.append(one)
-    assert judge(history) == [], seed.replay()
+    assert find_violations(history) == [], seed.replay()
     falsified = [one for one in history if one.kind == "read" and one.outcome is not None][100]
     later = [one.argument for one in history if one.kind == "write" and one.began > falsified.ended + 1][0]
     falsified.outcome = (later, later)
-    assert judge(history)[0].startswith("phantom")
+    assert find_violations(history)[0].startswith("phantom")
 
 
 def test_excerpt_ends_at_the_violation():
@@ -158,4 +158,4 @@ def test_excerpt_ends_at_the_violation():
 def test_checker_gives_up_at_the_state_limit():
     writes = [done(0, 100, "write", n) for n in range(1, 15)]
     with pytest.raises(Undecided):
-        judge([*writes, read(200, 201, (99, 99)), open_(0, "write", 99), read(300, 301, (1, 1)), read(400, 401, (2, 2))], states_max=1000)
+        find_violations([*writes, read(200, 201, (99, 99)), open_(0, "write", 99), read(300, 301, (1, 1)), read(400, 401, (2, 2))], states_max=1000)

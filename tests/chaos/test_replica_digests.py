@@ -5,8 +5,8 @@ import copy
 
 import pytest
 
-from support.copy_digests import CopiesDiffer, compare_copies
-from support.rest_client import NotAnswering
+from support.replica_digests import ReplicasDiverged, compare_replicas
+from support.rest_client import NoResponse
 
 
 class FakePeer:
@@ -17,7 +17,7 @@ class FakePeer:
 
     def get(self, _path, **_query):
         if self.view is None:
-            raise NotAnswering("silent")
+            raise NoResponse("silent")
         self.result, self.status = self.view, 200
         return self
 
@@ -34,15 +34,15 @@ def converged_peers():
 
 
 def test_identical_replicas_have_converged():
-    assert compare_copies(converged_peers(), "c") == ""
+    assert compare_replicas(converged_peers(), "c") == ""
 
 
 @pytest.mark.parametrize("field, value", [("sum", "ac"), ("points", 4)])
 def test_different_digests_at_the_same_sequence_number_raise(field, value):
     peers = converged_peers()
     peers[1].view["local_shards"][0]["digest"][field] = value
-    with pytest.raises(CopiesDiffer):
-        compare_copies(peers, "c")
+    with pytest.raises(ReplicasDiverged):
+        compare_replicas(peers, "c")
 
 
 def test_replicas_that_may_still_converge_are_reported_as_pending():
@@ -51,7 +51,7 @@ def test_replicas_that_may_still_converge_are_reported_as_pending():
         for peer in peers:
             peer.client = peer
         change(peers)
-        return compare_copies(peers, "c")
+        return compare_replicas(peers, "c")
     behind = after(lambda peers: peers[1].view["local_shards"][0]["digest"].update(sequence=6, sum="aa"))
     assert behind.startswith("shard 0")
     assert "Partial" in after(lambda peers: peers[0].view["remote_shards"][0].update(state="Partial"))

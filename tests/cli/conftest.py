@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from support.command_line import CommandLine
-from support.moody_door import MoodyDoor
+from support.faulty_proxy import FaultyProxy
 from support.rest_client import RestClient
 from support.server_process import ServerProcess
 
@@ -32,9 +32,9 @@ def cli_of(tmp_path: Path) -> Callable[[ServerProcess], CommandLine]:
 
 
 @pytest.fixture
-def proxy(shared_server: ServerProcess) -> Iterator[MoodyDoor]:
+def proxy(shared_server: ServerProcess) -> Iterator[FaultyProxy]:
     """A proxy in front of the shared server that can reject writes."""
-    server = MoodyDoor(shared_server)
+    server = FaultyProxy(shared_server)
     thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
     thread.start()
     yield server

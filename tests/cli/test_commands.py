@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from support.certificates import Authority, TlsServer
+from support.certificates import CertificateAuthority, TlsServer
 from support.command_line import CommandLine
 from support.rest_client import RestClient
 from support.server_process import ServerProcess
@@ -83,15 +83,15 @@ def test_exit_statuses(cli: CommandLine) -> None:
 
 def test_api_key_and_tls(new_server: Callable[..., Any], cli_of: Callable[[ServerProcess], CommandLine],
                          tmp_path: Path) -> None:
-    authority = Authority(tmp_path)
-    settings = authority.settings(authority.issue("server"), QDRANT__SERVICE__ENABLE_TLS="true", QDRANT__SERVICE__API_KEY="secret")
-    server = new_server(kind=lambda folder: TlsServer(folder, authority.trusting(), settings=settings)).start()
+    ca = CertificateAuthority(tmp_path)
+    settings = ca.settings(ca.issue("server"), QDRANT__SERVICE__ENABLE_TLS="true", QDRANT__SERVICE__API_KEY="secret")
+    server = new_server(kind=lambda directory: TlsServer(directory, ca.trusting(), settings=settings)).start()
     cli, url = cli_of(server), f"https://localhost:{server.http_port}"
-    trust = ("--ca-file", str(authority.certificate))
+    trust = ("--ca-file", str(ca.certificate))
     cli.run("collections", url=url, status=3)
     assert "QDRANTD_API_KEY" in cli.run("collections", *trust, url=url, status=1).stderr
     cli.run("collections", *trust, url=url, QDRANTD_API_KEY="secret")
-    cli.run("collections", url=url, QDRANTD_API_KEY="secret", SSL_CERT_FILE=str(authority.certificate))
+    cli.run("collections", url=url, QDRANTD_API_KEY="secret", SSL_CERT_FILE=str(ca.certificate))
     assert "from absent.pem" in cli.run("collections", "--ca-file", "absent.pem", url=url, status=3).stderr
     cli.file("junk.pem", "junk")
     assert "from junk.pem (SSL_CERT_FILE)" in cli.run("collections", *trust, url=url, status=3, SSL_CERT_FILE="junk.pem").stderr

@@ -46,7 +46,7 @@ def csv_round_trip(cli: CommandLine, rest: RestClient, payloads: list[dict[str, 
     cli.run("export", "source", "t.csv")
     cli.run("import", "again", "t.csv", "--distance", "Dot")
     assert [payload for _, payload in points_of(rest, "again").values()] == payloads
-    with (cli.folder / "t.csv").open(newline="", encoding="utf-8") as file:
+    with (cli.directory / "t.csv").open(newline="", encoding="utf-8") as file:
         return list(csv.reader(file))
 
 
@@ -93,7 +93,7 @@ def test_a_failed_export_leaves_the_existing_file_untouched(cli: CommandLine, bo
     existing = cli.file("old.jsonl", "old")
     cli.run("export", "missing", existing, status=1)
     assert existing.read_text() == "old"
-    assert [path.name for path in Path(cli.folder).glob("old*")] == ["old.jsonl"]
+    assert [path.name for path in Path(cli.directory).glob("old*")] == ["old.jsonl"]
 
 
 def test_export_respects_the_strict_mode_query_limit(cli: CommandLine, rest: RestClient, books: str) -> None:

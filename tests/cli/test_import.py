@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from support.command_line import CommandLine, points_of
-from support.moody_door import MoodyDoor
+from support.faulty_proxy import FaultyProxy
 from support.rest_client import RestClient
 
 TABLE = 'id,vector,title,zip,price\n1,"[0.5, 2.0]",Café,01067,3.5\n2,"[0.25, 4.0]","a, ""b""",10115,\n'
@@ -52,7 +52,7 @@ def test_derived_ids_are_stable_across_imports(cli: CommandLine, rest: RestClien
 
 
 def test_numpy_array_with_a_payload_file(cli: CommandLine, rest: RestClient) -> None:
-    np.save(cli.folder / "v.npy", np.array([[1, 2], [3, 4]], dtype=np.float16))
+    np.save(cli.directory / "v.npy", np.array([[1, 2], [3, 4]], dtype=np.float16))
     cli.file("v.jsonl", '{"n": 1}\n{"n": 2}\n')
     cli.run("import", "rows", "v.npy", "--distance", "Dot")
     assert points_of(rest, "rows") == {0: ([1.0, 2.0], {"n": 1}), 1: ([3.0, 4.0], {"n": 2})}
@@ -98,31 +98,31 @@ def write_points(directory: Path, count: int) -> Path:
     return path
 
 
-def test_import_retries_while_the_server_is_overloaded(cli: CommandLine, rest: RestClient, proxy: MoodyDoor) -> None:
-    proxy.moods = [429, 503, 503]
-    cli.run("import", "busy", write_points(cli.folder, 50), "--batch", "10", url=proxy.url)
+def test_import_retries_while_the_server_is_overloaded(cli: CommandLine, rest: RestClient, proxy: FaultyProxy) -> None:
+    proxy.injected_statuses = [429, 503, 503]
+    cli.run("import", "busy", write_points(cli.directory, 50), "--batch", "10", url=proxy.url)
     assert len(points_of(rest, "busy")) == 50
 
 
-def test_an_interrupted_import_resumes(cli: CommandLine, rest: RestClient, proxy: MoodyDoor) -> None:
-    file = write_points(cli.folder, 100)
-    proxy.closed_after = 4
+def test_an_interrupted_import_resumes(cli: CommandLine, rest: RestClient, proxy: FaultyProxy) -> None:
+    file = write_points(cli.directory, 100)
+    proxy.write_limit = 4
     cli.run("import", "cut", file, "--batch", "10", "--connections", "1", url=proxy.url, status=1)
     assert len(points_of(rest, "cut")) == 40
-    proxy.closed_after = None
+    proxy.write_limit = None
     proxy.written = 0
     resumed = cli.run("import", "cut", file, "--batch", "10", url=proxy.url)
     assert "resuming after 40 records" in resumed.stderr
     assert proxy.written == 6
     assert len(points_of(rest, "cut")) == 100
-    assert not list(cli.folder.glob("*.qdrantd-import"))
+    assert not list(cli.directory.glob("*.qdrantd-import"))
 
 
-def test_url_passwords_are_neither_saved_nor_printed(cli: CommandLine, proxy: MoodyDoor) -> None:
+def test_url_passwords_are_neither_saved_nor_printed(cli: CommandLine, proxy: FaultyProxy) -> None:
     url = proxy.url.replace("://", "://ann:secret@")
-    proxy.closed_after = 4
-    stopped = cli.run("import", "cut", write_points(cli.folder, 100), "--batch", "10", "--connections", "1", url=url, status=1)
-    [resume_file] = cli.folder.glob("*.qdrantd-import")
+    proxy.write_limit = 4
+    stopped = cli.run("import", "cut", write_points(cli.directory, 100), "--batch", "10", "--connections", "1", url=url, status=1)
+    [resume_file] = cli.directory.glob("*.qdrantd-import")
     assert proxy.url in resume_file.read_text() and "secret" not in resume_file.read_text() + stopped.stderr
     with socket.socket() as unused:  # bound but not listening, so connections are refused
         unused.bind(("127.0.0.1", 0))

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from support.command_line import CommandLine, points_of
-from support.moody_door import MoodyDoor
+from support.faulty_proxy import FaultyProxy
 from support.peer_group import PeerGroup
 from support.peer_process import PeerProcess
 from support.rest_client import RestClient
@@ -33,7 +33,7 @@ def test_collections_are_copied_from_another_server(cli: CommandLine, rest: Rest
     assert "--as" in cli.run("collections", "copy", "docs", "--from", source, status=1).stderr
     cli.run("collections", "copy", "docs", "--from", source, "--as", "other")
     assert len(points_of(rest, "other")) == 1300
-    assert not list(cli.folder.glob("*.qdrantd-copy"))
+    assert not list(cli.directory.glob("*.qdrantd-copy"))
 
 
 def test_copy_all_resumes_with_the_remaining_collections(cli: CommandLine, rest: RestClient,
@@ -50,16 +50,16 @@ def test_copy_all_resumes_with_the_remaining_collections(cli: CommandLine, rest:
     cli.run(*copy, url=target.url)
     for name in ("first", "second"):
         assert len(points_of(target.client, name)) == 1
-    assert not list(cli.folder.glob("*.qdrantd-copy"))
+    assert not list(cli.directory.glob("*.qdrantd-copy"))
 
 
-def test_an_interrupted_copy_resumes(cli: CommandLine, rest: RestClient, proxy: MoodyDoor) -> None:
+def test_an_interrupted_copy_resumes(cli: CommandLine, rest: RestClient, proxy: FaultyProxy) -> None:
     fill(rest, "docs", 1300)
     copy = ("collections", "copy", "docs", "--from", cli.url, "--as", "other", "--connections", "1")
-    proxy.closed_after = 1
+    proxy.write_limit = 1
     cli.run(*copy, url=proxy.url, status=1)
     assert len(points_of(rest, "other")) == 500
-    proxy.closed_after, proxy.written = None, 0
+    proxy.write_limit, proxy.written = None, 0
     assert "resuming" in cli.run(*copy, url=proxy.url).stderr
     assert proxy.written == 2
     assert points_of(rest, "other") == points_of(rest, "docs")

@@ -5,7 +5,7 @@ import itertools
 
 import pytest
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.peer_group import PeerGroup
 from support.peer_network import NetworkedPeer, network
 from support.peer_process import PeerProcess
@@ -15,7 +15,7 @@ from support.peer_process import PeerProcess
 def new_peer(new_server, tmp_path):
     """A factory for single peers, used by groups and by tests of failing starts."""
     peers = []
-    with folder_in_memory(tmp_path) as directory:
+    with directory_in_memory(tmp_path) as directory:
         def make(kind=PeerProcess, **options):
             peers.append(new_server(directory / f"peer{len(peers)}", kind=kind, **options))
             return peers[-1]

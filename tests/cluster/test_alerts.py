@@ -11,7 +11,7 @@ import yaml
 
 from support.peer_group import PeerGroup
 from support.peer_process import PeerProcess
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 from support.server_process import REPOSITORY, free_port
 from support.waiting import wait_until
 
@@ -74,7 +74,7 @@ def wait_firing(api: RestClient, expected: set[tuple[str, str]]) -> None:
 def all_are_scraped(api: RestClient) -> bool:
     try:
         response = api.get("/api/v1/query", query="sum(up) + count(qdrantd_cluster_health)")
-    except NotAnswering:
+    except NoResponse:
         return False
     values = response.json["data"]["result"] if response.status == 200 else []
     # Each of the three peers is up and exports four health verdicts.

@@ -218,22 +218,22 @@ def test_a_replacement_server_keeps_and_restores_the_backups_of_the_lost_one(new
     assert photo.exists()
 
 
-@pytest.mark.parametrize("written_alone", [0, 50])
-def test_the_survivor_of_two_peers_makes_a_backup(new_cluster, new_peer, tmp_path: Path, written_alone: int) -> None:
+@pytest.mark.parametrize("degraded_writes", [0, 50])
+def test_the_survivor_of_two_peers_makes_a_backup(new_cluster, new_peer, tmp_path: Path, degraded_writes: int) -> None:
     settings = target_settings(tmp_path / "target", keep=1)
     cluster = new_cluster(2, settings=settings)
     fill(cluster[0], "a", 50, shard_number=2, replication_factor=2)
     with_quorum = back_up(cluster[0])
     cluster[1].kill()
-    if written_alone:
-        upsert(cluster[0], "a", range(50, 50 + written_alone))
+    if degraded_writes:
+        upsert(cluster[0], "a", range(50, 50 + degraded_writes))
     wait_until(lambda: "no_majority" in finding_kinds(cluster[0]), "the survivor notices the loss")
     backup = back_up(cluster[0])
     assert backup["without_quorum"] is True
     assert listed(cluster[0]) == [backup["name"], with_quorum["name"]]
     other = new_peer(kind=ServerProcess, settings=settings).start()
     assert restore(other, backup).status == 200
-    assert count(other, "a") == 50 + written_alone
+    assert count(other, "a") == 50 + degraded_writes
 
 
 def test_every_peer_reports_failing_backups_also_after_a_restart(new_cluster, tmp_path: Path) -> None:

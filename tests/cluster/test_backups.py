@@ -91,7 +91,7 @@ def restore(peer, backup: str, **how) -> None:
     assert work["state"] == "done", work
 
 
-def test_backup_of_three_peers_to_s3_restores_into_other_cluster_sizes(new_cluster, new_peer, object_store, say) -> None:
+def test_backup_of_three_peers_to_s3_restores_into_other_cluster_sizes(new_cluster, new_peer, object_store, print_result) -> None:
     settings = object_store.settings("here")
     cluster = new_cluster(3, settings=settings)
     for name in ("a", "b"):
@@ -107,7 +107,7 @@ def test_backup_of_three_peers_to_s3_restores_into_other_cluster_sizes(new_clust
         before = set(writers.written)
         backups.append((peer.client.post("/backups", wait=True).result, before))
     writers.end()
-    say(f"writes were paused for {[backup['write_pause_ms'] for backup, _ in backups]} ms")
+    print_result(f"writes were paused for {[backup['write_pause_ms'] for backup, _ in backups]} ms")
     names = [backup["name"] for backup, _ in backups]
     wait_finished(cluster[1], names[-1])  # Another peer coordinated it.
     listed = cluster[1].client.get("/backups").result["backups"]

@@ -8,8 +8,8 @@ from datetime import datetime
 import pytest
 from qdrant_client import QdrantClient
 
-from support.peer_process import lasting_port
-from support.rest_client import NotAnswering
+from support.peer_process import reserve_port
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 PANIC = 101
@@ -101,7 +101,7 @@ def test_uri_bootstrap_and_peer_id_can_be_set_by_environment_variables(new_peer)
 
 
 def test_start_fails_if_no_bootstrap_peer_responds(new_peer):
-    peer = new_peer(bootstrap=[f"http://127.0.0.1:{lasting_port()}"],
+    peer = new_peer(bootstrap=[f"http://127.0.0.1:{reserve_port()}"],
                     settings={"QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": "1"})
     assert peer.launch().wait_exit() == PANIC
     assert NOT_JOINED in peer.log_text()
@@ -109,7 +109,7 @@ def test_start_fails_if_no_bootstrap_peer_responds(new_peer):
 
 def test_one_reachable_bootstrap_peer_is_enough(new_cluster):
     cluster = new_cluster(1)
-    dead = f"http://127.0.0.1:{lasting_port()}"
+    dead = f"http://127.0.0.1:{reserve_port()}"
     cluster.add(bootstrap=[dead, cluster[0].p2p_uri]).start()
     cluster.wait_formed()
 
@@ -225,7 +225,7 @@ def test_start_fails_if_the_p2p_port_is_in_use(new_cluster, new_peer):
     second.p2p_port = cluster[0].p2p_port
     code = second.launch().wait_exit()
     assert code == 1 and "Error: " in second.log_text()
-    with pytest.raises(NotAnswering):
+    with pytest.raises(NoResponse):
         second.client.get("/healthz")
 
 
@@ -237,7 +237,7 @@ def assert_stops_quickly(peer):
 @pytest.mark.parametrize("silent", [False, True])
 def test_sigterm_interrupts_joining(new_peer, silent):
     with socket.socket() as listener:
-        port = lasting_port()
+        port = reserve_port()
         if silent:
             listener.bind(("127.0.0.1", 0))
             listener.listen()
@@ -254,7 +254,7 @@ def test_sigterm_interrupts_the_announcement_of_a_new_address(new_cluster):
     first, moved = cluster
     assert moved.stop() == 0
     first.pause()
-    moved.p2p_port = lasting_port()
+    moved.p2p_port = reserve_port()
     moved.uri = moved.p2p_uri
     moved.settings["QDRANT__CLUSTER__P2P__PORT"] = str(moved.p2p_port)
     moved.launch()
@@ -265,11 +265,11 @@ def test_sigterm_interrupts_the_announcement_of_a_new_address(new_cluster):
 
 def test_unreachable_joining_peer_warns_about_its_address(new_cluster):
     cluster = new_cluster(1)
-    wrong = f"http://127.0.0.1:{lasting_port()}/"
+    wrong = f"http://127.0.0.1:{reserve_port()}/"
     peer = cluster.add(uri=wrong)
     cluster.forget(peer)
     peer.settings["QDRANT__CLUSTER__CONSENSUS__TICK_PERIOD_MS"] = "20"
-    peer.launch().wait_answering()
+    peer.launch().wait_live()
     view = peer.cluster()
     assert view["peers"] == {str(peer.id): {"uri": wrong}}
     updated = datetime.fromisoformat(view["consensus_thread_status"]["last_update"].replace("Z", "+00:00"))
@@ -285,7 +285,7 @@ def test_peer_does_not_join_if_its_http_port_is_in_use(new_cluster):
     cluster = new_cluster(1)
     late = cluster.add(bootstrap=[cluster[0].uri])
     cluster.forget(late)
-    late.lasting_http_port = cluster[0].http_port
+    late.reserved_http_port = cluster[0].http_port
     assert late.launch().wait_exit() == 1
     assert "Address already in use" in late.log_text() and "service.http_port" in late.log_text()
     assert len(cluster[0].cluster()["peers"]) == 1

@@ -11,7 +11,7 @@ import threading
 
 from support.file_systems import copy_image, ext4, make_ext4_image, no_periodic_write_back
 from support.peer_process import PeerProcess
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 from support.waiting import let_run, wait_until
 
 CUTS = int(os.environ.get("QDRANTD_POWER_CUTS", "10"))
@@ -28,7 +28,7 @@ class Counter:
         self.changes = 0
 
     def start(self, peer):
-        self._rest = RestClient(peer.host, peer.lasting_http_port)
+        self._rest = RestClient(peer.host, peer.reserved_http_port)
         self._stop_event = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
@@ -44,7 +44,7 @@ class Counter:
             value = self.tried
             try:
                 response = self._rest.put(f"/cluster/metadata/keys/{self.key}", value, wait=True, timeout=1)
-            except NotAnswering:
+            except NoResponse:
                 self._stop_event.wait(0.01)
                 continue
             if response.status == 200:
@@ -63,7 +63,7 @@ def leaders_by_term(cluster):
     return found
 
 
-def test_no_vote_and_no_committed_change_is_lost(new_cluster, seed, tmp_path, say):
+def test_no_vote_and_no_committed_change_is_lost(new_cluster, seed, tmp_path, print_result):
     rng = seed.rng("schedule")
     disk, after, mounted = tmp_path / "disk.img", tmp_path / "after.img", tmp_path / "disk"
     make_ext4_image(disk, IMAGE_MIB)
@@ -109,8 +109,8 @@ def test_no_vote_and_no_committed_change_is_lost(new_cluster, seed, tmp_path, sa
                 for counter in counters:
                     value = cluster[cut % 3].key(counter.key, linearizable=True) or 0
                     assert counter.acknowledged <= value <= counter.tried, \
-                        f"cut {cut}: {counter.key} is {value}, acknowledged {counter.acknowledged}\n{seed.replay()}"
-                assert cluster[0].raft()["term"] > max(terms_before), f"cut {cut}: a term was reused\n{seed.replay()}"
+                        f"power loss {cut}: {counter.key} is {value}, acknowledged {counter.acknowledged}\n{seed.replay()}"
+                assert cluster[0].raft()["term"] > max(terms_before), f"power loss {cut}: a term was reused\n{seed.replay()}"
                 cluster.wait_equal()
                 for peer in cluster:
                     peer.kill()
@@ -119,5 +119,5 @@ def test_no_vote_and_no_committed_change_is_lost(new_cluster, seed, tmp_path, sa
     assert control_lost == CUTS, f"only {control_lost} of {CUTS} unsynced control files were lost: the simulation does not work"
     changes = sum(one.changes for one in counters)
     assert changes > 10 * CUTS // 2, f"only {changes} changes: the test is inconclusive"
-    say(f"{CUTS} power cuts of all peers ({cut_while_electing} soon after their start): {changes} changes acknowledged, 0 lost, "
-        f"{len(leaders_by_term(cluster))} terms with one leader each; replay: {seed.replay()}")
+    print_result(f"{CUTS} power cuts of all peers ({cut_while_electing} soon after their start): {changes} changes acknowledged, 0 lost, "
+                 f"{len(leaders_by_term(cluster))} terms with one leader each; replay: {seed.replay()}")

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
 from support.peer_process import PeerProcess
+from support.replica_digests import wait_replicas_converged
 from support.waiting import SLOWDOWN, wait_until
 
 FAILOVER_SECONDS = 4.0
@@ -43,7 +43,7 @@ def write_until_done(peer: PeerProcess, numbers: Any, value: Any = 0, seconds: f
 def wait_converged(cluster: Any, expected: dict[int, Any], replicas: int) -> None:
     for peer in cluster:
         wait_until(lambda peer=peer: content(peer) == expected, lambda peer=peer: f"{peer.id} serves all points", 30)
-    wait_copies_equal(cluster, "c", copies=replicas)
+    wait_replicas_converged(cluster, "c", replicas=replicas)
 
 
 def assert_degraded_mode_is_reported(survivor: PeerProcess) -> None:
@@ -55,7 +55,7 @@ def assert_degraded_mode_is_reported(survivor: PeerProcess) -> None:
                lambda: f"a warning: {survivor.client.get('/collections/c').result}", 20)
 
 
-def test_survivor_accepts_writes_and_loses_nothing(new_cluster: Any, say: Any) -> None:
+def test_survivor_accepts_writes_and_loses_nothing(new_cluster: Any, print_result: Any) -> None:
     cluster = new_cluster(2)
     create(cluster[0], 2)
     expected = {}
@@ -69,7 +69,7 @@ def test_survivor_accepts_writes_and_loses_nothing(new_cluster: Any, say: Any) -
         pause = write_until_done(survivor, [round_number * 1000 + 200])
         expected[round_number * 1000 + 200] = 0
         assert content(survivor) == expected, "writes acknowledged before and after the failure must be present"
-        say(f"one of two peers killed: writes resumed after {pause:.2f} s")
+        print_result(f"one of two peers killed: writes resumed after {pause:.2f} s")
         assert pause < FAILOVER_SECONDS * 2 * SLOWDOWN, "failover took too long"
         if round_number == 0:
             assert_degraded_mode_is_reported(survivor)
@@ -83,7 +83,7 @@ def test_survivor_accepts_writes_and_loses_nothing(new_cluster: Any, say: Any) -
     expected.update({7: 1, **dict.fromkeys(range(3000, 3050), 0)})
     survivor.kill()
     survivor.launch()
-    survivor.wait_answering()
+    survivor.wait_live()
     write_until_done(survivor, [3050])
     expected[3050] = 0
     assert content(survivor) == expected
@@ -91,7 +91,7 @@ def test_survivor_accepts_writes_and_loses_nothing(new_cluster: Any, say: Any) -
     wait_converged(cluster, expected, 2)
 
 
-def test_writes_on_both_sides_of_a_partition_are_merged(new_networked_cluster: Any, say: Any) -> None:
+def test_writes_on_both_sides_of_a_partition_are_merged(new_networked_cluster: Any, print_result: Any) -> None:
     net, cluster = new_networked_cluster(2)
     one, other = cluster
     create(one, 2)
@@ -112,7 +112,7 @@ def test_writes_on_both_sides_of_a_partition_are_merged(new_networked_cluster: A
     def warnings() -> list[str]:
         return [str(peer.client.get("/collections/c").result.get("warnings")) for peer in cluster]
     wait_until(lambda: all("were merged" in text for text in warnings()), lambda: f"both peers report the merge: {warnings()}")
-    say(f"both sides were merged {time.monotonic() - began:.2f} s after the partition healed")
+    print_result(f"both sides were merged {time.monotonic() - began:.2f} s after the partition healed")
 
 
 @pytest.mark.parametrize("setting", ["factor", "refuse"])

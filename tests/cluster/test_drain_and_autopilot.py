@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 AUTOPILOT = {"QDRANT__CLUSTER__AUTOPILOT__ENABLED": "true", "QDRANT__CLUSTER__AUTOPILOT__GRACE_SEC": "3"}
@@ -58,7 +58,7 @@ class Load(threading.Thread):
             number += 1
             try:
                 response = put(self.peers[number % len(self.peers)], self.name, number)
-            except NotAnswering as error:
+            except NoResponse as error:
                 self.errors.append(str(error))
                 continue
             if response.status == 200:
@@ -73,7 +73,7 @@ class Load(threading.Thread):
         return self.acknowledged
 
 
-def test_a_peer_is_drained_under_writes_and_removed(new_cluster, say):
+def test_a_peer_is_drained_under_writes_and_removed(new_cluster, print_result):
     trio = new_cluster(3)
     create(trio[0], "c", shard_number=3, replication_factor=2)
     create(trio[0], "everywhere", shard_number=1, replication_factor=3)
@@ -103,7 +103,7 @@ def test_a_peer_is_drained_under_writes_and_removed(new_cluster, say):
     written = len(load.acknowledged)
     wait_until(lambda: len(load.acknowledged) > written + 20, "writes go on")
     expected = load.end()
-    say(f"{len(expected)} writes during the drain")
+    print_result(f"{len(expected)} writes during the drain")
     for peer in (first, second):
         page = peer.client.post("/collections/c/points/scroll", {"limit": 100_000}).result["points"]
         assert {point["id"] for point in page} == expected

@@ -3,8 +3,8 @@
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
 from support.file_systems import Filler, tmpfs
+from support.replica_digests import wait_replicas_converged
 from support.waiting import wait_until
 
 DISK_MIB = 512
@@ -47,7 +47,7 @@ def trio(small_disk, new_cluster):
         peer.kill()
 
 
-def test_primary_without_disk_space_fails_over(trio, small_disk, say):
+def test_primary_without_disk_space_fails_over(trio, small_disk, print_result):
     filler = Filler(small_disk)
     filler.leave(RESERVE - (8 << 20))
     # Free space is below a primary's reserve but above a secondary's, so all replicas stay in sync.
@@ -63,7 +63,7 @@ def test_primary_without_disk_space_fails_over(trio, small_disk, say):
     assert victim.client.post("/collections/c/points/count", {"exact": True}).result["count"] == 200
     filler.release()
     wait_until(lambda: states(trio[0])[victim.id] == {"Active"}, lambda: f"{states(trio[0])}", 60)
-    wait_copies_equal(trio, "c", copies=3)
+    wait_replicas_converged(trio, "c", replicas=3)
 
 
 def test_only_replica_rejects_writes_with_a_disk_full_error(trio, small_disk):

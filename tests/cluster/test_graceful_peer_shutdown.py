@@ -3,7 +3,7 @@
 
 import time
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.steady_writer import start_writers
 from support.waiting import SLOWDOWN, let_run, wait_until
 
@@ -20,13 +20,13 @@ def last_log(peer):
     return peer.log_text().rsplit("Version: ", 1)[-1]
 
 
-def test_rolling_restart_fails_no_write_and_barely_pauses(new_cluster, say):
+def test_rolling_restart_fails_no_write_and_barely_pauses(new_cluster, print_result):
     trio = new_cluster(3)
     create(trio[0], shard_number=3, replication_factor=2)
     pauses = []
     # The last peer to restart is the current Raft leader.
     for number in range(3):
-        wait_copies_equal(trio, "c", copies=2)
+        wait_replicas_converged(trio, "c", replicas=2)
         leader = trio.wait_leader()
         victim = leader if number == 2 else next(peer for peer in trio[number:] if peer is not leader)
         writers = start_writers(6, 2, trio)
@@ -41,8 +41,8 @@ def test_rolling_restart_fails_no_write_and_barely_pauses(new_cluster, say):
         pauses.append(max(writer.longest_pause(began, ended + 0.5) for writer in writers))
         assert "not_handed_over" not in last_log(victim)
         victim.start()
-    wait_copies_equal(trio, "c", copies=2)
-    say(f"longest pause of writes while a peer stops: {', '.join(f'{one:.2f}' for one in pauses)} s")
+    wait_replicas_converged(trio, "c", replicas=2)
+    print_result(f"longest pause of writes while a peer stops: {', '.join(f'{one:.2f}' for one in pauses)} s")
     assert sorted(pauses)[1] < PAUSE_SECONDS_MAX * SLOWDOWN, pauses
 
 
@@ -50,7 +50,7 @@ def test_peer_that_cannot_transfer_its_shards_stops_in_time_and_logs_it(new_clus
     pair = new_cluster(2)
     create(pair[0], "alone", shard_number=2, replication_factor=1)
     create(pair[0], "both", shard_number=1, replication_factor=2)
-    wait_copies_equal(pair, "both", copies=2)
+    wait_replicas_converged(pair, "both", replicas=2)
     pair[1].pause()
     began = time.monotonic()
     assert pair[0].stop() == 0

@@ -18,7 +18,7 @@ def compare(cluster, expected):
             assert peer.client.collection(name).ids() == ids, name
 
 
-def test_unreplicated_shards_close_when_idle_and_reopen(new_cluster, seed, say):
+def test_unreplicated_shards_close_when_idle_and_reopen(new_cluster, seed, print_result):
     cluster = new_cluster(2, kind=FewDescriptors)
     rng = seed.rng()
     expected = {}
@@ -57,4 +57,4 @@ def test_unreplicated_shards_close_when_idle_and_reopen(new_cluster, seed, say):
         source.client.collection(name).upsert([{"id": 99, "vector": [1, 1]}]).result
         expected[name] += [99]
     compare(cluster, expected)
-    say(f"{COLLECTIONS} shards on each peer with a limit of {DESCRIPTORS} descriptors, {held} of them in use")
+    print_result(f"{COLLECTIONS} shards on each peer with a limit of {DESCRIPTORS} descriptors, {held} of them in use")

@@ -37,7 +37,7 @@ def ids(peer, **body):
 def snapshots(cluster):
     """Takes a snapshot on each peer and returns {peer: location}."""
     names = {peer: peer.client.post(PATH + "/snapshots").result["name"] for peer in cluster}
-    return {peer: f"file://{peer.folder / 'snapshots' / 'keyed' / name}" for peer, name in names.items()}
+    return {peer: f"file://{peer.directory / 'snapshots' / 'keyed' / name}" for peer, name in names.items()}
 
 
 def recover(peer, location):
@@ -105,9 +105,9 @@ def test_losing_one_shard_key_does_not_affect_the_others(new_cluster):
         assert [record["id"] for record in found] == [1]
         assert peer.client.post(PATH + "/points/scroll", {"shard_key": "lost"}).status >= 500
     name = location.rsplit("/", 1)[1]
-    target = cluster[1].folder / "snapshots" / "keyed"
+    target = cluster[1].directory / "snapshots" / "keyed"
     target.mkdir(parents=True, exist_ok=True)
-    shutil.copy(failed.folder / "snapshots" / "keyed" / name, target)
+    shutil.copy(failed.directory / "snapshots" / "keyed" / name, target)
     assert recover(cluster[1], f"file://{target / name}").result is True
     wait_until(lambda: ids(cluster[0], shard_key="lost") == list(range(10, 15)), "the other peer learns of the restored shard")
     assert ids(cluster[0]) == [*range(5), *range(10, 15)]

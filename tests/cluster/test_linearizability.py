@@ -10,7 +10,7 @@ import threading
 
 import pytest
 
-from support.linearizability import Operation, existence, explain, forget_unseen_writes, register, shown
+from support.linearizability import Operation, existence, explain, forget_unseen_writes, register, format_history
 from support.metadata_history import HistoryClient, merged
 from support.waiting import Deadline, let_run
 
@@ -59,7 +59,7 @@ class Faults:
     def _kill(self, peer):
         peer.kill()
         let_run(self._rng.uniform(0.1, 1.0))
-        peer.launch().wait_answering()
+        peer.launch().wait_live()
 
     def _pause(self, peer):
         peer.pause()
@@ -87,9 +87,9 @@ class Faults:
         self._net.heal()
 
 
-def test_metadata_is_linearizable_under_faults(new_networked_cluster, seed, say):
+def test_metadata_is_linearizable_under_faults(new_networked_cluster, seed, print_result):
     net, cluster = new_networked_cluster(3)
-    say(f"seed {seed.value}; replay: {seed.replay()}")
+    print_result(f"seed {seed.value}; replay: {seed.replay()}")
     stop = threading.Event()
     values = itertools.count(1)
     clients = [HistoryClient(n, cluster[n % 3], KEYS, NAMES if n < 3 else [], seed.rng(f"client {n}"), values, stop) for n in range(6)]
@@ -118,9 +118,9 @@ def test_metadata_is_linearizable_under_faults(new_networked_cluster, seed, say)
         else:
             history.append(op(now, now + 1, "exists", outcome=name in peer.collections(linearizable=True)))
         assert explain(history, register if name in KEYS else existence, None if name in KEYS else False) is not None, \
-            f"no order explains the history of {name}\n{shown(history)}\n{seed.replay()}"
+            f"no order explains the history of {name}\n{format_history(history)}\n{seed.replay()}"
         total += len(history)
         unknown += sum(one.open for one in history)
-    say(f"{total} operations ({unknown} of unknown outcome) on {len(KEYS)} keys and {len(NAMES)} collections, faults {faults.counts}: "
-        "the history is linearizable")
+    print_result(f"{total} operations ({unknown} of unknown outcome) on {len(KEYS)} keys and {len(NAMES)} collections, faults {faults.counts}: "
+                 "the history is linearizable")
     assert total > 5 * SECONDS, f"only {total} operations: the test is inconclusive"

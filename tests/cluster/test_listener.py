@@ -3,7 +3,7 @@
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import wait_until
 
 VARIABLE = "QDRANT__STORAGE__NODE_TYPE"
@@ -69,7 +69,7 @@ def test_listener_receives_updates_and_delays_no_write(trio):
     assert states(others[1]) == {others[0].id: {"Active"}, others[1].id: {"Active"}, listener.id: {"Listener"}}
     restart(listener, "Normal")
     wait_until(lambda: states(others[0])[listener.id] == {"Active"}, lambda: f"the replicas are Active: {states(others[0])}", 30)
-    wait_copies_equal(trio, "c", copies=3)
+    wait_replicas_converged(trio, "c", replicas=3)
 
 
 def test_last_active_replica_does_not_become_a_listener(new_cluster):

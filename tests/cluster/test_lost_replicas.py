@@ -3,7 +3,7 @@
 
 import shutil
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import wait_until
 
 PATH = "/collections/c/cluster"
@@ -63,7 +63,7 @@ def test_stale_replica_is_not_promoted_when_the_last_in_sync_peer_is_removed(new
     rejected = force(short)
     rejected.expect_error(400, f"is behind the one on peer {long.id}")
     assert force(long).result is True
-    wait_copies_equal(cluster, "c", copies=2)
+    wait_replicas_converged(cluster, "c", replicas=2)
     assert count(others[0]).result["count"] == 1000
 
 
@@ -105,11 +105,11 @@ def test_replica_that_was_never_synced_is_not_promoted(new_cluster):
     wait_lost(others)
     # Recover the shard from a snapshot on a peer that had no replica. The leftover replica then syncs from it.
     successor = others[1]
-    directory = successor.folder / "snapshots" / "c"
+    directory = successor.directory / "snapshots" / "c"
     directory.mkdir(parents=True, exist_ok=True)
-    shutil.copy(source.folder / "snapshots" / "c" / snapshot, directory)
+    shutil.copy(source.directory / "snapshots" / "c" / snapshot, directory)
     assert successor.client.put("/collections/c/snapshots/recover", {"location": f"file://{directory / snapshot}"}).result is True
-    wait_copies_equal(cluster, "c", copies=2)
+    wait_replicas_converged(cluster, "c", replicas=2)
     assert count(target).result["count"] == 300
 
 
@@ -123,5 +123,5 @@ def test_only_responsive_replica_is_not_dropped(new_cluster):
     dropped.expect_error(400, f"Shard 0 must have at least one active replica after removing {live.id}")
     assert put(third, range(50, 60)).status == 200
     unresponsive.resume()
-    wait_copies_equal(cluster, "c", copies=2)
+    wait_replicas_converged(cluster, "c", replicas=2)
     assert count(third).result["count"] == 60

@@ -10,14 +10,14 @@ from support.waiting import wait_until
 def snapshot_of(peer, name):
     """Takes a snapshot of the peer's local shards. Returns its path and the shards in it."""
     snapshot = peer.client.post(f"/collections/{name}/snapshots").result
-    path = peer.folder / "snapshots" / name / snapshot["name"]
+    path = peer.directory / "snapshots" / name / snapshot["name"]
     with tarfile.open(path) as archive:
         shards = sorted(int(n.split("/")[0]) for n in archive.getnames() if n.endswith("/snapshot-list"))
     return path, shards
 
 
 def recover(peer, name, path):
-    target = peer.folder / "snapshots" / name
+    target = peer.directory / "snapshots" / name
     target.mkdir(parents=True, exist_ok=True)
     if target != path.parent:
         shutil.copy(path, target)

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 from support.peer_group import PeerGroup
 from support.waiting import wait_until
 
@@ -15,7 +15,7 @@ BODY = {"vectors": {"size": 2, "distance": "Dot"}}
 @pytest.fixture(scope="module")
 def trio(tmp_path_factory):
     """Three peers shared by the tests of this module, which each use different names."""
-    with folder_in_memory(tmp_path_factory.mktemp("trio")) as directory:
+    with directory_in_memory(tmp_path_factory.mktemp("trio")) as directory:
         peers = []
 
         def make(kind, **options):

@@ -10,7 +10,7 @@ import pytest
 import yaml
 from qdrant_client import QdrantClient
 
-from support.certificates import Authority
+from support.certificates import CertificateAuthority
 from support.peer_process import PeerProcess
 from support.rest_client import RestClient
 from support.server_process import REPOSITORY, free_port
@@ -50,9 +50,9 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     settings = {"QDRANT__SERVICE__API_KEY": KEY, "QDRANT__SERVICE__METRICS_PORT": str(port),
                 "QDRANT__STORAGE__QUOTAS__ENABLED": "true", "QDRANT__STORAGE__QUOTAS__MAX_DISK_USAGE_PERCENT": "100"}
     # Some metrics exist only with a certificate or a backup target.
-    authority = Authority(tmp_path_factory.mktemp("certificates"))
-    settings |= authority.settings(authority.issue("peer"), QDRANT__CLUSTER__P2P__ENABLE_TLS="true",
-                                   QDRANT__BACKUPS__FOLDER=str(tmp_path_factory.mktemp("backups")))
+    ca = CertificateAuthority(tmp_path_factory.mktemp("certificates"))
+    settings |= ca.settings(ca.issue("peer"), QDRANT__CLUSTER__P2P__ENABLE_TLS="true",
+                            QDRANT__BACKUPS__FOLDER=str(tmp_path_factory.mktemp("backups")))
     peer: Any = PeerProcess(tmp_path_factory.mktemp("monitoring"), settings=settings)
     try:
         peer.start()

@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import let_run, wait_until
 
 PATH = "/collections/c/cluster"
@@ -90,7 +90,7 @@ class Load(threading.Thread):
             try:
                 response = put(peer, [number])
                 found = peer.client.post("/collections/c/points/count", {"exact": True, "filter": {"must": [{"has_id": [0, 1, 2]}]}})
-            except NotAnswering as error:
+            except NoResponse as error:
                 self.errors.append(str(error))
                 continue
             if response.status == 200:
@@ -109,7 +109,7 @@ class Load(threading.Thread):
         return set(self.acknowledged)
 
 
-def test_a_shard_is_replicated_and_moved_under_load(trio, say):
+def test_a_shard_is_replicated_and_moved_under_load(trio, print_result):
     create(trio[0], shard_number=1)
     owner = owner_of(trio)
     first, second = (peer for peer in trio if peer is not owner)
@@ -127,7 +127,7 @@ def test_a_shard_is_replicated_and_moved_under_load(trio, say):
     before = len(load.acknowledged)
     wait_until(lambda: len(load.acknowledged) > before + 20, "writes go on", 20)
     expected = load.end() | set(range(3000))
-    say(f"{len(load.acknowledged)} writes and {load.searches} searches during the transfers")
+    print_result(f"{len(load.acknowledged)} writes and {load.searches} searches during the transfers")
     views = [content(peer) for peer in trio]
     assert set(views[0]) == expected and views[0] == views[1] == views[2]
     # Go back to one replica, which must have all the data.
@@ -138,7 +138,7 @@ def test_a_shard_is_replicated_and_moved_under_load(trio, say):
     rejected.expect_error(400, "must have at least one active replica")
 
 
-def test_replica_becomes_active_once_its_index_is_complete(new_cluster, say):
+def test_replica_becomes_active_once_its_index_is_complete(new_cluster, print_result):
     # This transfer replays the log, which carries no index.
     trio = new_cluster(3)
     create(trio[0], vectors={"size": 64, "distance": "Dot"}, shard_number=1, hnsw_config={"m": 32, "ef_construct": 400},
@@ -156,7 +156,7 @@ def test_replica_becomes_active_once_its_index_is_complete(new_cluster, say):
     assert third.client.post(PATH, transfer("move_shard", owner, target)).result is True
     wait_until(lambda: not replicas(target)[1], "the transfer has ended", 60, poll=0.02)
     found = indexed(target)
-    say(f"{found} of 12000 vectors were indexed when the replica became active")
+    print_result(f"{found} of 12000 vectors were indexed when the replica became active")
     assert found >= 12_000
     wait_replicas(trio, [target])
 

@@ -3,7 +3,7 @@
 
 import threading
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.rest_client import RestClient
 from support.waiting import Deadline, wait_until
 
@@ -12,7 +12,7 @@ SECONDS = 15
 TEXT = "x" * (64 << 10)
 
 
-def test_throttling_marks_no_replica_dead(new_cluster, say):
+def test_throttling_marks_no_replica_dead(new_cluster, print_result):
     cluster = new_cluster(3)
     for peer in cluster:
         assert peer.stop() == 0
@@ -53,8 +53,8 @@ def test_throttling_marks_no_replica_dead(new_cluster, say):
         states.update(replica["state"] for replica in view["local_shards"] + view["remote_shards"])
         return not any(writer.is_alive() for writer in writers)
     wait_until(finished, "the writers finish", SECONDS + 90, poll=0.1)
-    say(f"{sum(statuses.values())} writes of 512 KiB: {statuses}")
+    print_result(f"{sum(statuses.values())} writes of 512 KiB: {statuses}")
     assert not failures, failures[:3]
     assert states == {"Active"}
-    wait_copies_equal(cluster, "c", copies=3)
+    wait_replicas_converged(cluster, "c", replicas=3)
     assert cluster[1].client.post("/collections/c/points/count", {"exact": True}).result["count"] >= len(acknowledged)

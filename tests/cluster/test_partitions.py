@@ -4,7 +4,7 @@
 import time
 
 from support.delay_proxy import DelayProxy
-from support.peer_process import lasting_port
+from support.peer_process import reserve_port
 from support.waiting import wait_until
 
 
@@ -35,7 +35,7 @@ def test_minority_partition_catches_up_after_healing(new_networked_cluster):
     cluster.wait_equal()
 
 
-def test_isolated_leader_is_replaced(new_networked_cluster, say):
+def test_isolated_leader_is_replaced(new_networked_cluster, print_result):
     net, cluster = new_networked_cluster(3)
     leader = cluster.wait_leader()
     others = cluster.followers()
@@ -43,7 +43,7 @@ def test_isolated_leader_is_replaced(new_networked_cluster, say):
     began = time.monotonic()
     net.split([leader.place], places(others))
     next_leader = cluster.wait_leader(peers=others, other_than=leader)
-    say(f"an isolated leader was replaced after {time.monotonic() - began:.2f} s")
+    print_result(f"an isolated leader was replaced after {time.monotonic() - began:.2f} s")
     assert next_leader.set_key("a", 1).result is True
     # The old leader must not serve linearizable reads.
     stale = leader.client.get("/cluster/metadata/keys/a", linearizable=True, timeout=1)
@@ -88,7 +88,7 @@ def test_slow_connections_force_no_elections(new_cluster):
     proxies = []
     try:
         for _ in range(3):
-            port = lasting_port()
+            port = reserve_port()
             peer = cluster.add(uri=f"http://127.0.0.1:{port}", bootstrap=[cluster[0].uri] if len(cluster) else [])
             proxies.append(DelayProxy(port, peer.p2p_port, 0.04).__enter__())
             peer.start(30)

@@ -16,7 +16,7 @@ def test_only_peers_with_the_api_key_can_join(new_cluster, new_peer):
     points = {"points": [{"id": 1, "vector": [1, 1]}]}
     assert cluster[1].client.put("/collections/c/points", points, wait=True).status == 200
     for settings in ({KEY: "another"}, {}, {"QDRANT__SERVICE__READ_ONLY_API_KEY": "the key"}):
-        stranger = new_peer(PeerProcess, bootstrap=[cluster[0].uri], settings=settings)
+        untrusted = new_peer(PeerProcess, bootstrap=[cluster[0].uri], settings=settings)
         with pytest.raises(StartFailed) as rejected:
-            stranger.start(20)
+            untrusted.start(20)
         assert rejected.value.exit_code == 101 and "peers of this cluster need its `service.api_key`" in str(rejected.value)

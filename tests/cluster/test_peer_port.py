@@ -7,7 +7,7 @@ from typing import Any
 import grpc
 import pytest
 
-from support.certificates import Authority
+from support.certificates import CertificateAuthority
 from support.peer_process import PeerProcess
 from support.server_process import StartFailed
 from support.waiting import wait_until
@@ -34,8 +34,8 @@ def test_each_port_listens_on_its_configured_address(new_peer: Any) -> None:
 
 
 def test_peers_authenticate_each_other_with_mutual_tls(new_cluster: Any, new_peer: Any, tmp_path: Path) -> None:
-    authority = Authority(tmp_path)
-    cluster = new_cluster(2, settings=authority.settings(authority.issue("peer"), **{TLS: "true"}))
+    ca = CertificateAuthority(tmp_path)
+    cluster = new_cluster(2, settings=ca.settings(ca.issue("peer"), **{TLS: "true"}))
     body = {"vectors": {"size": 2, "distance": "Dot"}, "replication_factor": 2}
     assert cluster[0].client.put("/collections/c", body).result is True
     for i, peer in enumerate(cluster):
@@ -48,19 +48,19 @@ def test_peers_authenticate_each_other_with_mutual_tls(new_cluster: Any, new_pee
     third.start()
     cluster.wait_formed()
     assert third.uri in {peer["uri"] for peer in cluster[0].cluster()["peers"].values()}
-    another = Authority(tmp_path, "another")
-    for settings in ({}, another.settings(another.issue("stranger"), **{TLS: "true"})):
-        stranger = new_peer(PeerProcess, bootstrap=[cluster[0].uri], settings={**settings, **SHORT_BOOTSTRAP_TIMEOUT})
+    another = CertificateAuthority(tmp_path, "another")
+    for settings in ({}, another.settings(another.issue("untrusted"), **{TLS: "true"})):
+        untrusted = new_peer(PeerProcess, bootstrap=[cluster[0].uri], settings={**settings, **SHORT_BOOTSTRAP_TIMEOUT})
         with pytest.raises(StartFailed) as rejected:
-            stranger.start(30)
+            untrusted.start(30)
         assert rejected.value.exit_code == 101
 
 
 def test_a_peer_checks_its_own_certificate(new_peer: Any, tmp_path: Path) -> None:
-    authority = Authority(tmp_path)
-    misnamed = authority.settings(authority.issue("misnamed", hosts="DNS:other.invalid"), **{TLS: "true"})
-    server_only = authority.settings(authority.issue("server_only", usage="serverAuth"), **{TLS: "true"})
-    first = new_peer(settings=authority.settings(authority.issue("peer"), **{TLS: "true"})).start()
+    ca = CertificateAuthority(tmp_path)
+    misnamed = ca.settings(ca.issue("misnamed", hosts="DNS:other.invalid"), **{TLS: "true"})
+    server_only = ca.settings(ca.issue("server_only", usage="serverAuth"), **{TLS: "true"})
+    first = new_peer(settings=ca.settings(ca.issue("peer"), **{TLS: "true"})).start()
     assert "peer_certificate_unsuitable" not in first.log_text()
     for settings, problem in ((misnamed, "but other peers connect to 127.0.0.1"), (server_only, "does not permit clientAuth")):
         with pytest.raises(StartFailed, match=problem) as rejected:
@@ -75,8 +75,8 @@ def test_a_peer_checks_its_own_certificate(new_peer: Any, tmp_path: Path) -> Non
     wait_until(lambda: "but other peers connect to 127.0.0.1" in first.log_text(), "the log names the problem")
 
 
-def test_links_between_followers_use_a_renewed_certificate(new_cluster: Any, tmp_path: Path) -> None:
-    old, new = Authority(tmp_path, "old"), Authority(tmp_path, "new")
+def test_connections_between_followers_use_a_renewed_certificate(new_cluster: Any, tmp_path: Path) -> None:
+    old, new = CertificateAuthority(tmp_path, "old"), CertificateAuthority(tmp_path, "new")
     both = tmp_path / "both.pem"
     both.write_text(old.certificate.read_text() + new.certificate.read_text())
     pair = old.issue("peer")

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import SLOWDOWN, let_run, wait_until
 
 PATH = "/collections/c/cluster"
@@ -63,7 +63,7 @@ class Writer(threading.Thread):
         return max(self.seconds)
 
 
-def test_primary_is_moved_and_dropped_without_stalling_writes(trio, say):
+def test_primary_is_moved_and_dropped_without_stalling_writes(trio, print_result):
     create(trio[0], shard_number=1, replication_factor=2)
     assert put(trio[0], 0).status == 200
     pauses = []
@@ -85,23 +85,23 @@ def test_primary_is_moved_and_dropped_without_stalling_writes(trio, say):
     before = len(writer.seconds)
     wait_until(lambda: len(writer.seconds) > before + 20, "writes go on", 20)
     pauses.append(writer.end())
-    say(f"longest writes over three moves and a drop of the primary: {', '.join(f'{one:.2f}' for one in pauses)} s")
+    print_result(f"longest writes over three moves and a drop of the primary: {', '.join(f'{one:.2f}' for one in pauses)} s")
     assert sorted(pauses)[len(pauses) // 2] < PAUSE_SECONDS_MAX * SLOWDOWN
 
 
-def test_primaries_are_rebalanced_after_restarts(trio, say):
+def test_primaries_are_rebalanced_after_restarts(trio, print_result):
     create(trio[0], shard_number=12, replication_factor=2)
     assert put(trio[0], 1).status == 200
 
     def spread():
         return [len(primary_shards(peer)) for peer in trio]
     wait_until(lambda: sum(spread()) == 12, lambda: f"every shard has its primary: {spread()}", 20)
-    say(f"a new collection: {spread()}")
+    print_result(f"a new collection: {spread()}")
     for peer in trio:
         peer.stop()
         peer.start(30)
-        wait_copies_equal(trio, "c", copies=2)
-    say(f"after a rolling restart: {spread()}")
+        wait_replicas_converged(trio, "c", replicas=2)
+    print_result(f"after a rolling restart: {spread()}")
     wait_until(lambda: sorted(spread()) == [4, 4, 4], lambda: f"the primaries are balanced: {spread()}", 90, poll=0.2)
     # The balance is stable.
     before = [primary_shards(peer) for peer in trio]

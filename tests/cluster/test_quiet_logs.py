@@ -3,14 +3,14 @@
 
 from typing import Any
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import wait_until
 
 KEY = "a-key-that-all-of-these-peers-know"
 
 
 def warnings_and_errors(cluster: Any) -> list[str]:
-    return [f"{peer.folder.name}: {line}" for peer in cluster for line in peer.log_text().splitlines() if " WARN " in line or " ERROR " in line]
+    return [f"{peer.directory.name}: {line}" for peer in cluster for line in peer.log_text().splitlines() if " WARN " in line or " ERROR " in line]
 
 
 def test_planned_operations_log_no_warnings(new_cluster: Any) -> None:
@@ -22,14 +22,14 @@ def test_planned_operations_log_no_warnings(new_cluster: Any) -> None:
     trio.wait_formed()
     points = {"points": [{"id": i, "vector": [i, 1]} for i in range(20)]}
     assert trio[2].client.put("/collections/c/points", points, wait=True).status == 200
-    wait_copies_equal(trio, "c", copies=2)
+    wait_replicas_converged(trio, "c", replicas=2)
     # Restart a follower, then the leader.
     for peer in (trio.followers()[0], trio.wait_leader()):
         assert peer.stop() == 0
         trio.wait_leader()
         peer.start()
         trio.wait_formed()
-        wait_copies_equal(trio, "c", copies=2)
+        wait_replicas_converged(trio, "c", replicas=2)
     assert warnings_and_errors(trio) == []
 
     query = {"filters": {"method": "list_aliases"}}

@@ -3,7 +3,7 @@
 
 import time
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 POINTS = 30_000
@@ -31,11 +31,11 @@ def readiness(peer):
     peer.assert_running()
     try:
         return peer.client.get("/readyz").status
-    except NotAnswering:
+    except NoResponse:
         return None
 
 
-def test_restarted_peer_is_ready_once_its_replicas_are_active(new_cluster, say):
+def test_restarted_peer_is_ready_once_its_replicas_are_active(new_cluster, print_result):
     cluster = new_cluster(3)
     create(cluster[0])
     fill(cluster[0], 100)
@@ -47,7 +47,7 @@ def test_restarted_peer_is_ready_once_its_replicas_are_active(new_cluster, say):
     restarted.launch()
     wait_until(lambda: readiness(restarted) == 200, "the peer is ready", 60, poll=0.01)
     assert states(restarted) == ["Active", "Active"]
-    say(f"ready {time.monotonic() - began:.2f} s after its start")
+    print_result(f"ready {time.monotonic() - began:.2f} s after its start")
 
     def points():
         return sum(one["points_count"] for one in restarted.client.get("/collections/c/cluster").result["local_shards"])
@@ -59,7 +59,7 @@ def test_restarted_peer_is_ready_once_its_replicas_are_active(new_cluster, say):
     assert readiness(restarted) == 200
 
 
-def test_peers_started_one_at_a_time_all_become_ready(new_cluster, say):
+def test_peers_started_one_at_a_time_all_become_ready(new_cluster, print_result):
     """As in an ordered rollout, each peer starts only when the previous one is ready."""
     cluster = new_cluster(3)
     create(cluster[0], factor=2, shards=3)
@@ -69,7 +69,7 @@ def test_peers_started_one_at_a_time_all_become_ready(new_cluster, say):
     for peer in cluster:
         began = time.monotonic()
         peer.start(60)
-        say(f"ready after {time.monotonic() - began:.2f} s")
+        print_result(f"ready after {time.monotonic() - began:.2f} s")
     cluster.wait_formed()
     wait_until(lambda: all(set(states(peer)) == {"Active"} for peer in cluster), "all replicas are Active", 30)
 
@@ -82,7 +82,7 @@ def test_peer_removed_while_down_is_not_ready(new_cluster):
     assert remover.remove_peer(removed.id).result is True
     cluster.forget(removed)
     cluster.wait_formed()
-    removed.launch().wait_answering()
+    removed.launch().wait_live()
 
     def reported():
         assert readiness(removed) == 503

@@ -3,7 +3,7 @@
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import let_run, wait_until
 
 TEXT = "too little memory, delete something"
@@ -93,7 +93,7 @@ def test_replicas_keep_their_state_until_the_first_write(trio):
         try:
             victim.kill()
             victim.settings.update({VARIABLE: text})
-            victim.launch().wait_answering()
+            victim.launch().wait_live()
         finally:
             for peer in others:
                 peer.resume()
@@ -103,7 +103,7 @@ def test_replicas_keep_their_state_until_the_first_write(trio):
         if attempt > 0:
             # On a busy machine, the other peers may have noticed the restart anyway.
             restart("")
-            wait_copies_equal(trio, "c", copies=3)
+            wait_replicas_converged(trio, "c", replicas=3)
         restart(TEXT)
         # Wait longer than an unresponsive replica stays in sync. A failover appends a log entry, which counts as a write.
         let_run(7)
@@ -122,7 +122,7 @@ def test_replicas_keep_their_state_until_the_first_write(trio):
     victim.settings.pop(VARIABLE)
     victim.start()
     wait_until(lambda: set(states(others[0])[victim.id].values()) == {"Active"}, "the victim catches up automatically", 30)
-    wait_copies_equal(trio, "c", copies=3)
+    wait_replicas_converged(trio, "c", replicas=3)
     assert count(victim).result["count"] == 60
 
 

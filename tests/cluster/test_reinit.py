@@ -3,7 +3,7 @@
 
 import shutil
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import wait_until
 
 
@@ -197,7 +197,7 @@ def test_divergent_logs_after_a_reinit_are_distinguished(new_cluster):
         cluster.peers.append(peer)
         peer.start(30)
     cluster.wait_formed()
-    wait_copies_equal(cluster, "c", copies=3)
+    wait_replicas_converged(cluster, "c", replicas=3)
     for peer in cluster:
         page = peer.client.post("/collections/c/points/scroll", {"limit": 100}).result["points"]
         assert [one["payload"]["side"] for one in page] == ["both"] * 5 + ["kept"] * 20
@@ -211,7 +211,7 @@ def test_reinitialised_peer_can_join_another_cluster(new_cluster):
     cluster = new_cluster(3)
     body = {"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 1, "replication_factor": 3}
     assert cluster[0].client.put("/collections/c", body).result is True
-    wait_copies_equal(cluster, "c", copies=3)  # every peer has its files
+    wait_replicas_converged(cluster, "c", replicas=3)  # every peer has its files
     peers = list(cluster)
     for peer in peers:
         peer.kill()
@@ -231,7 +231,7 @@ def test_reinitialised_peer_can_join_another_cluster(new_cluster):
         cluster.peers.append(peer)
         peer.start(60)
     cluster.wait_formed()
-    wait_copies_equal(cluster, "c", copies=3)
+    wait_replicas_converged(cluster, "c", replicas=3)
     for peer in cluster:
         page = peer.client.post("/collections/c/points/scroll", {"limit": 100}).result["points"]
         assert [one["payload"]["side"] for one in page] == [0] * 10

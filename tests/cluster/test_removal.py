@@ -3,7 +3,7 @@
 
 from qdrant_client import QdrantClient
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import let_run, wait_until
 
 
@@ -38,7 +38,7 @@ def test_a_dead_peer_is_removed_and_stays_out(new_cluster):
     cluster.forget(removed)
     cluster.wait_formed()
     # The removed peer restarts with its old data and must not disturb the cluster.
-    removed.launch().wait_answering()
+    removed.launch().wait_live()
     wait_until(lambda: removed.raft()["role"] != "Leader" and not removed.raft()["leader"], "the removed peer knows no leader")
     assert removed.create("late", timeout=1).status >= 400
 
@@ -102,6 +102,6 @@ def test_a_wiped_peer_takes_a_new_id(new_cluster):
     try:
         lost.client.get("/healthz")
         raise AssertionError("the killed peer responds")
-    except NotAnswering:
+    except NoResponse:
         pass
     cluster.wait_equal()

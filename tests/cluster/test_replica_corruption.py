@@ -5,9 +5,9 @@ import shutil
 
 import pytest
 
-from support.copy_digests import compare_copies, CopiesDiffer, wait_copies_equal
-from support.damage import alter_payloads, shard_folders
-from support.rest_client import NotAnswering
+from support.corruption import alter_payloads, shard_directories
+from support.replica_digests import compare_replicas, ReplicasDiverged, wait_replicas_converged
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 POINTS = 300
@@ -22,7 +22,7 @@ def create(cluster, factor, shards):
     assert one.client.put("/collections/c", {**BODY, "shard_number": shards, "replication_factor": factor}).result is True
     points = [{"id": number, "vector": vector, "payload": payload} for number, (payload, vector) in EXPECTED.items()]
     assert one.client.put("/collections/c/points", {"points": points}, wait=True).status == 200
-    wait_copies_equal(cluster, "c", copies=factor)
+    wait_replicas_converged(cluster, "c", replicas=factor)
 
 
 def content(peer):
@@ -44,25 +44,25 @@ def wait_repaired(cluster, replicas, seconds=60):
         for peer in cluster:
             assert content(peer) == EXPECTED, f"{peer} returns wrong data"
         try:
-            reason = compare_copies(cluster, "c")
-        except CopiesDiffer as differ:
+            reason = compare_replicas(cluster, "c")
+        except ReplicasDiverged as differ:
             reason = str(differ)
         return not reason
     wait_until(equal, lambda: f"the replicas are repaired: {reason}", seconds, poll=0.2)
-    wait_copies_equal(cluster, "c", copies=replicas)
+    wait_replicas_converged(cluster, "c", replicas=replicas)
 
 
 @pytest.mark.parametrize("factor", [2, 3])
-def test_diverged_replica_is_detected_and_resynced(new_cluster, factor, say):
+def test_diverged_replica_is_detected_and_resynced(new_cluster, factor, print_result):
     cluster = new_cluster(factor)
     create(cluster, factor, shards=1)
     victim = cluster[1]
     victim.stop()
     wait_until(lambda: content(cluster[0]) == EXPECTED, "another replica becomes primary", 30)
-    alter_payloads(victim.storage / shard_folders(victim.storage)[0])
+    alter_payloads(victim.storage / shard_directories(victim.storage)[0])
     victim.start(30)
     wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the replica is repaired", 60)
-    wait_copies_equal(cluster, "c", copies=factor)
+    wait_replicas_converged(cluster, "c", replicas=factor)
     assert all(content(peer) == EXPECTED for peer in cluster)
     assert sum(metric(peer, "qdrantd_cluster_copies_different_total") for peer in cluster) == 1
 
@@ -79,13 +79,13 @@ def test_majority_of_replicas_overrides_a_diverged_primary(new_cluster):
         peer.stop()
     # Among equally up-to-date replicas, the one with the lowest peer id becomes primary.
     victim = min(cluster, key=lambda peer: peer.id)
-    alter_payloads(victim.storage / shard_folders(victim.storage)[0])
+    alter_payloads(victim.storage / shard_directories(victim.storage)[0])
     for peer in cluster:
         peer.launch()
     for peer in cluster:
         peer.wait_ready(30)
     wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the replica is repaired", 60)
-    wait_copies_equal(cluster, "c", copies=3)
+    wait_replicas_converged(cluster, "c", replicas=3)
     assert all(content(peer) == EXPECTED for peer in cluster)
 
 
@@ -101,7 +101,7 @@ def largest_file(directory, pattern):
 
 def replace_with_file(directory):
     shutil.rmtree(directory)
-    directory.write_text("no folder")
+    directory.write_text("not a directory")
 
 
 def empty_directory(directory):
@@ -111,31 +111,31 @@ def empty_directory(directory):
 
 CORRUPTIONS = {
     "vectors": lambda directory: flip_bit(largest_file(directory, "segments/*/vec-*")),
-    "vectors gone": lambda directory: largest_file(directory, "segments/*/vec-*").unlink(),
+    "vectors missing": lambda directory: largest_file(directory, "segments/*/vec-*").unlink(),
     "table": lambda directory: flip_bit(largest_file(directory, "store/*.sst")),
-    "table gone": lambda directory: largest_file(directory, "store/*.sst").unlink(),
+    "table missing": lambda directory: largest_file(directory, "store/*.sst").unlink(),
     "manifest": lambda directory: flip_bit(largest_file(directory, "store/MANIFEST-*")),
     "current": lambda directory: (directory / "store" / "CURRENT").write_text("nothing"),
-    "current gone": lambda directory: (directory / "store" / "CURRENT").unlink(),
-    "mark": lambda directory: (directory / "durable-mark").write_bytes(b"x" * (directory / "durable-mark").stat().st_size),
-    "mark gone": lambda directory: (directory / "durable-mark").unlink(),
+    "current missing": lambda directory: (directory / "store" / "CURRENT").unlink(),
+    "durable mark": lambda directory: (directory / "durable-mark").write_bytes(b"x" * (directory / "durable-mark").stat().st_size),
+    "durable mark missing": lambda directory: (directory / "durable-mark").unlink(),
     "empty": empty_directory,
-    "gone": shutil.rmtree,
+    "missing": shutil.rmtree,
     "a file": replace_with_file,
 }
 
 
 @pytest.mark.parametrize("factor", [2, 3])
-def test_corrupt_files_of_each_kind_are_replaced(new_cluster, factor, say):
+def test_corrupt_files_of_each_kind_are_replaced(new_cluster, factor, print_result):
     cluster = new_cluster(factor)
     create(cluster, factor, shards=len(CORRUPTIONS))
     victim = cluster[1]
     # Reopening the store flushes the writes into tables.
     victim.stop()
     victim.start(30)
-    wait_copies_equal(cluster, "c", copies=factor)
+    wait_replicas_converged(cluster, "c", replicas=factor)
     victim.stop()
-    directories = shard_folders(victim.storage)
+    directories = shard_directories(victim.storage)
     assert len(directories) == len(CORRUPTIONS)
     for directory, corrupt in zip(directories, CORRUPTIONS.values()):
         corrupt(victim.storage / directory)
@@ -143,7 +143,7 @@ def test_corrupt_files_of_each_kind_are_replaced(new_cluster, factor, say):
     flip_bit(next(victim.storage.glob("collections/*.shards")))
     victim.start(30)
     wait_repaired(cluster, factor)
-    say(f"factor {factor}: {metric(victim, 'qdrantd_cluster_copies_mended_total'):.0f} of {len(CORRUPTIONS)} replicas resynced")
+    print_result(f"factor {factor}: {metric(victim, 'qdrantd_cluster_copies_mended_total'):.0f} of {len(CORRUPTIONS)} replicas resynced")
     wait_until(lambda: metric(victim, "qdrantd_cluster_damaged_copies") == 0, "no replica is corrupt")
     # The repaired replicas are complete: they serve all data on their own.
     for peer in cluster:
@@ -153,7 +153,7 @@ def test_corrupt_files_of_each_kind_are_replaced(new_cluster, factor, say):
     def serves_all_data():
         try:
             return victim.client.collection("c").scroll().status == 200 and content(victim) == EXPECTED
-        except (NotAnswering, AssertionError):
+        except (NoResponse, AssertionError):
             return False
     wait_until(serves_all_data, "the repaired replicas serve all data", 60)
 
@@ -174,10 +174,10 @@ def test_disk_corruption_in_an_idle_shard_is_detected(new_cluster):
     victim = cluster[1]
     victim.stop()
     victim.start(30)
-    wait_copies_equal(cluster, "c", copies=2)
-    flip_bit(largest_file(victim.storage / shard_folders(victim.storage)[0], "segments/*/vec-*"))
+    wait_replicas_converged(cluster, "c", replicas=2)
+    flip_bit(largest_file(victim.storage / shard_directories(victim.storage)[0], "segments/*/vec-*"))
     wait_until(lambda: metric(victim, "qdrantd_cluster_copies_mended_total") == 1, "the corruption is detected and repaired", 90)
-    wait_copies_equal(cluster, "c", copies=2)
+    wait_replicas_converged(cluster, "c", replicas=2)
     assert content(victim) == EXPECTED
 
 
@@ -185,7 +185,7 @@ def test_files_deleted_under_a_running_replica_are_restored(new_cluster):
     cluster = new_cluster(2)
     create(cluster, 2, shards=3)
     victim = cluster[1]
-    directories = [victim.storage / directory for directory in shard_folders(victim.storage)]
+    directories = [victim.storage / directory for directory in shard_directories(victim.storage)]
     shutil.rmtree(directories[0] / "store")
     shutil.rmtree(directories[1])
     (directories[2] / "durable-mark").unlink()
@@ -201,7 +201,7 @@ def test_corrupt_last_in_sync_replica_is_left_untouched(new_cluster):
     other.stop()
     wait_until(lambda: last.client.collection("c").upsert([{"id": 9999, "vector": [1, 2, 3, 4]}]).status == 200, "the remaining replica accepts writes", 60)
     last.stop()
-    directory = last.storage / shard_folders(last.storage)[0]
+    directory = last.storage / shard_directories(last.storage)[0]
     flip_bit(largest_file(directory, "segments/*/vec-*"))
     files = sorted(path.relative_to(directory) for path in directory.rglob("vec-*"))
     last.start(30)
@@ -221,5 +221,5 @@ def test_corrupt_last_in_sync_replica_is_left_untouched(new_cluster):
     # Accepting data loss promotes the other replica, and both end up with its data.
     promote = {"force_promote_replica": {"shard_id": 0, "peer_id": other.id, "accept_data_loss": True}}
     wait_until(lambda: last.client.post("/collections/c/cluster", promote).status == 200, "the other replica is promoted", 30)
-    wait_copies_equal(cluster, "c", copies=2)
+    wait_replicas_converged(cluster, "c", replicas=2)
     assert content(last) == content(other) == EXPECTED

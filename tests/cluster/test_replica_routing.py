@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
+from support.replica_digests import wait_replicas_converged
 from support.waiting import wait_until
 
 PATH = "/collections/c/cluster"
@@ -79,7 +79,7 @@ def test_shard_without_replicas_returns_an_error(trio):
         put(peer, range(60)).expect_error(500, "has no active replica")
 
 
-def test_unresponsive_replica_is_dead_until_it_returns(trio, say):
+def test_unresponsive_replica_is_dead_until_it_returns(trio, print_result):
     create(trio[0], shard_number=1, replication_factor=3, write_consistency_factor=3)
     assert put(trio[0], range(50)).status == 200
     victim, others = trio[2], [trio[0], trio[1]]
@@ -87,11 +87,11 @@ def test_unresponsive_replica_is_dead_until_it_returns(trio, say):
     victim.pause()
     began = time.monotonic()
     assert put(others[0], range(50, 60)).status == 200
-    say(f"a write that requires all replicas waited {time.monotonic() - began:.1f} s for a suspended one")
+    print_result(f"a write that requires all replicas waited {time.monotonic() - began:.1f} s for a suspended one")
     wait_until(lambda: all(states(peer)[victim_id] == "Dead" for peer in others), lambda: f"the replica is Dead: {states(others[0])}", 20)
     assert all(count(peer).result["count"] == 60 for peer in others)
     victim.resume()
-    wait_copies_equal(trio, "c", copies=3)
+    wait_replicas_converged(trio, "c", replicas=3)
 
 
 def test_forced_promotion_requires_accepting_data_loss(trio):
@@ -118,7 +118,7 @@ def test_forced_promotion_requires_accepting_data_loss(trio):
     assert count(third).result["count"] == 100, "the writes that only the other replica had must be lost"
     assert put(third, range(1000, 1010)).status == 200
     by_id[up_to_date].start(30)
-    wait_copies_equal(trio, "c", copies=2)
+    wait_replicas_converged(trio, "c", replicas=2)
     assert all(count(peer).result["count"] == 110 for peer in trio)
 
 

@@ -17,7 +17,7 @@ def put(peer, numbers):
 
 
 def recover(peer, path, **how):
-    target = peer.folder / "snapshots" / "c"
+    target = peer.directory / "snapshots" / "c"
     target.mkdir(parents=True, exist_ok=True)
     if target != path.parent:
         shutil.copy(path, target)
@@ -53,7 +53,7 @@ def test_restore_on_one_peer_reaches_the_other_replicas(new_cluster):
     cluster = filled_pair(new_cluster, shards=2)
     one, other = cluster
     snapshot = one.client.post("/collections/c/snapshots").result
-    path = one.folder / "snapshots" / "c" / snapshot["name"]
+    path = one.directory / "snapshots" / "c" / snapshot["name"]
     one.client.collection("c").delete(points=list(range(60))).result
     put(one, range(200, 250))
     now = [*range(60, 100), *range(200, 250)]
@@ -88,7 +88,7 @@ def test_readers_see_no_errors_during_a_restore(new_cluster):
     for reader in readers:
         reader.start()
     for _ in range(3):
-        assert recover(cluster[0], cluster[0].folder / "snapshots" / "c" / snapshot["name"], priority="snapshot").result is True
+        assert recover(cluster[0], cluster[0].directory / "snapshots" / "c" / snapshot["name"], priority="snapshot").result is True
         wait_all_active(cluster, 4)
     stop.set()
     for reader in readers:

@@ -7,8 +7,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from support.copy_digests import wait_copies_equal
-from support.rest_client import NotAnswering, RestClient
+from support.replica_digests import wait_replicas_converged
+from support.rest_client import NoResponse, RestClient
 from support.waiting import wait_until
 
 
@@ -74,7 +74,7 @@ class Writer(threading.Thread):
             number, self.next = self.next, self.next + 1
             try:
                 response = self.send(peer, number)
-            except NotAnswering as error:
+            except NoResponse as error:
                 if not isinstance(error.__cause__, ConnectionRefusedError):
                     self.disconnects.append(str(error))
                 continue
@@ -95,7 +95,7 @@ class Writer(threading.Thread):
 
 
 @pytest.mark.parametrize("factor", [2, 3])
-def test_no_acknowledged_write_is_lost_when_a_peer_is_killed(trio, say, factor):
+def test_no_acknowledged_write_is_lost_when_a_peer_is_killed(trio, print_result, factor):
     create(trio[0], factor)
     put(trio[0], range(200))
     victim = trio[1]
@@ -107,7 +107,7 @@ def test_no_acknowledged_write_is_lost_when_a_peer_is_killed(trio, say, factor):
     before = len(writer.acknowledged)
     wait_until(lambda: len(writer.acknowledged) > before + 50, lambda: f"writes succeed again: {writer.errors[-3:]}", 30)
     writer.end()
-    say(f"factor {factor}: longest pause of writes after a kill: {writer.longest:.2f} s, errors {writer.errors[:3]}")
+    print_result(f"factor {factor}: longest pause of writes after a kill: {writer.longest:.2f} s, errors {writer.errors[:3]}")
     expected = set(range(200)) | set(writer.acknowledged)
     for peer in others:
         assert expected <= set(content(peer))
@@ -118,7 +118,7 @@ def test_no_acknowledged_write_is_lost_when_a_peer_is_killed(trio, say, factor):
     expected |= set(range(5000, 5010))
     wait_until(lambda: expected <= set(content(victim)), "the restarted peer serves all points", 20)
     assert content(victim) == content(others[0])
-    wait_copies_equal(trio, "c", copies=factor)
+    wait_replicas_converged(trio, "c", replicas=factor)
 
 
 def test_suspended_primary_fails_over_and_rejoins(trio):
@@ -136,7 +136,7 @@ def test_suspended_primary_fails_over_and_rejoins(trio):
     expected = content(others[0])
     assert len(expected) == 200
     wait_until(lambda: content(victim) == expected, "the resumed peer serves all points", 20)
-    wait_copies_equal(trio, "c", copies=2)
+    wait_replicas_converged(trio, "c", replicas=2)
 
 
 def test_expired_client_timeout_is_not_a_failure(trio):
@@ -164,11 +164,11 @@ class Reader(Writer):
         return peer.client.post("/collections/c/points/search", {"vector": [1, 1], "limit": 50})
 
 
-def test_rolling_restart_under_load_causes_no_errors(trio, say):
+def test_rolling_restart_under_load_causes_no_errors(trio, print_result):
     create(trio[0], 2)
     put(trio[0], range(100))
     # Disable retries, so that every dropped connection is noticed.
-    endpoints = [SimpleNamespace(client=RestClient(peer.host, peer.lasting_http_port, retry=False)) for peer in trio]
+    endpoints = [SimpleNamespace(client=RestClient(peer.host, peer.reserved_http_port, retry=False)) for peer in trio]
     writers = [Writer([endpoint], 100_000 * (place + 1)) for place, endpoint in enumerate(endpoints)]
     busy = [*writers, *(Reader([endpoint], 0) for endpoint in endpoints)]
     for one in busy:
@@ -180,11 +180,11 @@ def test_rolling_restart_under_load_causes_no_errors(trio, say):
         peer.start(30)
     for one in busy:
         one.end()
-    say(f"rolling restart: longest pause {max(one.longest for one in busy):.2f} s, {sum(len(one.acknowledged) for one in busy)} responses, "
-        f"{sum(len(one.disconnects) for one in busy)} connections dropped")
+    print_result(f"rolling restart: longest pause {max(one.longest for one in busy):.2f} s, {sum(len(one.acknowledged) for one in busy)} responses, "
+                 f"{sum(len(one.disconnects) for one in busy)} connections dropped")
     assert [one.errors for one in busy] == [[]] * len(busy)
     assert [one.disconnects for one in busy] == [[]] * len(busy)
     expected = set(range(100)).union(*(writer.acknowledged for writer in writers))
     for peer in trio:
         wait_until(lambda peer=peer: expected <= set(content(peer)), "every peer serves all points", 20)
-    wait_copies_equal(trio, "c", copies=2)
+    wait_replicas_converged(trio, "c", replicas=2)

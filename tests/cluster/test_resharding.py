@@ -223,7 +223,7 @@ def test_single_peer_reshards_and_restores_a_snapshot_with_shard_id_gaps(new_clu
         wait_finished([peer], shards)
         assert discrepancies(peer) == []
     snapshot = peer.client.post(PATH + "/snapshots").result["name"]
-    location = {"location": f"file://{peer.folder / 'snapshots' / 'r' / snapshot}"}
+    location = {"location": f"file://{peer.directory / 'snapshots' / 'r' / snapshot}"}
     assert peer.client.put("/collections/again/snapshots/recover", location).result is True
     assert peer.client.post("/collections/again/points/count", {"exact": True}).result["count"] == FIXED
     ids = {"ids": list(range(0, FIXED, 100)), "with_payload": False}

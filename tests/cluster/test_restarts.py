@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from support.peer_process import lasting_port
+from support.peer_process import reserve_port
 from support.waiting import wait_until
 
 SNAPSHOT_ENTRIES = 140  # more than the 128 entries that the Raft log retains
@@ -17,7 +17,7 @@ def fill_keys(peer, count, prefix="k"):
         assert peer.set_key(f"{prefix}{number}", number).result is True
 
 
-def test_killed_leader_is_replaced_and_returns(new_cluster, say):
+def test_killed_leader_is_replaced_and_returns(new_cluster, print_result):
     cluster = new_cluster(3)
     assert cluster[0].create("before").result is True
     leader = cluster.wait_leader()
@@ -26,7 +26,7 @@ def test_killed_leader_is_replaced_and_returns(new_cluster, say):
     leader.kill()
     # Proposals wait for the next leader instead of failing.
     assert followers[0].set_key("after", 1).result is True
-    say(f"a change through a follower took {time.monotonic() - began:.2f} s after kill -9 of the leader")
+    print_result(f"a change through a follower took {time.monotonic() - began:.2f} s after kill -9 of the leader")
     assert cluster.wait_leader(other_than=leader) in followers
     assert followers[1].create("while-away").result is True
     leader.start()
@@ -138,7 +138,7 @@ def test_changed_address_is_announced(new_cluster):
     cluster = new_cluster(3)
     moved = cluster.followers()[0]
     assert moved.stop() == 0
-    moved.p2p_port = lasting_port()
+    moved.p2p_port = reserve_port()
     moved.settings["QDRANT__CLUSTER__P2P__PORT"] = str(moved.p2p_port)
     moved.uri = moved.p2p_uri
     moved.start()
@@ -154,7 +154,7 @@ def test_changed_address_is_announced_in_a_two_peer_cluster(new_cluster):
     cluster = new_cluster(2)
     moved = cluster.followers()[0]
     assert moved.stop() == 0
-    moved.p2p_port = lasting_port()
+    moved.p2p_port = reserve_port()
     moved.settings["QDRANT__CLUSTER__P2P__PORT"] = str(moved.p2p_port)
     moved.uri = moved.p2p_uri
     moved.start(60)
@@ -168,7 +168,7 @@ def test_derived_address_is_updated_when_it_changes(new_cluster):
     moved = cluster.add(uri=None).start()
     cluster.wait_formed()
     assert moved.stop() == 0
-    moved.p2p_port = lasting_port()
+    moved.p2p_port = reserve_port()
     moved.settings["QDRANT__CLUSTER__P2P__PORT"] = str(moved.p2p_port)
     moved.start()
     assert moved.raft()["leader"], "the peer is ready although the leader has not reached it"
@@ -188,7 +188,7 @@ def test_the_cluster_forms_again_when_all_addresses_change(new_cluster, hints):
     assert cluster[0].set_key("before", 1).result is True
     for peer in cluster:
         peer.kill()
-        peer.p2p_port = lasting_port()
+        peer.p2p_port = reserve_port()
         peer.settings["QDRANT__CLUSTER__P2P__PORT"] = str(peer.p2p_port)
         peer.uri = peer.uri and peer.p2p_uri
     for peer in cluster:
@@ -220,7 +220,7 @@ def test_start_fails_if_no_peer_receives_the_changed_address(new_cluster):
     moved = cluster[1]
     for peer in cluster:
         assert peer.stop() == 0
-    moved.uri = f"http://127.0.0.1:{lasting_port()}"
+    moved.uri = f"http://127.0.0.1:{reserve_port()}"
     moved.settings["QDRANT__CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC"] = "1"
     assert moved.launch().wait_exit() not in (0, None)
     assert "Failed to recover from any known peers" in moved.log_text()

@@ -65,7 +65,7 @@ def test_deleted_collection_is_restored_peer_by_peer(new_cluster, factor):
     assert placement(first) != before
     assert first.client.delete("/collections/c").result is True
     for peer, name in stored.items():
-        path = peer.folder / "snapshots" / "c" / name
+        path = peer.directory / "snapshots" / "c" / name
         assert peer.client.put("/collections/c/snapshots/recover", {"location": f"file://{path}"}).result is True
     wait_all_active(cluster, 3 * factor)
     for peer in cluster:
@@ -89,11 +89,11 @@ def test_shard_is_restored_on_a_peer_that_did_not_have_it(new_cluster):
     owner = next(peer for peer in cluster if (0, peer.id) in placement(first))
     successor = next(peer for peer in cluster if peer.id not in {where for _, where in placement(first)})
     name = owner.client.post("/collections/c/shards/0/snapshots").result["name"]
-    archive = (owner.folder / "snapshots" / "c" / "shards" / "0" / name).read_bytes()
+    archive = (owner.directory / "snapshots" / "c" / "shards" / "0" / name).read_bytes()
     put(first, range(200, 300))
     before = placement(first)
     now = [*range(100), *range(200, 300)]
-    target = successor.folder / "snapshots" / "c" / "shards" / "0"
+    target = successor.directory / "snapshots" / "c" / "shards" / "0"
     target.mkdir(parents=True)
     (target / "cut.snapshot").write_bytes(archive[: len(archive) // 2])
     (target / name).write_bytes(archive)
@@ -132,7 +132,7 @@ def test_a_snapshot_without_shards_restores_nothing(new_cluster):
     put(cluster[0], range(10))
     without = next(peer for peer in cluster if not peer.client.get("/collections/c/cluster").result["local_shards"])
     name = without.client.post("/collections/c/snapshots").result["name"]
-    location = {"location": f"file://{without.folder / 'snapshots' / 'c' / name}"}
+    location = {"location": f"file://{without.directory / 'snapshots' / 'c' / name}"}
     for collection in ("c", "new"):
         without.client.put(f"/collections/{collection}/snapshots/recover", location).expect_error(500, "No shard found")
     assert without.collections() == ["c"] and points(without) == list(range(10))

@@ -71,7 +71,7 @@ def test_create_list_download_and_delete(start: Any, store: ObjectStore, prefix:
         assert rest.get(url).result == []
         assert rest.get(named).status == 404
         rest.delete(named).expect_error(404, snapshot["name"])
-    assert not (server.folder / "snapshots").exists()
+    assert not (server.directory / "snapshots").exists()
     assert list((server.storage / "tmp").iterdir()) == []
 
 

@@ -31,7 +31,7 @@ def trio(new_cluster):
 
 
 def official_client(peer):
-    return QdrantClient(url=f"http://{peer.host}:{peer.lasting_http_port}", timeout=30, check_compatibility=False)
+    return QdrantClient(url=f"http://{peer.host}:{peer.reserved_http_port}", timeout=30, check_compatibility=False)
 
 
 def timed(request):

@@ -24,7 +24,7 @@ def switch_alias(peer: Any, target: str) -> None:
 
 def send(peer: Any, method: str, path: str, body: Any = None) -> http.client.HTTPConnection:
     """Sends a request without waiting for the response, so that it is queued at a frozen peer."""
-    connection = http.client.HTTPConnection(peer.host, peer.lasting_http_port, timeout=60 * SLOWDOWN)
+    connection = http.client.HTTPConnection(peer.host, peer.reserved_http_port, timeout=60 * SLOWDOWN)
     connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
     return connection
 

@@ -6,7 +6,7 @@ import threading
 import pytest
 from qdrant_client import QdrantClient, models
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 PATH = "/collections/t"
@@ -83,7 +83,7 @@ class Tenant(threading.Thread):
             number = self.rng.choice(self.ids)
             try:
                 self.change(number, version)
-            except NotAnswering as error:
+            except NoResponse as error:
                 self.errors.append(f"{number}: {error}")
 
     def change(self, number, version):
@@ -149,7 +149,7 @@ def check(cluster, wanted):
         assert count(peer, "rest", filter={"must_not": TENANT["must"]}).result["count"] == OTHERS * 9 // 10
 
 
-def test_no_write_is_lost_while_a_tenant_is_migrated(trio, tenants, say):
+def test_no_write_is_lost_while_a_tenant_is_migrated(trio, tenants, print_result):
     prepare(trio, initial_state="Partial")
     for peer in trio:
         assert view(peer) == ({"Partial"}, [])
@@ -174,7 +174,7 @@ def test_no_write_is_lost_while_a_tenant_is_migrated(trio, tenants, say):
     promoting.join()
     work.wait_more()
     wanted = work.end()
-    say(f"{len(wanted)} points, states {states}")
+    print_result(f"{len(wanted)} points, states {states}")
     assert [state for state in states if state != "ActiveRead"] == ["Partial", "Active"]
     assert listed and all(one["to_shard_id"] == 2 and one["shard_id"] == 1 and one["sync"] is True for one in listed)
     assert {one["method"] for one in listed} == {"stream_records"}
@@ -264,7 +264,7 @@ def test_invalid_migrations_are_rejected(trio):
 
 
 def test_the_official_client_promotes_a_tenant(trio):
-    client = QdrantClient(url=f"http://{trio[0].host}:{trio[0].lasting_http_port}", check_compatibility=False)
+    client = QdrantClient(url=f"http://{trio[0].host}:{trio[0].reserved_http_port}", check_compatibility=False)
     client.create_collection("t", vectors_config=models.VectorParams(size=2, distance=models.Distance.DOT),
                              sharding_method=models.ShardingMethod.CUSTOM)
     client.create_shard_key("t", "rest")

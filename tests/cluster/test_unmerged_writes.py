@@ -80,7 +80,7 @@ def diverge(cluster, shards_by_name):
     for peer in majority:
         peer.launch()
     for peer in majority:
-        peer.wait_answering()
+        peer.wait_live()
     for name in shards_by_name:
         put(majority[0], name, range(200, 220), "majority")
     return isolated, majority[0]
@@ -159,7 +159,7 @@ def test_writes_that_cannot_be_merged_are_quarantined_and_reported(new_cluster):
 
 
 @pytest.mark.deep
-def test_writes_that_a_snapshot_recovery_replaces_are_kept_and_mentioned(new_cluster):
+def test_writes_replaced_by_snapshot_recovery_are_quarantined_and_reported(new_cluster):
     isolated, peer = diverge(new_cluster(3), {"forced": 1})
     path = "/collections/forced/shards/0/snapshots"
     name = peer.client.post(path, None, wait=True).result["name"]

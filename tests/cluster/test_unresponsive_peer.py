@@ -35,13 +35,13 @@ def timed(call):
     return response, time.monotonic() - began
 
 
-def test_requests_to_an_unresponsive_peer_fail_quickly(remote_shard, say):
+def test_requests_to_an_unresponsive_peer_fail_quickly(remote_shard, print_result):
     holder, coordinator, name = remote_shard
     points = coordinator.client.collection(name)
     holder.pause()
     rejected, took = timed(lambda: points.upsert([{"id": 2, "vector": [1, 1]}]))
     rejected.expect_error(503, f"is on peer {holder.id}, which is not responding; the write may have been carried out")
-    say(f"the first write took {took:.2f} s")
+    print_result(f"the first write took {took:.2f} s")
     assert took < FAILURE_SECONDS_MAX
     for status, call in ((503, lambda: points.upsert([{"id": 3, "vector": [1, 1]}])), (500, points.scroll), (500, points.count)):
         rejected, took = min((timed(call) for _ in range(3)), key=lambda one: one[1])
@@ -57,10 +57,10 @@ def test_requests_to_an_unresponsive_peer_fail_quickly(remote_shard, say):
     assert {1, 4} <= ids and 3 not in ids
 
 
-def test_reads_from_an_unresponsive_peer_fail_quickly(remote_shard, say):
+def test_reads_from_an_unresponsive_peer_fail_quickly(remote_shard, print_result):
     holder, coordinator, name = remote_shard
     holder.pause()
     rejected, took = timed(coordinator.client.collection(name).scroll)
     assert "1 of 1 read operations failed" in rejected.expect_error(500, f"peer {holder.id}")
-    say(f"the first read took {took:.2f} s")
+    print_result(f"the first read took {took:.2f} s")
     assert took < FAILURE_SECONDS_MAX

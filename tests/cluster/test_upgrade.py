@@ -12,7 +12,7 @@ import pytest
 from support.older_data import described, expected, unpack
 from support.peer_process import PeerProcess
 from support.released_servers import RELEASES, released_server
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 NEW_KINDS: list[dict[str, Any]] = [
@@ -46,7 +46,7 @@ class Clients:
                     continue  # not acknowledged
                 self.acknowledged.add(point)
                 found = rng.choice(self.peers).client.post("/collections/busy/points", {"ids": [point]})
-            except NotAnswering:
+            except NoResponse:
                 continue
             if found.status == 200 and [one["id"] for one in found.result] != [point]:
                 self.errors.append(f"point {point} was acknowledged but not found: {found}")
@@ -69,7 +69,7 @@ def assert_rejects_what_the_first_release_cannot_read(peer: PeerProcess) -> None
 
 @pytest.mark.deep
 @pytest.mark.parametrize("release", RELEASES)
-def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any, release: str) -> None:
+def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, print_result: Any, release: str) -> None:
     class OldPeer(PeerProcess):
         binary: str | None = str(released_server(release))
 
@@ -103,7 +103,7 @@ def test_peers_are_upgraded_one_by_one_under_load(new_cluster: Any, say: Any, re
     for peer in cluster:
         found = {point["id"] for point in peer.client.collection("busy").scroll_all(page=1000, with_payload=False)}
         assert clients.acknowledged <= found, f"lost: {sorted(clients.acknowledged - found)[:10]}"
-    say(f"{len(clients.acknowledged)} points were acknowledged while three peers were upgraded, and none was lost")
+    print_result(f"{len(clients.acknowledged)} points were acknowledged while three peers were upgraded, and none was lost")
 
 
 @pytest.mark.parametrize("release", RELEASES)

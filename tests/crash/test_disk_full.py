@@ -83,14 +83,14 @@ def start(new_server, directory, durability):
 
 
 @pytest.mark.parametrize("durability", ["disk", "os"])
-def test_disk_filled_by_writes_recovers_when_space_is_freed(small_disk, new_server, durability, say):
+def test_disk_filled_by_writes_recovers_when_space_is_freed(small_disk, new_server, durability, print_result):
     server, collection = start(new_server, small_disk, durability)
     uploads = Uploads(collection)
     # The ballast takes up space that is freed later.
     ballast = Filler(small_disk)
     ballast.leave(free_bytes(small_disk) - 110 * MIB)
     assert_disk_full_error(uploads.until_rejected())
-    say(f"rejected after {len(uploads.acknowledged)} points, {free_bytes(small_disk) / MIB:.1f} MiB were free")
+    print_result(f"rejected after {len(uploads.acknowledged)} points, {free_bytes(small_disk) / MIB:.1f} MiB were free")
     assert len(uploads.acknowledged) > 1000, "writes were rejected while the disk still had space"
     server.assert_running()
     for _ in range(5):
@@ -122,7 +122,7 @@ def test_disk_filled_by_writes_recovers_when_space_is_freed(small_disk, new_serv
     server.stop()
 
 
-def test_disk_filled_by_another_program_recovers_without_restart(small_disk, new_server, say):
+def test_disk_filled_by_another_program_recovers_without_restart(small_disk, new_server, print_result):
     """Another program takes all free space between writes, and later releases it."""
     server, collection = start(new_server, small_disk, "disk")
     uploads = Uploads(collection)
@@ -143,7 +143,7 @@ def test_disk_filled_by_another_program_recovers_without_restart(small_disk, new
     server.start()
     uploads.collection = server.client.collection("full")
     uploads.check()
-    say(f"{len(uploads.acknowledged)} points acknowledged, 0 lost")
+    print_result(f"{len(uploads.acknowledged)} points acknowledged, 0 lost")
 
 
 def test_restart_after_kill_on_a_full_disk(small_disk, new_server):
@@ -176,7 +176,7 @@ def test_restart_after_kill_on_a_full_disk(small_disk, new_server):
     uploads.once().result
 
 
-def test_clean_shutdown_on_a_full_disk(small_disk, new_server, say):
+def test_clean_shutdown_on_a_full_disk(small_disk, new_server, print_result):
     """Space is reserved for deletions and a clean shutdown. New writes succeed once space is freed."""
     server, collection = start(new_server, small_disk, "disk")
     uploads = Uploads(collection)
@@ -189,7 +189,7 @@ def test_clean_shutdown_on_a_full_disk(small_disk, new_server, say):
     uploads.acknowledged -= set(deleted)
     uploads.check()
     assert server.stop() == 0
-    say(f"{free_bytes(small_disk) / MIB:.1f} MiB free after the stop")
+    print_result(f"{free_bytes(small_disk) / MIB:.1f} MiB free after the stop")
     server.start()
     uploads.collection = server.client.collection("full")
     uploads.check()

@@ -59,7 +59,7 @@ def test_an_unreadable_block_fails_one_collection(tmp_path, new_server):
         assert server.stop() == 0
 
 
-def test_exceeded_quota_rejects_only_writes(tmp_path, new_server, say):
+def test_exceeded_quota_rejects_only_writes(tmp_path, new_server, print_result):
     image = tmp_path / "disk.img"
     make_btrfs_image(image, 512)
     with btrfs(tmp_path / "disk", image) as directory:
@@ -72,7 +72,7 @@ def test_exceeded_quota_rejects_only_writes(tmp_path, new_server, say):
         while (response := upsert_many(collection, written, 50)).status == 200:
             written += 50
             assert written < 40_000, "the quota rejected no write"
-        say(f"rejected after {written} points: {response.error}")
+        print_result(f"rejected after {written} points: {response.error}")
         server.assert_running()
         other = server.client.collection("other")
         # This is longer than the store's own attempts to resume.

@@ -9,7 +9,7 @@ import time
 
 from support import phases
 from support.phases import Phases
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.server_process import StartFailed
 from support.waiting import let_run
 from support.writers import Writers, two_targets, verify
@@ -40,7 +40,7 @@ class CollectionChurn:
                 self._may_exist[name] = {True, False}
                 assert client.collection(name).create({"vectors": {"size": 2, "distance": "Dot"}}).result is True
                 self._may_exist[name] = {True}
-        except NotAnswering:
+        except NoResponse:
             pass
 
     def compare(self, client):
@@ -76,22 +76,22 @@ class Killer:
         if how == "closing":
             # The server checkpoints every shard before it exits.
             self._writers.stop()
-            self._server.ask_to_stop()
+            self._server.request_stop()
             self.phases.wait_for("checkpoint", seconds=5)
             let_run(rng.uniform(0.0, 0.04))
         elif how == "idle":
             # Let one collection go idle, so that it checkpoints and vacuums while the other is being written.
-            self._writers.leave_alone(rng.choice(self._writers.targets))
-            self.phases.wait_for(*rng.choice([["checkpoint"], ["log cut"], ["vacuum"], ["vacuum"]]), seconds=1.4)
+            self._writers.exclude(rng.choice(self._writers.targets))
+            self.phases.wait_for(*rng.choice([["checkpoint"], ["log truncation"], ["vacuum"], ["vacuum"]]), seconds=1.4)
             let_run(rng.choice([0.0, rng.uniform(0.0, 0.02)]))
         self._server.kill()
         if how != "closing":
             self._writers.stop()
         # Other work that was running at shutdown was cancelled without a log line, so it is not counted.
-        self.phases.count_kill(*([("checkpoint", "log cut")] if how == "closing" else []))
+        self.phases.count_kill(*([("checkpoint", "log truncation")] if how == "closing" else []))
 
 
-def test_sigkill_causes_no_lost_or_torn_writes(new_server, seed, say):
+def test_sigkill_causes_no_lost_or_torn_writes(new_server, seed, print_result):
     rng = seed.rng("schedule")
     targets = two_targets()
     writers = Writers(targets, seed)
@@ -131,11 +131,12 @@ def test_sigkill_causes_no_lost_or_torn_writes(new_server, seed, say):
     assert not violations, "after a clean stop: " + "\n".join(violations[:10])
     acknowledged = sum(t.record.acknowledged_requests for t in targets)
     points = sum(t.record.acknowledged_points for t in targets)
-    unanswered = sum(t.record.unanswered_requests for t in targets)
+    unacknowledged = sum(t.record.unacknowledged_requests for t in targets)
     assert acknowledged > 5 * kills, f"only {acknowledged} writes in {kills} rounds: the test is inconclusive"
     assert killer.phases.ended["checkpoint"] > 0, f"no checkpoint was made: {killer.phases}"
-    say(f"{kills} kills ({during_recovery} during recovery): {acknowledged} writes of {points} points acknowledged, 0 lost, 0 torn, "
-        f"{unanswered} unanswered, slowest start {slowest_start:.2f} s, {time.monotonic() - began:.0f} s; {killer.phases}; replay: {seed.replay()}")
+    print_result(f"{kills} kills ({during_recovery} during recovery): {acknowledged} writes of {points} points acknowledged, 0 lost, 0 torn, "
+                 f"{unacknowledged} unacknowledged, slowest start {slowest_start:.2f} s, {time.monotonic() - began:.0f} s; {killer.phases}; "
+                 f"replay: {seed.replay()}")
 
 
 def test_second_server_on_the_same_storage_is_rejected(new_server):

@@ -26,7 +26,7 @@ def quiet_kernel():
         yield
 
 
-def test_no_acknowledged_write_is_lost(new_server, seed, tmp_path, say):
+def test_no_acknowledged_write_is_lost(new_server, seed, tmp_path, print_result):
     rng = seed.rng("schedule")
     targets = two_targets()
     writers = Writers(targets, seed)
@@ -43,7 +43,7 @@ def test_no_acknowledged_write_is_lost(new_server, seed, tmp_path, say):
                     target.create(server.client)
             else:
                 violations = verify(server.client, targets, rng)
-                assert not violations, f"cut {cut}: " + "\n".join(violations[:10]) + f"\n{seed.replay()}"
+                assert not violations, f"power loss {cut}: " + "\n".join(violations[:10]) + f"\n{seed.replay()}"
             before = writers.acknowledged()
             writers.start(server)
             wait_until(lambda: writers.acknowledged() > before + 20, "writes are acknowledged", 30)
@@ -53,7 +53,7 @@ def test_no_acknowledged_write_is_lost(new_server, seed, tmp_path, say):
             if rng.random() < 0.5:
                 # Lose power during the shards' final checkpoint.
                 writers.stop()
-                server.ask_to_stop()
+                server.request_stop()
                 tracker.wait_for("checkpoint", seconds=5)
                 let_run(rng.uniform(0.0, 0.04))
             server.kill()
@@ -67,8 +67,8 @@ def test_no_acknowledged_write_is_lost(new_server, seed, tmp_path, say):
             control_lost += not control.exists() or control.read_bytes() != b"x" * 100_000
             server = new_server(storage=directory / "storage", durability="disk").start()
             violations = verify(server.client, targets, rng)
-            assert not violations, f"cut {cut}: " + "\n".join(violations[:10]) + f"\n{server.log_tail()}\n{seed.replay()}"
+            assert not violations, f"power loss {cut}: " + "\n".join(violations[:10]) + f"\n{server.log_tail()}\n{seed.replay()}"
             assert server.stop() == 0
     assert control_lost == CUTS, f"only {control_lost} of {CUTS} unsynced control files were lost: the simulation does not work"
     acknowledged = sum(t.record.acknowledged_requests for t in targets)
-    say(f"{CUTS} power cuts: {acknowledged} writes acknowledged, 0 lost; cuts during {dict(hits)}; replay: {seed.replay()}")
+    print_result(f"{CUTS} power cuts: {acknowledged} writes acknowledged, 0 lost; cuts during {dict(hits)}; replay: {seed.replay()}")

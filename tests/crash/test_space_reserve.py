@@ -73,7 +73,7 @@ class Uploads:
         assert self.collection.count().result["count"] == len(self.acknowledged)
 
 
-def test_points_can_be_deleted_and_then_writes_resume(disk, new_server, say):
+def test_points_can_be_deleted_and_then_writes_resume(disk, new_server, print_result):
     server = new_server(storage=disk / "storage")
     server.start()
     collection = server.client.collection("limited")
@@ -83,7 +83,7 @@ def test_points_can_be_deleted_and_then_writes_resume(disk, new_server, say):
         uploads.once().result
     exhaust_space(disk / "filler")
     uploads.until_rejected()
-    say(f"rejected at {len(uploads.acknowledged)} points")
+    print_result(f"rejected at {len(uploads.acknowledged)} points")
     collection.delete(points=list(range(100))).result
     collection.delete(filter={"must": [{"key": "n", "range": {"lt": 200}}]}).result
     GrpcPoints(client_of(server), "limited").apply("delete", {"points": list(range(200, 300))})

@@ -21,11 +21,11 @@ from pathlib import Path
 
 import pytest
 
-from support.damage import Damage, FolderDamage, files_by_kind, shard_folders
-from support.file_systems import folder_in_memory
-from support.rest_client import NotAnswering
+from support.corruption import FileCorruption, DirectoryCorruption, files_by_kind, shard_directories
+from support.file_systems import directory_in_memory
+from support.rest_client import NoResponse
 from support.server_process import ServerProcess, StartFailed
-from support.waiting import DeadlinePassed, wait_until
+from support.waiting import WaitTimeout, wait_until
 
 # About two thirds of the corruptions hit storage that was shut down cleanly and restarted. The rest hit storage after a SIGKILL, storage
 # that was never restarted, or whole directories.
@@ -178,53 +178,53 @@ def check_collection(collection, name):
 
 
 class Outcome:
-    def __init__(self, damage, verdict, faults):
-        self.damage, self.verdict, self.faults = damage, verdict, faults
+    def __init__(self, corruption, verdict, faults):
+        self.corruption, self.verdict, self.faults = corruption, verdict, faults
 
 
 def file_corruption(rng, storage, kinds, number):
     order = sorted(kinds)
-    return Damage(rng, storage, order[number % len(order)], kinds)
+    return FileCorruption(rng, storage, order[number % len(order)], kinds)
 
 
 def directory_corruption(rng, storage, _kinds, number):
-    return FolderDamage(rng, storage, number)
+    return DirectoryCorruption(rng, storage, number)
 
 
-def try_corruption(number, seed, original, owners, kinds, make_damage):
+def try_corruption(number, seed, original, owners, kinds, make_corruption):
     """Copies the storage, corrupts the copy, starts a server on it and returns the outcome."""
-    rng = seed.rng(f"damage {number}")
-    with tempfile.TemporaryDirectory(prefix="damage-", dir=original.parent.parent) as scratch:
+    rng = seed.rng(f"corruption {number}")
+    with tempfile.TemporaryDirectory(prefix="corruption-", dir=original.parent.parent) as scratch:
         directory = Path(scratch)
         storage = directory / "storage"
         shutil.copytree(original, storage)
-        damage = make_damage(rng, storage, kinds, number)
-        damage.apply()
-        if damage.changes_nothing(original):
-            return Outcome(damage, "nothing changed", [])
-        shards = set(shard_folders(storage))
+        corruption = make_corruption(rng, storage, kinds, number)
+        corruption.apply()
+        if corruption.changes_nothing(original):
+            return Outcome(corruption, "nothing changed", [])
+        shards = set(shard_directories(storage))
         server = ServerProcess(directory, durability="os")
         try:
-            outcome = check_server(server, damage, {owner_of(file, owners) for file in damage.touched})
+            outcome = check_server(server, corruption, {owner_of(file, owners) for file in corruption.touched})
         finally:
             server.kill()
-        deleted = shards - set(shard_folders(storage))
+        deleted = shards - set(shard_directories(storage))
         if deleted:
             outcome.faults.append(f"shard directories were deleted: {sorted(map(str, deleted))}; {server.log_tail(15)}")
         return outcome
 
 
-def check_server(server, damage, affected):
+def check_server(server, corruption, affected):
     faults, verdicts = [], []
     try:
         server.start(60)
-    except (StartFailed, DeadlinePassed) as rejected:
+    except (StartFailed, WaitTimeout) as rejected:
         code = getattr(rejected, "exit_code", None)
         if None not in affected:
             faults.append(f"the server did not start, though only {sorted(affected)} is corrupt: {rejected}")
         elif code is None or code <= 0 or not REASON.search(server.log_text()):
             faults.append(f"the startup failure was not clean (exit code {code}): {rejected}")
-        return Outcome(damage, "start refused", faults)
+        return Outcome(corruption, "start failed", faults)
     listed = server.client.get("/collections")
     names = {one["name"] for one in listed.result["collections"]} if listed.status == 200 else str(listed)
     if names != set(COLLECTIONS):
@@ -232,9 +232,9 @@ def check_server(server, damage, affected):
     for name in COLLECTIONS:
         try:
             wrong, errors = check_collection(server.client.collection(name), name)
-        except (NotAnswering, AssertionError) as failed:
+        except (NoResponse, AssertionError) as failed:
             faults.append(f"{name}: {failed}; server {'running' if server.running() else 'dead'}\n{server.log_tail(15)}")
-            return Outcome(damage, "died", faults)
+            return Outcome(corruption, "died", faults)
         faults += wrong
         if errors and name not in affected:
             faults.append(f"no file of {name} is corrupt, but it responds with {errors[0]}")
@@ -244,64 +244,64 @@ def check_server(server, damage, affected):
     verdict = "failed" if "failed" in verdicts else "intact"
     if not server.running():
         faults.append(f"the server died\n{server.log_tail(15)}")
-    return Outcome(damage, verdict, faults)
+    return Outcome(corruption, verdict, faults)
 
 
-def run(original, owners, kinds, number, seed, say, make_damage=file_corruption):
+def run(original, owners, kinds, number, seed, print_result, make_corruption=file_corruption):
     began = time.monotonic()
     with ThreadPoolExecutor(max_workers=2) as pool:
-        outcomes = list(pool.map(lambda n: try_corruption(n, seed, original, owners, kinds, make_damage), range(number)))
+        outcomes = list(pool.map(lambda n: try_corruption(n, seed, original, owners, kinds, make_corruption), range(number)))
     table = collections.defaultdict(collections.Counter)
     for outcome in outcomes:
-        table[outcome.damage.kind][outcome.verdict] += 1
+        table[outcome.corruption.kind][outcome.verdict] += 1
     lines = [f"  {kind}: {', '.join(f'{verdict} {n}' for verdict, n in sorted(counts.items()))}" for kind, counts in sorted(table.items())]
     bad = [outcome for outcome in outcomes if outcome.faults]
-    say(f"{number} corruptions of {len(table)} kinds, {len(bad)} mishandled, {time.monotonic() - began:.0f} s; "
-        f"replay: {seed.replay()}\n    " + "\n    ".join(lines))
-    assert not bad, f"{len(bad)} of {number}:\n" + "\n".join(f"{o.damage}: {o.faults[0]}" for o in bad[:12])
+    print_result(f"{number} corruptions of {len(table)} kinds, {len(bad)} mishandled, {time.monotonic() - began:.0f} s; "
+                 f"replay: {seed.replay()}\n    " + "\n    ".join(lines))
+    assert not bad, f"{len(bad)} of {number}:\n" + "\n".join(f"{o.corruption}: {o.faults[0]}" for o in bad[:12])
     return table
 
 
 @pytest.fixture
 def scratch(tmp_path):
-    with folder_in_memory(tmp_path) as directory:
+    with directory_in_memory(tmp_path) as directory:
         yield directory
 
 
-def test_corruption_never_causes_wrong_results(scratch, seed, say):
+def test_corruption_never_causes_wrong_results(scratch, seed, print_result):
     original, owners = make_original(scratch / "original")
     kinds = files_by_kind(original)
     assert len(kinds) >= 10, kinds
-    assert len(shard_folders(original)) == sum(COLLECTIONS.values())
+    assert len(shard_directories(original)) == sum(COLLECTIONS.values())
     assert any(kind.startswith("meta/") for kind in kinds), kinds
-    run(original, owners, kinds, CORRUPTIONS - CORRUPTIONS * 7 // 20, seed, say)
+    run(original, owners, kinds, CORRUPTIONS - CORRUPTIONS * 7 // 20, seed, print_result)
 
 
-def test_corruption_before_the_first_restart_never_causes_wrong_results(scratch, seed, say):
+def test_corruption_before_the_first_restart_never_causes_wrong_results(scratch, seed, print_result):
     server, owners = make_fresh(scratch / "original")
     # Target the small files that record the progress of shard and collection creation, which the first restart might clean up.
     kinds = {kind: files for kind, files in files_by_kind(server.storage).items() if "/store/" not in kind and "/segments/" not in kind}
     assert any(kind.endswith("durable-mark") for kind in kinds) and any(kind.endswith(".shards") for kind in kinds), kinds
-    run(server.storage, owners, kinds, CORRUPTIONS // 10, seed, say)
+    run(server.storage, owners, kinds, CORRUPTIONS // 10, seed, print_result)
 
 
-def test_missing_or_swapped_directory_is_always_detected(scratch, seed, say):
+def test_missing_or_swapped_directory_is_always_detected(scratch, seed, print_result):
     server, owners = make_fresh(scratch / "original")
-    table = run(server.storage, owners, {}, max(12, CORRUPTIONS // 20), seed, say, directory_corruption)
+    table = run(server.storage, owners, {}, max(12, CORRUPTIONS // 20), seed, print_result, directory_corruption)
     # Every misplaced directory must cause errors.
     assert set().union(*table.values()) == {"failed"}, table
 
 
-def test_metadata_corruption_after_a_kill_never_loses_a_collection(scratch, seed, say):
+def test_metadata_corruption_after_a_kill_never_loses_a_collection(scratch, seed, print_result):
     server = ServerProcess(scratch / "original", durability="disk").start()
     owners = fill(server)
     server.kill()
     kinds = {kind: files for kind, files in files_by_kind(server.storage).items() if not kind.startswith("collections")}
     assert any(kind.startswith("meta/") for kind in kinds), kinds
-    run(server.storage, owners, kinds, CORRUPTIONS // 10, seed, say)
+    run(server.storage, owners, kinds, CORRUPTIONS // 10, seed, print_result)
 
 
-def test_corruption_after_a_kill_never_causes_wrong_results(scratch, seed, say):
+def test_corruption_after_a_kill_never_causes_wrong_results(scratch, seed, print_result):
     original, owners = make_killed(scratch / "original")
     kinds = {kind: files for kind, files in files_by_kind(original).items() if kind.startswith("collections")}
     logs = [file for files in kinds.values() for file in files if file.suffix == ".log"]
@@ -310,4 +310,4 @@ def test_corruption_after_a_kill_never_causes_wrong_results(scratch, seed, say):
     (log_kind,) = {kind for kind, files in kinds.items() if files[0].suffix == ".log"}
     weighted = dict(kinds)
     weighted.update({f"{log_kind} ({i})": kinds[log_kind] for i in range(len(kinds) - 1)})
-    run(original, owners, weighted, CORRUPTIONS // 5, seed, say)
+    run(original, owners, weighted, CORRUPTIONS // 5, seed, print_result)

@@ -35,7 +35,7 @@ def test_lost_and_phantom_points_are_distinguished(record):
 
 def test_torn_and_wrong_points_are_distinguished(record):
     record.begin({1: NEW, 2: ABSENT})
-    record.unanswered()
+    record.unacknowledged()
     found = {1: {"vector": NEW["vector"], "payload": OLD["payload"]}, 2: {"vector": [7.0], "payload": {}}}
     assert kinds(record.compare(found)) == ["torn", "wrong"]
 

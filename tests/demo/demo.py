@@ -204,7 +204,7 @@ def main():
     args = parser.parse_args()
     model = sentence_model()
     data = None
-    if model is not None and shared_data.data_folder() is None:
+    if model is not None and shared_data.data_directory() is None:
         data = embed_local_packages(model, args.limit)
     if data is None:
         data = shared_data.load(args.limit)

@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from support.peer_group import PeerGroup  # noqa: E402
-from support.peer_process import PeerProcess, lasting_port  # noqa: E402
+from support.peer_process import PeerProcess, reserve_port  # noqa: E402
 from support.server_process import REPOSITORY, StartFailed  # noqa: E402
 
 CLUSTER_DIRECTORY = REPOSITORY / "build" / "cluster"
@@ -32,7 +32,7 @@ class LocalPeer(PeerProcess):
 
     def new_port(self, purpose):
         if self._free:
-            return lasting_port()
+            return reserve_port()
         return (FIRST_HTTP if purpose == "http" else FIRST_P2P) + STEP * self._number
 
 
@@ -42,7 +42,7 @@ def describe(group, free_ports):
     print(f"  {'peer':<6} {'id':<18} {'REST':<24} {'p2p':<26} process")
     for peer in group:
         mark = "  <- leader" if peer is leader else ""
-        print(f"  {peer.folder.name:<6} {peer.id:<18} {peer.url:<24} {peer.p2p_uri:<26} {peer.process.pid}{mark}")
+        print(f"  {peer.directory.name:<6} {peer.id:<18} {peer.url:<24} {peer.p2p_uri:<26} {peer.process.pid}{mark}")
     first, last = group[0], group[-1]
     print(f"""
 Commands to try in another terminal:
@@ -92,7 +92,7 @@ def main():
         describe(group, options.free_ports)
         while not stop_requested.wait(0.5):
             for peer in [one for one in group if not one.running()]:
-                print(f"{peer.folder.name} exited; see {peer.log_path}", flush=True)
+                print(f"{peer.directory.name} exited; see {peer.log_path}", flush=True)
                 group.forget(peer)
     except (StartFailed, AssertionError) as failed:
         print(f"error: {failed}", file=sys.stderr)

@@ -14,7 +14,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from support.rest_client import NotAnswering, RestClient  # noqa: E402
+from support.rest_client import NoResponse, RestClient  # noqa: E402
 from support.server_process import REPOSITORY, free_port  # noqa: E402
 from support.waiting import wait_until  # noqa: E402
 
@@ -43,7 +43,7 @@ def smoke_test(buildah):
         assert server.poll() is None, f"the server exited with status {server.returncode}"
         try:
             return client.get("/readyz").status == 200
-        except NotAnswering:
+        except NoResponse:
             return False
     try:
         wait_until(ready, "the server in the image is ready", 30)

@@ -103,7 +103,7 @@ def test_commands_form_a_cluster(compose, named_network, new_server):
             return new_server(kind=kind, net=net, place=next(places), uri=flags["--uri"], bootstrap=bootstrap)
         group = PeerGroup(lambda kind, bootstrap, name: make(kind, name), kind=NetworkedPeer)
         for name in names:
-            group.add(name=name).launch().wait_answering()
+            group.add(name=name).launch().wait_live()
         group.wait_formed()
         assert sorted(one["uri"] for one in group[0].cluster()["peers"].values()) == [f"http://{name}:6335/" for name in names]
         # Restart all peers at once with their data, as `docker compose restart` does.

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.server_process import REPOSITORY, ServerProcess
 from support.waiting import wait_until
 
@@ -31,7 +31,7 @@ def start_server(new_server):
         server = new_server(kind=EntrypointServer)
         server.settings["QDRANT_ALLOW_RECOVERY_MODE"] = str(allowed).lower()
         if not initializes:
-            server.settings["QDRANT_INIT_FILE_PATH"] = str(server.folder / "nowhere" / "mark")
+            server.settings["QDRANT_INIT_FILE_PATH"] = str(server.directory / "nowhere" / "mark")
         server.start()
         created.append(server)
         assert server.client.put("/collections/c", {"vectors": {"size": 2, "distance": "Dot"}}).result is True
@@ -50,7 +50,7 @@ def test_kill_during_loading_restarts_in_recovery_mode(start_server):
     def responds():
         try:
             return server.server_pid() != before and server.client.post("/collections/c/points/count", {})
-        except NotAnswering:
+        except NoResponse:
             return None
     wait_until(responds, "the server responds again", 20).expect_error(500, "Failed to count,  ")
     assert "Qdrant is loaded in recovery mode: " in server.log_text()
@@ -63,7 +63,7 @@ def test_no_restart_after_startup_or_without_recovery_mode(start_server):
     for options in ({"initializes": True}, {"initializes": False, "allowed": False}):
         server = start_server(**options)
         if options["initializes"]:
-            wait_until((server.folder / ".qdrant-initialized").exists, "the init marker file exists")
+            wait_until((server.directory / ".qdrant-initialized").exists, "the init marker file exists")
         os.kill(server.server_pid(), signal.SIGKILL)
         assert server.wait_exit() == 137
 

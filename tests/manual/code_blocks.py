@@ -54,7 +54,7 @@ def run_examples(page: str, server: ServerProcess) -> str:
             # The padding makes a traceback point at the right line of the page.
             exec(compile("\n" * (block.first_line - 1) + text, str(REPOSITORY / page), "exec"), namespace)
         else:
-            output = run_shell(text, server.folder)
+            output = run_shell(text, server.directory)
             assert '"error"' not in output, f"{page}:{block.first_line}\n{output}"
             responses += output
     return responses

@@ -3,13 +3,13 @@
 
 import pytest
 
-from support.deployment import Busy, Deployment
-from support.file_systems import folder_in_memory
+from support.deployment import BackgroundWorkload, Deployment
+from support.file_systems import directory_in_memory
 
 
 @pytest.fixture(scope="module")
 def deployment(tmp_path_factory):
-    with folder_in_memory(tmp_path_factory.mktemp("mission")) as directory:
+    with directory_in_memory(tmp_path_factory.mktemp("mission")) as directory:
         made = Deployment(directory)
         try:
             yield made
@@ -19,4 +19,4 @@ def deployment(tmp_path_factory):
 
 @pytest.fixture
 def busy(deployment):
-    return lambda name, peer: Busy(deployment, name, peer)
+    return lambda name, peer: BackgroundWorkload(deployment, name, peer)

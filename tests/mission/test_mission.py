@@ -15,7 +15,7 @@ import pytest
 from qdrant_client import models
 from qdrant_client.http.exceptions import UnexpectedResponse
 
-from support.deployment import FiledPeer, rows
+from support.deployment import ConfigFilePeer, vectors_for
 from support.server_process import StartFailed, binary_path
 from support.waiting import wait_until
 
@@ -41,7 +41,7 @@ def test_first_peer_needs_a_uri_and_others_bootstrap_from_it(deployment):
     first.start()
     # These peers' addresses are derived from their requests. One enables cluster mode in the environment, the other in a file.
     group.add(uri=None).launch()
-    group.add(uri=None, kind=FiledPeer).launch()
+    group.add(uri=None, kind=ConfigFilePeer).launch()
     for peer in group:
         peer.wait_ready(30)
     group.wait_formed()
@@ -94,7 +94,7 @@ def test_a_collection_has_six_shards(deployment):
 
 
 def test_shards_are_spread_evenly_and_every_peer_knows_the_placement(deployment):
-    views = [deployment.copies(SIX_SHARDS, peer) for peer in deployment.group]
+    views = [deployment.replicas(SIX_SHARDS, peer) for peer in deployment.group]
     assert sorted(views[0]) == [0, 1, 2, 3, 4, 5] and views[0] == views[1] == views[2]
     for peer in deployment.group:
         assert len(deployment.shards_of(SIX_SHARDS, peer.id)) == 2
@@ -126,11 +126,11 @@ def test_shards_move_to_a_new_peer_while_requests_continue(deployment, busy):
         source, shard = group[0], deployment.shards_of(SIX_SHARDS, group[0].id)[0]
         body = {"move_shard": {"shard_id": shard, "from_peer_id": source.id, "to_peer_id": new_peer.id}}
         assert group[2].client.post(f"/collections/{SIX_SHARDS}/cluster", body).result is True
-        deployment.wait_settled(SIX_SHARDS, 6)
+        deployment.wait_replicas_active(SIX_SHARDS, 6)
         work.wait_more()
         second = deployment.shards_of(SIX_SHARDS, group[1].id)[0]
         assert deployment.move(SIX_SHARDS, second, group[1], new_peer)
-        deployment.wait_settled(SIX_SHARDS, 6)
+        deployment.wait_replicas_active(SIX_SHARDS, 6)
         work.wait_more()
     assert deployment.shards_of(SIX_SHARDS, new_peer.id) == sorted([shard, second])
     assert [len(deployment.shards_of(SIX_SHARDS, peer.id)) for peer in group] == [1, 1, 2, 2]
@@ -149,7 +149,7 @@ def test_peer_is_drained_and_removed(deployment, busy):
         for shard in deployment.shards_of(SIX_SHARDS, leaving.id):
             to = min(others, key=lambda peer: len(deployment.shards_of(SIX_SHARDS, peer.id)))
             assert deployment.move(SIX_SHARDS, shard, leaving, to)
-            deployment.wait_settled(SIX_SHARDS, 6)
+            deployment.wait_replicas_active(SIX_SHARDS, 6)
         assert others[1].client.delete(f"/cluster/peer/{leaving.id}").result is True
         group.forget(leaving)
         group.wait_formed(others)
@@ -180,8 +180,8 @@ def test_six_shards_with_replication_factor_two_have_twelve_replicas(deployment)
     assert one.client.delete("/collections/example_collection").result is True
     assert deployment.client(one).recreate_collection(collection_name="replicated", shard_number=6, replication_factor=2,
                                                       vectors_config=VECTORS)
-    deployment.wait_settled("replicated", 12)
-    replicas = deployment.copies("replicated")
+    deployment.wait_replicas_active("replicated", 12)
+    replicas = deployment.replicas("replicated")
     assert len(replicas) == 6 and all(len(peers) == 2 for peers in replicas.values())
     assert [len(deployment.shards_of("replicated", peer.id)) for peer in deployment.group] == [4, 4, 4]
     deployment.upload("replicated", range(300), one)
@@ -197,7 +197,7 @@ def test_replicas_can_be_added_and_dropped_except_the_last_one(deployment, busy)
         for replicas, peer in enumerate((peer for peer in group if peer is not holder), 2):
             body = {"replicate_shard": {"shard_id": 0, "from_peer_id": holder.id, "to_peer_id": peer.id}}
             assert group[0].client.post("/collections/dropped/cluster", body).result is True
-            deployment.wait_settled("dropped", replicas)
+            deployment.wait_replicas_active("dropped", replicas)
             work.wait_more()
     wait_until(lambda: [deployment.local_points("dropped", peer) for peer in group] == [{0: len(deployment.ids["dropped"])}] * 3,
                "every replica reports all points")
@@ -205,7 +205,7 @@ def test_replicas_can_be_added_and_dropped_except_the_last_one(deployment, busy)
     for peer, left in ((deployment.group[2], 2), (deployment.group[0], 1)):
         body = {"drop_replica": {"shard_id": 0, "peer_id": peer.id}}
         assert deployment.group[1].client.post("/collections/dropped/cluster", body).result is True
-        deployment.wait_settled("dropped", left)
+        deployment.wait_replicas_active("dropped", left)
         assert deployment.local_points("dropped", peer) == {}
         deployment.check("dropped")
     last = models.DropReplicaOperation(drop_replica=models.Replica(shard_id=0, peer_id=deployment.group[1].id))
@@ -229,7 +229,7 @@ def test_reads_searches_and_updates_continue_after_a_node_fails(deployment, busy
         work.wait_more()
 
         def dead():
-            replicas = deployment.copies("replicated", other)
+            replicas = deployment.replicas("replicated", other)
             return {replicas[shard][failed.id] for shard in its_shards} == {"Dead"}
         wait_until(dead, "the failed peer's replicas are Dead", 30)
         work.wait_more()
@@ -245,15 +245,15 @@ def test_restarted_node_catches_up(deployment, busy):
     with busy("replicated", group.running()[0]) as work:
         restarted.start(30)
 
-        def settled():
-            states = [state for shard in deployment.copies("replicated", restarted).values() for state in shard.values()]
+        def all_active():
+            states = [state for shard in deployment.replicas("replicated", restarted).values() for state in shard.values()]
             seen.update(states)
             return states == ["Active"] * 12
-        wait_until(settled, lambda: f"all replicas are Active: {deployment.copies('replicated', restarted)}", 60, poll=0.01)
+        wait_until(all_active, lambda: f"all replicas are Active: {deployment.replicas('replicated', restarted)}", 60, poll=0.01)
         work.wait_more()
     assert seen <= {"Active", "Dead", "Recovery", "Partial"}
     group.wait_formed()
-    deployment.wait_settled("replicated", 12)
+    deployment.wait_replicas_active("replicated", 12)
     deployment.check("replicated")
     # All replicas of a shard have the same points, including those written while the peer was down.
     counts = {}
@@ -274,7 +274,7 @@ def test_a_lost_node_is_replaced_by_an_empty_one(deployment, busy):
     # Move its unreplicated shards away first. Losing those is the subject of the next test.
     for shard in deployment.shards_of(SIX_SHARDS, failed.id):
         assert deployment.move(SIX_SHARDS, shard, failed, one)
-    deployment.wait_settled(SIX_SHARDS, 6)
+    deployment.wait_replicas_active(SIX_SHARDS, 6)
     its_shards = deployment.shards_of("replicated", failed.id)
     assert len(its_shards) == 4
     with busy("replicated", other) as work:
@@ -285,11 +285,11 @@ def test_a_lost_node_is_replaced_by_an_empty_one(deployment, busy):
         group.forget(failed)
         new_peer = deployment.join(other)
         assert deployment.shards_of("replicated", new_peer.id) == []
-        for shard, replicas in deployment.copies("replicated").items():
+        for shard, replicas in deployment.replicas("replicated").items():
             if len(replicas) == 1:
                 source, = (peer for peer in group if peer.id in replicas)
                 assert deployment.replicate("replicated", shard, source, new_peer)
-        deployment.wait_settled("replicated", 12)
+        deployment.wait_replicas_active("replicated", 12)
         work.wait_more()
     assert deployment.shards_of("replicated", new_peer.id) == its_shards
     deployment.check("replicated")
@@ -332,7 +332,7 @@ def test_unreplicated_shards_are_recovered_from_a_snapshot(deployment, served_di
     assert deployment.shards_of(SIX_SHARDS, new_peer.id) == []
     assert one.client.post(f"/collections/{SIX_SHARDS}/points/scroll", {}).status >= 500
     assert deployment.client(new_peer).recover_snapshot(SIX_SHARDS, f"{address}/{snapshot.name}", checksum=snapshot.checksum)
-    deployment.wait_settled(SIX_SHARDS, 6)
+    deployment.wait_replicas_active(SIX_SHARDS, 6)
     assert deployment.shards_of(SIX_SHARDS, new_peer.id) == its_shards
     deployment.check(SIX_SHARDS)
     deployment.upload(SIX_SHARDS, range(5000, 5100), new_peer)
@@ -358,7 +358,7 @@ def test_write_consistency_factor_puts_a_write_on_all_replicas(deployment):
                                                       write_consistency_factor=2, vectors_config=VECTORS)
     params = deployment.client(one).get_collection("example_collection").config.params
     assert params.replication_factor == 2 and params.write_consistency_factor == 2
-    deployment.wait_settled("example_collection", 12)
+    deployment.wait_replicas_active("example_collection", 12)
     for i in range(30):
         deployment.upload("example_collection", [i], deployment.group[i % 3])
         for peer in deployment.group:
@@ -367,7 +367,7 @@ def test_write_consistency_factor_puts_a_write_on_all_replicas(deployment):
 
 
 def test_searches_run_concurrently_with_writes(deployment, busy):
-    vectors = rows(range(30))
+    vectors = vectors_for(range(30))
 
     def search(number):
         client = deployment.client(deployment.group[number % 3])

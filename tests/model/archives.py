@@ -27,7 +27,7 @@ def back_up(context: Context, rng: random.Random) -> bool:
     """Takes a backup under faults. The end of the step restores one collection from it, which must succeed."""
     backup = _take_backup(context, context.coordinator(rng))
     if backup:
-        restore = rng.choice([_restore_beside, _restore_beside, _restore_in_place])
+        restore = rng.choice([_restore_under_new_name, _restore_under_new_name, _restore_in_place])
         context.deferred.append(lambda: restore(context, rng, backup))
     return backup is not None
 
@@ -67,7 +67,7 @@ def take_snapshot(context: Context, rng: random.Random) -> bool:
         {one.shard for one in before[0]} == {one.shard for one in before[0] if one.peer == peer_id(peer) and one.state == "Active"})
 
     def recover(name: str) -> Response:
-        return _recover_snapshot(context, peer, name, peer.folder / "snapshots" / source / snapshot.name)
+        return _recover_snapshot(context, peer, name, peer.directory / "snapshots" / source / snapshot.name)
 
     def verify() -> None:
         if complete and source in PLAIN_COLLECTIONS and rng.random() < 0.5:
@@ -96,7 +96,7 @@ def _recover_snapshot(context: Context, peer: Peer, collection: str, file: Path)
             context.statistics["snapshot recoveries interrupted by the autopilot"] += 1
             return None
         return response
-    response: Response = wait_until(attempt, f"snapshot {file.name} is recovered beside the autopilot", ROLLBACK_SECONDS, poll=1)
+    response: Response = wait_until(attempt, f"snapshot {file.name} is recovered while the autopilot runs", ROLLBACK_SECONDS, poll=1)
     return response
 
 
@@ -123,7 +123,7 @@ def _restore_on_healthy_cluster(context: Context, peer: Peer, backup: Archive, b
     wait_until(accepted, f"the restore of backup {backup.name} is accepted", ROLLBACK_SECONDS, poll=1)
 
 
-def _restore_beside(context: Context, rng: random.Random, backup: Archive) -> None:
+def _restore_under_new_name(context: Context, rng: random.Random, backup: Archive) -> None:
     peer, source, name = context.coordinator(rng), rng.choice(COLLECTIONS), f"restored{context.unique_number()}"
     _restore_on_healthy_cluster(context, peer, backup, {"collections": [source], "rename": {source: name}})
     _record_content(context, peer, name, source, backup, "restored backup")

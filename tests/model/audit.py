@@ -15,7 +15,7 @@ READ_SECONDS = 30
 
 
 def audit_points(context: Context, peers: list[Peer], origin: str) -> None:
-    """A scroll visits every shard, while a retrieval asks only the shard that owns the id. A misplaced point fails the second."""
+    """A scroll visits every shard, while a retrieval queries only the shard that owns the id. A misplaced point fails the second."""
     for peer in peers:
         for collection in COLLECTIONS:
             listed = _until_success(lambda: observe(context, peer, reads.scroll_everything, collection, [], origin))

@@ -4,7 +4,7 @@
 from model.context import COLLECTIONS, Context, layout
 from model.points import Json
 from model.testbed import Peer, call, peer_id
-from support.copy_digests import CopiesDiffer, compare_copies
+from support.replica_digests import ReplicasDiverged, compare_replicas
 from support.waiting import wait_until
 
 RECOVERY_SECONDS = 90
@@ -40,8 +40,8 @@ def wait_converged(context: Context) -> None:
         for collection in COLLECTIONS:
             view = layout(context.bed.members[0], collection)
             try:
-                problem = "a transfer or resharding still runs" if view is None or view[1] else compare_copies(context.bed.members, collection)
-            except CopiesDiffer as difference:
+                problem = "a transfer or resharding still runs" if view is None or view[1] else compare_replicas(context.bed.members, collection)
+            except ReplicasDiverged as difference:
                 # Only corruption excuses different content at the same log position, until the anti-entropy check repairs it.
                 if not context.corrupted:
                     raise AssertionError(f"replicas of `{collection}` diverged while health is ok: {difference}") from difference

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from model.context import COLLECTIONS, Context, layout
 from model.testbed import Peer, fill_disk, free_disk, peer_id
-from support.damage import Damage, files_by_kind, shard_folders
+from support.corruption import FileCorruption, files_by_kind, shard_directories
 from support.waiting import let_run, wait_until
 
 Injector = Callable[[Context, Peer, random.Random], Iterator[None]]
@@ -107,13 +107,13 @@ def corrupt_file(context: Context, victim: Peer, rng: random.Random) -> Iterator
     _kill(context, victim)
     witness = next(peer for peer in context.bed.members if peer is not victim)
     wait_until(lambda: _is_out_of_sync(witness, victim), f"the replicas of killed peer {peer_id(victim)} leave their in-sync sets", 60, poll=0.2)
-    folders = [victim.storage / one for one in shard_folders(victim.storage) if files_by_kind(victim.storage / one)]
-    if folders and intact:
-        folder = rng.choice(folders)
-        kinds = files_by_kind(folder)
-        damage = Damage(rng, folder, rng.choice(sorted(kinds)), kinds)
-        damage.apply()
-        context.history.note(f"corrupted {folder.relative_to(victim.storage)} of peer {peer_id(victim)}: {damage}")
+    directories = [victim.storage / one for one in shard_directories(victim.storage) if files_by_kind(victim.storage / one)]
+    if directories and intact:
+        directory = rng.choice(directories)
+        kinds = files_by_kind(directory)
+        corruption = FileCorruption(rng, directory, rng.choice(sorted(kinds)), kinds)
+        corruption.apply()
+        context.history.note(f"corrupted {directory.relative_to(victim.storage)} of peer {peer_id(victim)}: {corruption}")
     yield
     context.bed.start(victim)
 

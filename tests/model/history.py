@@ -44,7 +44,7 @@ class Write:
 class Read:
     """A successful read of those points among `ids` (default: all) that have the field `selector`.
 
-    The result is `points` or `count`. If the read is not `complete`, it may omit points. `origin` says who read, and why.
+    The result is `points` or `count`. If the read is not `complete`, it may omit points. `origin` identifies the reader and the purpose of the read.
     A read of several `pages` resolves an alias again for each page.
     """
 

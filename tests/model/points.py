@@ -33,7 +33,7 @@ def payload(point: int, fields: Fields) -> Json:
 
 
 def vectors(point: int, fields: Fields) -> Json:
-    """Each vector holds the id beside the stamp, so a vector that ends up in another point is noticed."""
+    """Each vector holds both the id and the stamp, so a vector that ends up in another point is noticed."""
     return {name: _vector(name, point, fields[name]) for name in VECTORS if fields.get(name)}
 
 

@@ -38,7 +38,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--steps", type=int, default=1, help="rounds of faults, recovery and audit per seed")
     parser.add_argument("--without", action="append", default=[], choices=sorted([*FAULTS, *OPERATIONS]), metavar="NAME",
                         help="leave out a fault or an operation; may be repeated")
-    parser.add_argument("--folder", type=Path, default=REPOSITORY / "build" / "model", help="where logs and histories are kept")
+    parser.add_argument("--directory", type=Path, default=REPOSITORY / "build" / "model", help="where logs and histories are kept")
     parser.add_argument("--keep", action="store_true", help="also keep the files of seeds without a finding")
     parser.add_argument("--plan", action="store_true", help="print the schedules and run nothing")
     parser.add_argument("--check", type=Path, metavar="HISTORY", help="check a saved history.jsonl and run nothing")
@@ -48,7 +48,7 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--seeds, --jobs and --steps must be at least 1")
     if not any(name not in options.without and not fault.exclusive for name, fault in FAULTS.items()):
         parser.error("--without must leave a fault that suits every cluster")
-    options.folder = options.folder.resolve()
+    options.directory = options.directory.resolve()
     return options
 
 
@@ -61,8 +61,8 @@ def run_isolated(options: argparse.Namespace) -> int:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     began = time.monotonic()
     with tmpfs("/run/netns", 1):
-        outcome = run_seed(options.seed, options.steps, options.folder, frozenset(options.without))
-    (options.folder / "statistics.json").write_text(json.dumps(outcome.statistics))
+        outcome = run_seed(options.seed, options.steps, options.directory, frozenset(options.without))
+    (options.directory / "statistics.json").write_text(json.dumps(outcome.statistics))
     cpu_seconds = sum(sum(resource.getrusage(who)[:2]) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
     counts = Counter(outcome.statistics)
     print(f"seed {options.seed}: {'FINDINGS' if outcome.findings else 'ok'}; {counts['acknowledged writes']} writes acknowledged, "
@@ -75,24 +75,24 @@ def run_isolated(options: argparse.Namespace) -> int:
 
 def supervise(options: argparse.Namespace, seed: int) -> tuple[bool, Counter[str]]:
     """Runs one seed in a child process and prints its report. Returns whether it passed, and its statistics."""
-    folder = options.folder / f"seed{seed}"
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
-    command = [*ISOLATION, sys.executable, __file__, "--isolated", "--folder", str(folder), *seed_arguments(options, seed)]
+    directory = options.directory / f"seed{seed}"
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    command = [*ISOLATION, sys.executable, __file__, "--isolated", "--directory", str(directory), *seed_arguments(options, seed)]
     try:
         child = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
                                timeout=STEP_SECONDS_MAX * options.steps * SLOWDOWN)
         passed, report = child.returncode == 0, child.stdout
     except subprocess.TimeoutExpired as timeout:
         passed, report = False, f"seed {seed}: did not finish within {timeout.timeout:.0f} s\n"
-    counts = folder / "statistics.json"
+    counts = directory / "statistics.json"
     statistics = Counter[str](json.loads(counts.read_text()) if counts.exists() else {})
     if not passed:
         replay = shlex.join([f"QDRANTD_BINARY={binary_path()}", "tests/model/run.py", *seed_arguments(options, seed)])
-        report += f"  replay: {replay}\n  logs and history: {folder}\n"
-    (folder / "report.txt").write_text(report)
+        report += f"  replay: {replay}\n  logs and history: {directory}\n"
+    (directory / "report.txt").write_text(report)
     if passed and not options.keep:
-        shutil.rmtree(folder)
+        shutil.rmtree(directory)
     print(report, end="", flush=True)
     return passed, statistics
 

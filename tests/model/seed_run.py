@@ -21,7 +21,7 @@ from model.points import SCHEMA
 from model.testbed import Peer, Testbed, call, peer_id
 from model.workload import Workload
 from support.server_process import SANITIZER_REPORT
-from support.waiting import DeadlinePassed, let_run, wait_until
+from support.waiting import WaitTimeout, let_run, wait_until
 
 # Health must report an outage that has lasted this long.
 DETECTION_SECONDS = 3.0
@@ -38,15 +38,15 @@ class Outcome:
     precision: float
 
 
-def run_seed(seed: int, steps: int, folder: Path, excluded: frozenset[str]) -> Outcome:
-    """Leaves the servers' logs, `history.jsonl` and `timeline.txt` in `folder`."""
+def run_seed(seed: int, steps: int, directory: Path, excluded: frozenset[str]) -> Outcome:
+    """Leaves the servers' logs, `history.jsonl` and `timeline.txt` in `directory`."""
     with contextlib.ExitStack() as stack:
-        context = Context(Testbed(folder, plan.draw_config(seed), stack), History())
+        context = Context(Testbed(directory, plan.draw_config(seed), stack), History())
         findings = _SeedRun(seed, context).run([plan.draw_step(seed, number, excluded) for number in range(steps)])
     findings += [Finding("sanitizer_report", f"see {peer.log_path}") for peer in context.bed.all_peers if SANITIZER_REPORT.search(peer.log_text())]
     events = context.history.events()
-    history.save(events, folder / "history.jsonl")
-    (folder / "timeline.txt").write_text("".join(f"{event.begin:7.2f} {event.text}\n" for event in events if isinstance(event, Note)))
+    history.save(events, directory / "history.jsonl")
+    (directory / "timeline.txt").write_text("".join(f"{event.begin:7.2f} {event.text}\n" for event in events if isinstance(event, Note)))
     return Outcome(findings, dict(context.statistics), checker.precision(events))
 
 
@@ -67,7 +67,7 @@ class _SeedRun:
                     return findings
         except AssertionError as failure:
             self._save_cluster_state()
-            kind = "no_recovery" if isinstance(failure, DeadlinePassed) else "failure"
+            kind = "no_recovery" if isinstance(failure, WaitTimeout) else "failure"
             return [Finding(kind, str(failure)), *checker.check(self._history.events(), self._context.step_begin)]
         return []
 
@@ -171,7 +171,7 @@ class _SeedRun:
         paths = ["/cluster/health", "/cluster", "/cluster/autopilot", *(f"/collections/{name}/cluster" for name in COLLECTIONS)]
         for peer in self._bed.all_peers:
             state = {path: vars(call(peer, "GET", path, seconds=3)) for path in paths}
-            (peer.folder / "state.json").write_text(json.dumps(state, indent=1))
+            (peer.directory / "state.json").write_text(json.dumps(state, indent=1))
 
 
 def _count_without_quorum(peer: Peer) -> float:

@@ -13,7 +13,7 @@ from typing import Any
 from support.file_systems import tmpfs
 from support.peer_group import PeerGroup
 from support.peer_network import NetworkedPeer, network
-from support.rest_client import Answer, NotAnswering, RestClient
+from support.rest_client import RestResponse, NoResponse, RestClient
 from support.waiting import wait_until
 
 PEERS_MAX = 4
@@ -54,34 +54,34 @@ class Response:
 
 def call(peer: Peer, method: str, path: str, body: Any = None, seconds: float = REQUEST_SECONDS, **query: Any) -> Response:
     """Sends one request on a new connection and never repeats it."""
-    client = RestClient(peer.host, peer.lasting_http_port, timeout=seconds, retry=False)
+    client = RestClient(peer.host, peer.reserved_http_port, timeout=seconds, retry=False)
     try:
-        answer: Answer = client.request(method, path, body, **query)
-    except NotAnswering as failure:
+        raw: RestResponse = client.request(method, path, body, **query)
+    except NoResponse as failure:
         return Response(0, error=repr(failure.__cause__), sent=not isinstance(failure.__cause__, ConnectionRefusedError))
     finally:
         client.close()
-    if answer.status != 200:
-        return Response(answer.status, error=answer.text[:400])
-    if not answer.body.startswith(b"{"):
-        return Response(200, answer.text)
-    document = answer.json
+    if raw.status != 200:
+        return Response(raw.status, error=raw.text[:400])
+    if not raw.body.startswith(b"{"):
+        return Response(200, raw.text)
+    document = raw.json
     return Response(200, document.get("result", document))
 
 
 class Testbed:
     """`members` are the peers of the cluster. Clients use only the `serving` ones, which have been ready since their last start."""
 
-    def __init__(self, folder: Path, config: ClusterConfig, stack: contextlib.ExitStack) -> None:
+    def __init__(self, directory: Path, config: ClusterConfig, stack: contextlib.ExitStack) -> None:
         self.config = config
         self.net = stack.enter_context(network(PEERS_MAX))
         self.members: list[Peer] = []
         self.serving: set[Peer] = set()
         self.impaired: set[Peer] = set()
         self.all_peers: list[Peer] = []
-        self._folder, self._stack = folder, stack
+        self._directory, self._stack = directory, stack
         self._lock = threading.Lock()
-        (folder / "backups").mkdir()
+        (directory / "backups").mkdir()
 
     def form(self) -> None:
         self.add_peer()
@@ -96,10 +96,10 @@ class Testbed:
             place = len(self.all_peers)
             if place == PEERS_MAX:
                 return None
-            folder = self._folder / f"peer{FIRST_PEER_ID + place}"
-            disk = self._stack.enter_context(tmpfs(folder / "disk", DISK_MIB))
+            directory = self._directory / f"peer{FIRST_PEER_ID + place}"
+            disk = self._stack.enter_context(tmpfs(directory / "disk", DISK_MIB))
             contacts = sorted(self.members, key=lambda member: member in self.impaired)
-            peer = Peer(folder, self.net, place, storage=disk / "storage", peer_id=FIRST_PEER_ID + place, settings=self._settings(),
+            peer = Peer(directory, self.net, place, storage=disk / "storage", peer_id=FIRST_PEER_ID + place, settings=self._settings(),
                         bootstrap=[member.p2p_uri for member in contacts])
             self._stack.callback(peer.kill)
             self.all_peers.append(peer)
@@ -117,7 +117,7 @@ class Testbed:
 
     def _settings(self) -> dict[str, str]:
         settings = {
-            "BACKUPS__FOLDER": self._folder / "backups",
+            "BACKUPS__FOLDER": self._directory / "backups",
             "CLUSTER__AUTOPILOT__ENABLED": str(self.config.autopilot).lower(),
             "CLUSTER__AUTOPILOT__GRACE_SEC": 2,
             "CLUSTER__CONSENSUS__BOOTSTRAP_TIMEOUT_SEC": READY_SECONDS,

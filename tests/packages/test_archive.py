@@ -17,7 +17,7 @@ def assert_stores_and_searches(server):
 
 
 def test_runs_from_any_directory(new_package, new_server, tmp_path):
-    destination = tmp_path / "a folder"
+    destination = tmp_path / "a directory"
     destination.mkdir()
     subprocess.run(["tar", "-C", destination, "-xf", new_package("archive")], check=True)
     unpacked, = destination.iterdir()
@@ -34,7 +34,7 @@ def test_runs_from_any_directory(new_package, new_server, tmp_path):
 
 @pytest.mark.deep
 @pytest.mark.parametrize("suite", ["bookworm", "trixie", "jammy", "noble"])
-def test_runs_on_distribution(suite, new_package, bare_root, new_server, say, stopwatch):
+def test_runs_on_distribution(suite, new_package, bare_root, new_server, print_result, stopwatch):
     root, archive = bare_root(suite), new_package("archive")
     root.put(archive, "/packages/qdrantd.tar.gz")
     elapsed = stopwatch()
@@ -43,5 +43,5 @@ def test_runs_on_distribution(suite, new_package, bare_root, new_server, say, st
     server.prefix, server.binary = root.prefix(), f"/opt/{archive.name.removesuffix('.tar.gz')}/bin/qdrantd"
     assert_stores_and_searches(server.start())
     system = root.run("sh", "-c", '. /etc/os-release; echo "$PRETTY_NAME, $(ldd --version | head -n 1)"').strip()
-    say(f"unpacked and searched after {elapsed()} on {system}")
+    print_result(f"unpacked and searched after {elapsed()} on {system}")
     server.kill()

@@ -21,16 +21,16 @@ def engine(distributions, tmp_path):
     """A container engine with a locally built base image, so that no registry is needed."""
     with ContainerEngine(tmp_path) as engine:
         base = tmp_path / "base.tar"
-        subprocess.run([*AS_ROOT, "tar", "-C", distributions("bookworm").folder, "-cf", base, "."], check=True)
+        subprocess.run([*AS_ROOT, "tar", "-C", distributions("bookworm").directory, "-cf", base, "."], check=True)
         engine.run("docker", "import", base, "debian:bookworm-slim")
         yield engine
 
 
 @pytest.mark.deep
-def test_three_peer_cluster_survives_a_kill_and_a_restart(engine, tmp_path, say, stopwatch):
+def test_three_peer_cluster_survives_a_kill_and_a_restart(engine, tmp_path, print_result, stopwatch):
     elapsed = stopwatch()
     engine.run(sys.executable, PACKAGE, "image", "--binary", binary_path(), "--out", tmp_path / "packages")
-    say(f"the image is built after {elapsed()}")
+    print_result(f"the image is built after {elapsed()}")
     clients = [CurlClient(engine.inside, port) for port in (6333, 6343, 6353)]
 
     def compose(*arguments):
@@ -38,7 +38,7 @@ def test_three_peer_cluster_survives_a_kill_and_a_restart(engine, tmp_path, say,
 
     def wait_for_cluster():
         def formed():
-            return all(client.ready() and len(client.ask("GET", "/cluster")["peers"]) == 3 for client in clients)
+            return all(client.ready() and len(client.request("GET", "/cluster")["peers"]) == 3 for client in clients)
         wait_until(formed, lambda: compose("logs", "--tail", "30"), 90, poll=0.2)
 
     def wait_for_all_points():
@@ -46,9 +46,9 @@ def test_three_peer_cluster_survives_a_kill_and_a_restart(engine, tmp_path, say,
     try:
         compose("up", "--detach", "--no-build")
         wait_for_cluster()
-        say(f"three peers are ready after {elapsed()}")
-        clients[0].ask("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}, "shard_number": 3, "replication_factor": 2})
-        clients[1].ask("PUT", "/collections/first/points?wait=true", {"points": [{"id": number, "vector": [number, 1]} for number in range(300)]})
+        print_result(f"three peers are ready after {elapsed()}")
+        clients[0].request("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}, "shard_number": 3, "replication_factor": 2})
+        clients[1].request("PUT", "/collections/first/points?wait=true", {"points": [{"id": number, "vector": [number, 1]} for number in range(300)]})
 
         killed = compose("ps", "-q", "qdrant_node_3").strip()
         # Kill the process directly. The engine would treat `docker kill` as an intentional stop and not restart the container.

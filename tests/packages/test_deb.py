@@ -25,11 +25,11 @@ class Service(CurlClient):
         wait_until(self.ready, lambda: self.run("journalctl", "--no-pager", "-u", "qdrantd"), 30, poll=0.1)
 
     def nearest(self):
-        return self.ask("POST", "/collections/first/points/query", {"query": [0.2, 0.8], "limit": 1})["points"][0]["id"]
+        return self.request("POST", "/collections/first/points/query", {"query": [0.2, 0.8], "limit": 1})["points"][0]["id"]
 
 
 @pytest.mark.deep
-def test_install_upgrade_remove_and_purge(new_package, bare_root, say, stopwatch):
+def test_install_upgrade_remove_and_purge(new_package, bare_root, print_result, stopwatch):
     root = bare_root("bookworm")
     older, newer = (root.put(new_package("deb", version), f"/packages/{version}.deb") for version in ("0.0.1", "0.0.2"))
     elapsed = stopwatch()
@@ -37,7 +37,7 @@ def test_install_upgrade_remove_and_purge(new_package, bare_root, say, stopwatch
     root.run("apt-get", "install", "-y", "--no-install-recommends", "systemd-sysv", "curl")
     # systemd is not running yet, so the installation must not try to start the service.
     root.run("apt-get", "install", "-y", "--no-install-recommends", older)
-    say(f"the package is installed on minimal Debian after {elapsed()}")
+    print_result(f"the package is installed on minimal Debian after {elapsed()}")
     assert root.run("stat", "-c", "%U %a", "/var/lib/qdrantd").split() == ["qdrantd", "750"]
     assert root.run("stat", "-c", "%U %G %a", "/etc/qdrantd/config.yaml", "/etc/qdrantd/environment").splitlines() == [
         "root qdrantd 640", "root root 600"]
@@ -45,14 +45,14 @@ def test_install_upgrade_remove_and_purge(new_package, bare_root, say, stopwatch
     with BootedRoot(root) as machine:
         service = Service(machine)
         service.wait_ready()
-        say(f"the system has booted and the service is ready after {elapsed()}")
+        print_result(f"the system has booted and the service is ready after {elapsed()}")
         assert service.property("User") == "qdrantd"
         assert "mincore" in service.property("SystemCallFilter").split()
         listening = machine.run("cat", "/proc/net/tcp")
         assert f"0100007F:{6333:04X}" in listening and f"00000000:{6333:04X}" not in listening, "the server must listen on localhost only"
-        service.ask("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}})
-        service.ask("PUT", "/collections/first/points?wait=true", UPSERT)
-        assert service.ask("POST", "/collections/first/snapshots")["size"] > 0
+        service.request("PUT", "/collections/first", {"vectors": {"size": 2, "distance": "Cosine"}})
+        service.request("PUT", "/collections/first/points?wait=true", UPSERT)
+        assert service.request("POST", "/collections/first/snapshots")["size"] > 0
         assert service.nearest() == 1
 
         machine.run("sed", "-i", "s/^log_level: INFO/log_level: WARN/", "/etc/qdrantd/config.yaml")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 from support.server_process import REPOSITORY, binary_path
 from support.waiting import wait_until
 
@@ -39,7 +39,7 @@ def test_notebook_session(new_package, tmp_path):
     def stopped():
         try:
             client.get("/readyz")
-        except NotAnswering:
+        except NoResponse:
             return True
         return False
     wait_until(stopped, "the server exits after its interpreter is killed")
@@ -56,7 +56,7 @@ def test_installed_from_the_repository(tmp_path):
 
 @pytest.mark.deep
 @pytest.mark.parametrize("suite", ["bookworm", "trixie"])
-def test_installs_on_minimal_debian(suite, new_package, bare_root, say, stopwatch):
+def test_installs_on_minimal_debian(suite, new_package, bare_root, print_result, stopwatch):
     root = bare_root(suite)
     wheel = root.put(new_package("wheel"), f"/{new_package('wheel').name}")
     elapsed = stopwatch()
@@ -69,4 +69,4 @@ def test_installs_on_minimal_debian(suite, new_package, bare_root, say, stopwatc
     printed = root.run("/venv/bin/python", "-W", "ignore", "-c",
                        "import qdrantd\nwith qdrantd.Server() as server: print(server.client().get_collections())")
     assert printed == "collections=[]\n"
-    say(f"the first response in Python on minimal Debian arrived after {elapsed()}")
+    print_result(f"the first response in Python on minimal Debian arrived after {elapsed()}")

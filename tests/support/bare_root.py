@@ -18,26 +18,26 @@ CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
 
 
 class BareRoot:
-    def __init__(self, folder):
-        self.folder = Path(folder)
+    def __init__(self, directory):
+        self.directory = Path(directory)
 
     @classmethod
-    def make(cls, folder, suite):
+    def make(cls, directory, suite):
         # All Ubuntu releases use the same script, and Debian's debootstrap does not know the newest ones by name.
         where = [UBUNTU, "/usr/share/debootstrap/scripts/gutsy"] if suite in UBUNTU_SUITES else [DEBIAN]
-        done = subprocess.run([*AS_ROOT, "debootstrap", "--variant=minbase", suite, str(folder), *where], capture_output=True, text=True, check=False)
+        done = subprocess.run([*AS_ROOT, "debootstrap", "--variant=minbase", suite, str(directory), *where], capture_output=True, text=True, check=False)
         assert done.returncode == 0, f"debootstrap {suite} failed: {done.stdout[-2000:]}{done.stderr}"
-        return cls(folder)
+        return cls(directory)
 
-    def copy(self, folder):
-        subprocess.run([*AS_ROOT, "cp", "-a", "--reflink=auto", str(self.folder), str(folder)], check=True)
-        return type(self)(folder)
+    def copy(self, directory):
+        subprocess.run([*AS_ROOT, "cp", "-a", "--reflink=auto", str(self.directory), str(directory)], check=True)
+        return type(self)(directory)
 
     def remove(self):
-        subprocess.run([*AS_ROOT, "rm", "-rf", "--one-file-system", str(self.folder)], check=True)
+        subprocess.run([*AS_ROOT, "rm", "-rf", "--one-file-system", str(self.directory)], check=True)
 
     def path(self, inside):
-        return self.folder / str(inside).lstrip("/")
+        return self.directory / str(inside).lstrip("/")
 
     def put(self, file, inside):
         """Copies a file from the host and returns its path inside the root."""
@@ -52,7 +52,7 @@ class BareRoot:
 
     def prefix(self):
         """Returns the prefix that runs a command inside the root. All child processes exit with the command."""
-        return [*AS_ROOT, "unshare", "--mount", "--pid", "--fork", "--kill-child", f"--mount-proc={self.folder}/proc", "chroot", str(self.folder)]
+        return [*AS_ROOT, "unshare", "--mount", "--pid", "--fork", "--kill-child", f"--mount-proc={self.directory}/proc", "chroot", str(self.directory)]
 
     def _environment(self, variables):
         inherited = {name: value for name, value in os.environ.items() if name.upper().startswith(INHERITED_VARIABLES) and name != "PIP_FIND_LINKS"}

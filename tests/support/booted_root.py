@@ -23,7 +23,7 @@ class BootedRoot:
 
     def __enter__(self):
         self.process = subprocess.Popen(
-            [*AS_ROOT, "systemd-nspawn", "--register=no", "--keep-unit", "--private-network", "--quiet", "-D", str(self.root.folder), "--boot"],
+            [*AS_ROOT, "systemd-nspawn", "--register=no", "--keep-unit", "--private-network", "--quiet", "-D", str(self.root.directory), "--boot"],
             stdin=subprocess.DEVNULL, stdout=self.console, stderr=subprocess.STDOUT)
         try:
             wait_until(self._booted, self.log, 60, poll=0.2)

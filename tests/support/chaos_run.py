@@ -9,12 +9,12 @@ import time
 from dataclasses import dataclass, field
 
 from support.cluster_faults import ClusterFaults, PeerDisk
-from support.copy_digests import wait_copies_equal
 from support.file_systems import no_periodic_write_back
 from support.peer_group import PeerGroup
 from support.peer_network import NetworkedPeer, network
-from support.point_checker import Undecided, excerpt, judge
+from support.point_checker import Undecided, excerpt, find_violations
 from support.point_history import Clock, PointClient, merged
+from support.replica_digests import wait_replicas_converged
 from support.server_process import SANITIZER_REPORT
 from support.shard_transfers import ShardTransfers
 from support.waiting import let_run, wait_until
@@ -61,21 +61,21 @@ class Plan:
 class Report:
     acknowledged_writes: int = 0
     acknowledged_reads: int = 0
-    unanswered: int = 0
+    unacknowledged: int = 0
     steady_per_second: float = 0
     faults: list = field(default_factory=list)
     writes_again_seconds: float = 0
-    equal_seconds: float = 0
+    convergence_seconds: float = 0
     transfers: str = "no transfers"
     wrong: list = field(default_factory=list)
     undecided: list = field(default_factory=list)
 
     def lines(self):
-        yield (f"{self.acknowledged_writes} writes and {self.acknowledged_reads} reads acknowledged, {self.unanswered} writes without response; "
+        yield (f"{self.acknowledged_writes} writes and {self.acknowledged_reads} reads acknowledged, {self.unacknowledged} writes without response; "
                f"{self.steady_per_second:.0f}/s before the faults; {self.transfers}")
         yield from (f"  {fault}" for fault in self.faults)
-        yield (f"  after healing: writes through every peer in {self.writes_again_seconds:.1f} s, replicas converged in {self.equal_seconds:.1f} s; "
-               f"{len(self.wrong)} points wrong, {len(self.undecided)} undecided")
+        yield (f"  after healing: writes through every peer in {self.writes_again_seconds:.1f} s, "
+               f"replicas converged in {self.convergence_seconds:.1f} s; {len(self.wrong)} points wrong, {len(self.undecided)} undecided")
 
 
 def _make_collection(cluster, plan):
@@ -85,15 +85,15 @@ def _make_collection(cluster, plan):
     probe = {"points": [{"id": POINTS, "vector": [1, 1, 1, 1]}]}
     for peer in cluster:
         wait_until(lambda peer=peer: peer.client.put(f"/collections/{COLLECTION}/points", probe, wait=True, timeout=5).status == 200,
-                   f"a first write through {peer.folder.name} succeeds", 30, poll=0.1)
+                   f"a first write through {peer.directory.name} succeeds", 30, poll=0.1)
     assert cluster[0].client.post(f"/collections/{COLLECTION}/points/delete", {"points": [POINTS]}, wait=True).status == 200
 
 
 class ChaosRun:
-    """`folder` receives the peers' logs and disks and must be empty. Requires root for namespaces and mounts."""
+    """`directory` receives the peers' logs and disks and must be empty. Requires root for namespaces and mounts."""
 
-    def __init__(self, folder, plan, seed):
-        self._folder, self._plan, self._seed = folder, plan, seed
+    def __init__(self, directory, plan, seed):
+        self._directory, self._plan, self._seed = directory, plan, seed
         self.report = Report()
 
     def run(self):
@@ -101,7 +101,7 @@ class ChaosRun:
         with contextlib.ExitStack() as stack:
             net = stack.enter_context(network(self._plan.peers))
             stack.enter_context(no_periodic_write_back())
-            disks = [PeerDisk(self._folder / f"disk{n}") for n in range(self._plan.peers)]
+            disks = [PeerDisk(self._directory / f"disk{n}") for n in range(self._plan.peers)]
             for disk in disks:
                 disk.open()
                 stack.callback(disk.close)
@@ -109,7 +109,7 @@ class ChaosRun:
 
             def make(kind, **options):
                 place = next(numbers)
-                peer = kind(self._folder / f"peer{place}", net=net, place=place, storage=disks[place].mounted_at / "storage", **options)
+                peer = kind(self._directory / f"peer{place}", net=net, place=place, storage=disks[place].mounted_at / "storage", **options)
                 stack.callback(peer.kill)
                 return peer
             # The disk space guard keeps twice the WAL capacity free.
@@ -128,11 +128,11 @@ class ChaosRun:
         # In a split brain, a later payload update on one side replaces the whole point written earlier on the other side (last write wins).
         # No linearization explains that, so such runs make no payload updates.
         changes = "both_write" not in self._plan.faults
-        clients = [PointClient(f"client {n} at {peer.folder.name}", peer, COLLECTION, points, self._seed.rng(f"client {n}"), numbers, clock, stop,
+        clients = [PointClient(f"client {n} at {peer.directory.name}", peer, COLLECTION, points, self._seed.rng(f"client {n}"), numbers, clock, stop,
                                working, changes)
                    for n, peer in enumerate(list(cluster) * CLIENTS_PER_PEER)]
         # The probes are not started as threads. This thread calls them after all faults are healed.
-        probes = [PointClient(f"probe at {peer.folder.name}", peer, COLLECTION, points, self._seed.rng("probe"), numbers, clock, stop)
+        probes = [PointClient(f"probe at {peer.directory.name}", peer, COLLECTION, points, self._seed.rng("probe"), numbers, clock, stop)
                   for peer in cluster]
         faults = ClusterFaults(net, cluster, disks, COLLECTION, self._seed.rng("faults"))
         transfers = ShardTransfers(cluster, COLLECTION, self._plan.factor, self._seed.rng("transfers"), stop, working)
@@ -158,16 +158,16 @@ class ChaosRun:
         failures = [thread.failure for thread in threads if thread.failure]
         assert not failures, failures
         begin = time.monotonic()
-        wait_copies_equal(cluster, COLLECTION, HEALED_SECONDS, None if self._plan.transfers else self._plan.factor)
-        self.report.equal_seconds = time.monotonic() - begin
+        wait_replicas_converged(cluster, COLLECTION, HEALED_SECONDS, None if self._plan.transfers else self._plan.factor)
+        self.report.convergence_seconds = time.monotonic() - begin
         # Add the final state of every point to the history.
         for probe in probes:
             for point in points:
                 for strong in (True, False):
                     wait_until(lambda: probe.read(point, strong), f"a read {probe.name} succeeds", HEALED_SECONDS, poll=0.1)
         if self._plan.transfers:
-            self.report.transfers = f"{transfers.started} transfers started, {transfers.ended} finished, {transfers.refused} rejected"
-            assert transfers.started, f"no transfer ran: {transfers.last_refusal}"
+            self.report.transfers = f"{transfers.started} transfers started, {transfers.ended} finished, {transfers.rejected} rejected"
+            assert transfers.started, f"no transfer ran: {transfers.last_rejection}"
         self._check_history([*clients, *probes], faults, clock)
 
     def _measure_steady(self, clock):
@@ -205,17 +205,17 @@ class ChaosRun:
         """Pauses the clients, so that the replicas reach the same sequence number, and compares the replicas."""
         fault.seen_until = time.monotonic()
         working.clear()
-        wait_copies_equal(cluster, COLLECTION, HEALED_SECONDS)
-        fault.equal = time.monotonic() - fault.seen_until
+        wait_replicas_converged(cluster, COLLECTION, HEALED_SECONDS)
+        fault.convergence_seconds = time.monotonic() - fault.seen_until
         working.set()
 
     def _check_history(self, clients, faults, clock):
         self.report.acknowledged_writes, self.report.acknowledged_reads = clock.total()
         for point in range(POINTS):
-            history = merged(clients, point, faults.cut_off, faults.split)
-            self.report.unanswered += sum(one.open for one in history)
+            history = merged(clients, point, faults.without_quorum, faults.split)
+            self.report.unacknowledged += sum(one.open for one in history)
             try:
-                violations = judge(history)
+                violations = find_violations(history)
             except Undecided as undecided:
                 self.report.undecided.append(f"point {point}: {undecided}")
                 continue

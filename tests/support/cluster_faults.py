@@ -7,7 +7,7 @@ import time
 from dataclasses import dataclass, field
 
 from support.file_systems import Filler, copy_image, ext4, make_ext4_image
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.server_process import StartFailed
 from support.waiting import let_run, wait_until
 
@@ -18,11 +18,11 @@ START_SECONDS = 60
 class PeerDisk:
     """An ext4 image that holds the storage of one peer. Only fsynced data survives a power loss."""
 
-    def __init__(self, folder):
-        self._folder = folder
-        folder.mkdir(parents=True)
-        self._images = [folder / "one.img", folder / "other.img"]
-        self.mounted_at = folder / "disk"
+    def __init__(self, directory):
+        self._directory = directory
+        directory.mkdir(parents=True)
+        self._images = [directory / "one.img", directory / "other.img"]
+        self.mounted_at = directory / "disk"
         make_ext4_image(self._images[0], DISK_MIB)
         self._mount = None
 
@@ -35,7 +35,7 @@ class PeerDisk:
             self._mount.close()
             self._mount = None
 
-    def cut(self):
+    def lose_power(self):
         """Simulates a power loss. Call this right after killing the peer."""
         copy_image(*self._images)
         self.close()
@@ -44,7 +44,7 @@ class PeerDisk:
 
 
 @dataclass
-class Injected:
+class InjectedFault:
     """The record of an injected fault. `begin` and `end` are monotonic clock times."""
 
     name: str
@@ -53,15 +53,15 @@ class Injected:
     end: float = 0.0
     gap: float = field(default=0.0)  # longest time without an acknowledged write, during the fault and 10 s after
     seen_until: float = math.inf  # when the clients were paused
-    equal: float | None = None  # seconds from then until the replicas converged, if they were compared
+    convergence_seconds: float | None = None  # seconds from then until the replicas converged, if they were compared
 
     def __str__(self):
-        compared = "" if self.equal is None else f", replicas converged in {self.equal:.1f} s"
+        compared = "" if self.convergence_seconds is None else f", replicas converged in {self.convergence_seconds:.1f} s"
         return f"{self.name} of {self.victim}: {self.end - self.begin:.1f} s, no write for {self.gap:.1f} s{compared}"
 
 
 class ClusterFaults:
-    """`inject(name)` injects a fault, waits, heals it and returns its record. `cut_off` lists when peers had no quorum."""
+    """`inject(name)` injects a fault, waits, heals it and returns its record. `without_quorum` lists when peers had no quorum."""
 
     NAMES = ("kill", "pause", "partition", "one_way", "primary_isolated", "disk_full", "restart_all", "power_cut")
     # These faults run only on request. They last long enough for degraded primaries to accept writes without quorum, which are merged
@@ -70,13 +70,13 @@ class ClusterFaults:
 
     def __init__(self, net, cluster, disks, collection, rng):
         self._net, self._cluster, self._disks, self._collection, self._rng = net, cluster, disks, collection, rng
-        self.cut_off = []
+        self.without_quorum = []
         self.split = []  # (begin, end) of each split brain
         self.healed_at = 0.0
 
     def inject(self, name):
         victim = self._primary() if name == "primary_isolated" else self._rng.choice(self._cluster.peers)
-        fault = Injected(name, victim.folder.name, time.monotonic())
+        fault = InjectedFault(name, victim.directory.name, time.monotonic())
         getattr(self, f"_{name}")(victim)
         fault.end = time.monotonic()
         return fault
@@ -134,14 +134,14 @@ class ClusterFaults:
         clean = self._rng.random() < 0.5
         with self._without_majority(self._cluster.peers):
             for peer in self._cluster:
-                peer.ask_to_stop() if clean else peer.kill()
+                peer.request_stop() if clean else peer.kill()
             for peer in self._cluster:
                 if clean:
-                    assert peer.wait_exit() == 0, f"{peer.folder.name} did not shut down cleanly\n{peer.log_tail()}"
+                    assert peer.wait_exit() == 0, f"{peer.directory.name} did not shut down cleanly\n{peer.log_tail()}"
             for peer in self._cluster:
                 peer.launch()
             for peer in self._cluster:
-                peer.wait_answering(START_SECONDS)
+                peer.wait_live(START_SECONDS)
             self._cluster.wait_formed()
 
     def _most_killed(self, victim):
@@ -164,7 +164,7 @@ class ClusterFaults:
 
     def _power_cut(self, victim):
         victim.kill()
-        self._disks[victim.place].cut()
+        self._disks[victim.place].lose_power()
         let_run(self._rng.uniform(0.5, 3))
         self._start(victim)
 
@@ -177,9 +177,9 @@ class ClusterFaults:
     def _start(peer):
         """Waits for liveness, not readiness, because a peer cannot become ready while the others are down."""
         try:
-            peer.launch().wait_answering(START_SECONDS)
+            peer.launch().wait_live(START_SECONDS)
         except AssertionError as failed:
-            raise StartFailed(f"{peer.folder.name} failed to restart: {failed}", None) from failed
+            raise StartFailed(f"{peer.directory.name} failed to restart: {failed}", None) from failed
 
     @contextlib.contextmanager
     def _without_majority(self, peers):
@@ -187,14 +187,14 @@ class ClusterFaults:
         try:
             yield
         finally:
-            self.cut_off += [(peer, begin, time.monotonic()) for peer in peers]
+            self.without_quorum += [(peer, begin, time.monotonic()) for peer in peers]
 
     def _all_replicas_in_sync(self):
         """Returns whether every peer reports every replica as Active and none as a degraded primary."""
         for peer in self._cluster:
             try:
                 view = peer.client.get(f"/collections/{self._collection}/cluster")
-            except NotAnswering:
+            except NoResponse:
                 return False
             if view.status != 200:
                 return False
@@ -207,7 +207,7 @@ class ClusterFaults:
         """Returns a random peer among those that hold a replica of a random shard."""
         views = {}
         for peer in self._cluster:
-            with contextlib.suppress(NotAnswering, AssertionError):
+            with contextlib.suppress(NoResponse, AssertionError):
                 for shard in peer.client.get(f"/collections/{self._collection}/cluster").result["local_shards"]:
                     views.setdefault(shard["shard_id"], []).append(peer)
         holders = views[self._rng.choice(sorted(views))] if views else self._cluster.peers

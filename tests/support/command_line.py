@@ -16,15 +16,15 @@ SECONDS = 60
 class CommandLine:
     """Runs `qdrantd COMMAND …` against a server, in a separate working directory."""
 
-    def __init__(self, server: ServerProcess, folder: Path) -> None:
+    def __init__(self, server: ServerProcess, directory: Path) -> None:
         self.url = f"http://{server.host}:{server.http_port}"
-        self.folder = folder
+        self.directory = directory
 
     def run(self, *words: str | Path, status: int = 0, stdin: str | None = None, url: str | None = None,
             **variables: str) -> subprocess.CompletedProcess[str]:
         """Runs a command and asserts that it exits with `status`."""
         clean = {name: value for name, value in os.environ.items() if not name.startswith(("QDRANT", "http_proxy"))}
-        done = subprocess.run([str(binary_path()), *map(str, words)], cwd=self.folder, text=True, input=stdin or "", capture_output=True,
+        done = subprocess.run([str(binary_path()), *map(str, words)], cwd=self.directory, text=True, input=stdin or "", capture_output=True,
                               timeout=SECONDS, env={**clean, "QDRANTD_URL": url or self.url, **variables})
         assert done.returncode == status, f"{words} ended with {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done
@@ -33,7 +33,7 @@ class CommandLine:
         return json.loads(self.run(*words, "--json", **more).stdout)
 
     def file(self, name: str, content: str | bytes) -> Path:
-        path = self.folder / name
+        path = self.directory / name
         path.write_bytes(content.encode() if isinstance(content, str) else content)
         return path
 

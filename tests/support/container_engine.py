@@ -13,10 +13,10 @@ from support.waiting import wait_until
 
 
 class ContainerEngine:
-    """`with ContainerEngine(folder) as engine: engine.run("docker", "images")`."""
+    """`with ContainerEngine(directory) as engine: engine.run("docker", "images")`."""
 
-    def __init__(self, folder):
-        self.folder = Path(folder)
+    def __init__(self, directory):
+        self.directory = Path(directory)
         # The path of a Unix socket must be short.
         self.socket = Path("/run") / f"qdrantd-test-{os.getpid()}.sock"
         # Use the packaged client. Another one earlier on PATH may need plugins to build images.
@@ -24,19 +24,19 @@ class ContainerEngine:
         self.processes = []
 
     def _start(self, *words):
-        with open(self.folder / "engine.log", "ab") as log:
+        with open(self.directory / "engine.log", "ab") as log:
             self.processes.append(subprocess.Popen([*AS_ROOT, *words], stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT))
 
     def _pid(self):
-        return (self.folder / "pid").read_text().strip()
+        return (self.directory / "pid").read_text().strip()
 
     def _responds(self):
-        assert self.processes[0].poll() is None, (self.folder / "engine.log").read_text()[-4000:]
+        assert self.processes[0].poll() is None, (self.directory / "engine.log").read_text()[-4000:]
         return subprocess.run([*AS_ROOT, "docker", "info"], env=self.environment, capture_output=True, check=False).returncode == 0
 
     def __enter__(self):
-        self._start("unshare", "--net", "sh", "-c", 'ip link set lo up && exec dockerd "$@"', "sh", "--data-root", str(self.folder / "data"),
-                    "--exec-root", str(self.folder / "run"), "--pidfile", str(self.folder / "pid"), "-H", f"unix://{self.socket}")
+        self._start("unshare", "--net", "sh", "-c", 'ip link set lo up && exec dockerd "$@"', "sh", "--data-root", str(self.directory / "data"),
+                    "--exec-root", str(self.directory / "run"), "--pidfile", str(self.directory / "pid"), "-H", f"unix://{self.socket}")
         try:
             wait_until(self._responds, "the container engine responds", 60, poll=0.2)
             # slirp4netns forwards the namespace's outbound traffic.
@@ -54,7 +54,7 @@ class ContainerEngine:
         for process in self.processes[1:]:
             subprocess.run([*AS_ROOT, "kill", str(process.pid)], check=True)
             process.wait(60)
-        subprocess.run([*AS_ROOT, "rm", "-rf", "--one-file-system", str(self.folder / "data"), str(self.socket)], check=True)
+        subprocess.run([*AS_ROOT, "rm", "-rf", "--one-file-system", str(self.directory / "data"), str(self.socket)], check=True)
 
     def run(self, *words):
         """Runs a command against this daemon and returns its output."""

@@ -3,7 +3,7 @@
 
 import json
 
-from support.waiting import Refused
+from support.waiting import RequestRejected
 
 
 class CurlClient:
@@ -13,7 +13,7 @@ class CurlClient:
         self.run = run
         self.address = f"http://127.0.0.1:{port}"
 
-    def ask(self, method, path, body=None):
+    def request(self, method, path, body=None):
         """Sends a request and returns its result. Fails on an error status."""
         words = ["-H", "Content-Type: application/json", "-d", json.dumps(body)] if body is not None else []
         return json.loads(self.run("curl", "-sS", "--fail-with-body", "-X", method, self.address + path, *words))["result"]
@@ -23,8 +23,8 @@ class CurlClient:
         return self.run("sh", "-c", f"curl -s -o /dev/null -w '%{{http_code}}' {self.address}/readyz || true") == "200"
 
     def count(self, collection):
-        """Returns the number of points. An error is raised as Refused, so that `wait_until` retries."""
+        """Returns the number of points. An error is raised as RequestRejected, so that `wait_until` retries."""
         try:
-            return self.ask("POST", f"/collections/{collection}/points/count", {"exact": True})["count"]
+            return self.request("POST", f"/collections/{collection}/points/count", {"exact": True})["count"]
         except AssertionError as error:
-            raise Refused(str(error)) from error
+            raise RequestRejected(str(error)) from error

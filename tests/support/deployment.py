@@ -9,24 +9,24 @@ from qdrant_client import QdrantClient, models
 
 from support.peer_group import PeerGroup
 from support.peer_process import PeerProcess
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import SLOWDOWN, wait_until
 
 SIZE = 300
 
 
-def rows(ids):
+def vectors_for(ids):
     """Returns a deterministic vector for each id."""
     return {i: numpy.random.default_rng(i).standard_normal(SIZE).round(4).tolist() for i in ids}
 
 
-class FiledPeer(PeerProcess):
+class ConfigFilePeer(PeerProcess):
     """A peer that reads the guide's cluster settings from the default configuration file instead of the environment."""
 
-    def __init__(self, folder, **options):
-        super().__init__(folder, **options)
+    def __init__(self, directory, **options):
+        super().__init__(directory, **options)
         self.settings = {name: value for name, value in self.settings.items() if not name.startswith("QDRANT__CLUSTER")}
-        file = self.folder / "config" / "config.yaml"
+        file = self.directory / "config" / "config.yaml"
         file.parent.mkdir()
         file.write_text(f"cluster:\n  enabled: true\n  p2p:\n    port: {self.p2p_port}\n  consensus:\n    tick_period_ms: 100\n")
 
@@ -34,8 +34,8 @@ class FiledPeer(PeerProcess):
 class Deployment:
     """A changing set of peers, and the point ids that each collection must contain."""
 
-    def __init__(self, folder):
-        self._folder = folder
+    def __init__(self, directory):
+        self._directory = directory
         self._numbers = itertools.count(1)
         self._peers = []
         self._clients = {}
@@ -43,7 +43,7 @@ class Deployment:
         self.ids = {}
 
     def _make(self, kind=PeerProcess, **options):
-        self._peers.append(kind(self._folder / f"node{next(self._numbers)}", **options))
+        self._peers.append(kind(self._directory / f"node{next(self._numbers)}", **options))
         return self._peers[-1]
 
     def end(self):
@@ -67,7 +67,7 @@ class Deployment:
 
     # -- replicas -----------------------------------------------------------------------------
 
-    def copies(self, name, peer=None):
+    def replicas(self, name, peer=None):
         """Returns {shard: {peer id: state}} as seen by one peer."""
         view = self.client(peer).collection_cluster_info(name)
         shards = {}
@@ -79,27 +79,27 @@ class Deployment:
 
     def shards_of(self, name, peer_id):
         """Returns the shards that have a replica on the peer."""
-        return sorted(shard for shard, copies in self.copies(name).items() if peer_id in copies)
+        return sorted(shard for shard, replicas in self.replicas(name).items() if peer_id in replicas)
 
     def local_points(self, name, peer):
         """Returns {shard: point count} for the peer's local replicas."""
         return {replica.shard_id: replica.points_count for replica in self.client(peer).collection_cluster_info(name).local_shards}
 
-    def wait_settled(self, name, copies, seconds=60):
-        """Waits until every peer sees `copies` replicas in total, all Active, and no transfer."""
-        def settled():
+    def wait_replicas_active(self, name, replicas, seconds=60):
+        """Waits until every peer sees the given total number of replicas, all Active, and no transfer."""
+        def all_active():
             for peer in self.group.running():
                 try:
                     view = peer.client.get(f"/collections/{name}/cluster")
-                except NotAnswering:
+                except NoResponse:
                     return False
                 if view.status != 200 or view.result["shard_transfers"]:
                     return False
                 states = [replica["state"] for replica in view.result["local_shards"] + view.result["remote_shards"]]
-                if len(states) != copies or set(states) != {"Active"}:
+                if len(states) != replicas or set(states) != {"Active"}:
                     return False
             return True
-        wait_until(settled, lambda: f"{copies} Active replicas of {name}: {self._describe(name)}", seconds, poll=0.05)
+        wait_until(all_active, lambda: f"{replicas} Active replicas of {name}: {self._describe(name)}", seconds, poll=0.05)
 
     def _describe(self, name):
         return [str(peer.client.get(f"/collections/{name}/cluster")) for peer in self.group.running()]
@@ -115,7 +115,7 @@ class Deployment:
     # -- points -------------------------------------------------------------------------------
 
     def upload(self, name, ids, peer):
-        points = [models.PointStruct(id=i, vector=vector, payload={"n": i}) for i, vector in rows(ids).items()]
+        points = [models.PointStruct(id=i, vector=vector, payload={"n": i}) for i, vector in vectors_for(ids).items()]
         for begin in range(0, len(points), 100):
             done = self.client(peer).upsert(name, points[begin:begin + 100], wait=True)
             assert done.status == models.UpdateStatus.COMPLETED
@@ -127,14 +127,14 @@ class Deployment:
         sample = sorted(expected)[::max(1, len(expected) // 5)]
         for peer in peers or self.group.running():
             client = self.client(peer)
-            assert client.count(name, exact=True).count == len(expected), peer.folder.name
+            assert client.count(name, exact=True).count == len(expected), peer.directory.name
             assert {record.id for record in client.retrieve(name, list(expected), with_payload=False)} == expected
-            for i, vector in rows(sample).items():
+            for i, vector in vectors_for(sample).items():
                 best = client.query_points(name, query=vector, limit=1, with_payload=True).points[0]
                 assert best.id == i and best.payload == {"n": i} and best.score > 0.999
 
 
-class Busy(threading.Thread):
+class BackgroundWorkload(threading.Thread):
     """A background thread that writes, reads and searches through one peer. Every request must succeed."""
 
     def __init__(self, deployment, name, peer):
@@ -166,7 +166,7 @@ class Busy(threading.Thread):
         client = self._deployment.client(self._peer)
         try:
             while not self._stop_event.is_set():
-                i, vector = next(iter(rows([self._next]).items()))
+                i, vector = next(iter(vectors_for([self._next]).items()))
                 client.upsert(self._name, [models.PointStruct(id=i, vector=vector, payload={"n": i})], wait=True)
                 self._deployment.ids[self._name].add(i)
                 assert client.retrieve(self._name, [i])[0].payload == {"n": i}

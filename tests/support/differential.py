@@ -34,7 +34,7 @@ _PATHS = {
 }
 
 
-class Served:
+class ServerAdapter:
     """Adapts the server to the oracles' interface. `rng` chooses between equivalent request forms."""
 
     def __init__(self, collection, vectors, rng):
@@ -165,7 +165,7 @@ def run_differential(name, new_collection, rng, steps):
     collection = new_collection({"vectors": params[""] if set(vectors) == {""} else params, "shard_number": shards})
     edge, local = EdgeOracle(vectors), LocalOracle(vectors)
     try:
-        served = Served(collection, vectors, rng)
+        served = ServerAdapter(collection, vectors, rng)
         source = RandomInput(rng, {key: size for key, (size, _) in vectors.items()},
                              judged=lambda filter: len(oracles_for(filter, edge, local)) == 2)
         done = []

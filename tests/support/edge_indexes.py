@@ -27,9 +27,9 @@ class EdgeIndexes:
     """A shard of points that differ only in their payloads, with the given payload indexes."""
 
     def __init__(self, payloads: dict[int, Json], indexes: dict[str, Json]) -> None:
-        self._folder = tempfile.mkdtemp(prefix="edge-indexes-")
+        self._directory = tempfile.mkdtemp(prefix="edge-indexes-")
         self._shard = edge.EdgeShard.create(
-            self._folder, edge.EdgeConfig(vectors=edge.EdgeVectorParams(size=1, distance=edge.Distance.Dot)))
+            self._directory, edge.EdgeConfig(vectors=edge.EdgeVectorParams(size=1, distance=edge.Distance.Dot)))
         self._shard.update(edge.UpdateOperation.upsert_points(
             [edge.Point(number, [1.0], payload) for number, payload in payloads.items()]))
         for field, schema in indexes.items():
@@ -37,7 +37,7 @@ class EdgeIndexes:
 
     def close(self) -> None:
         self._shard.close()
-        shutil.rmtree(self._folder)
+        shutil.rmtree(self._directory)
 
     def ids(self, filter: Json) -> list[Any]:
         found, _ = self._shard.scroll(edge.ScrollRequest(limit=10_000, filter=edge_filter(filter)))

@@ -114,16 +114,16 @@ class EdgeOracle:
     name = "edge"
 
     def __init__(self, vectors):
-        self._folder = tempfile.mkdtemp(prefix="edge-oracle-")
+        self._directory = tempfile.mkdtemp(prefix="edge-oracle-")
         params = {name: edge.EdgeVectorParams(size=size, distance=getattr(edge.Distance, distance))
                   for name, (size, distance) in vectors.items()}
         self._unnamed = set(vectors) == {""}
         self._shard = edge.EdgeShard.create(
-            self._folder, edge.EdgeConfig(vectors=params[""] if self._unnamed else params))
+            self._directory, edge.EdgeConfig(vectors=params[""] if self._unnamed else params))
 
     def close(self):
         self._shard.close()
-        shutil.rmtree(self._folder)
+        shutil.rmtree(self._directory)
 
     @staticmethod
     def differs_on(filter):

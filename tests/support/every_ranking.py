@@ -119,25 +119,25 @@ class DistributionFusion:
     limit: int
 
 
-class Original:
+class RankingOracle:
     """One shard of Qdrant's embedded engine with every kind of vector.
 
     Its IDF statistics include deleted points until it is optimized, so IDF weights are computed here instead.
     """
 
     def __init__(self) -> None:
-        self.folder = tempfile.mkdtemp(prefix="edge-every-kind-")
+        self.directory = tempfile.mkdtemp(prefix="edge-every-kind-")
         vectors = {name: edge.EdgeVectorParams(size=size, distance=getattr(edge.Distance, distance)) for name, (size, distance) in DENSE.items()}
         vectors |= {name: edge.EdgeVectorParams(size=size, distance=getattr(edge.Distance, distance), multivector_config=_MAX_SIM)
                     for name, (size, distance) in MULTIVECTORS.items()}
         sparse = {name: edge.EdgeSparseVectorParams() for name in SPARSE}
-        self.shard = edge.EdgeShard.create(self.folder, edge.EdgeConfig(vectors=vectors, sparse_vectors=sparse))
+        self.shard = edge.EdgeShard.create(self.directory, edge.EdgeConfig(vectors=vectors, sparse_vectors=sparse))
         for field, schema in INDEXES.items():
             self.shard.update(edge.UpdateOperation.create_field_index(field, edge_index(schema)))
 
     def close(self) -> None:
         self.shard.close()
-        shutil.rmtree(self.folder)
+        shutil.rmtree(self.directory)
 
     def apply(self, kind: str, body: Json) -> None:
         update = edge.UpdateOperation

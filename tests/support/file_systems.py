@@ -17,24 +17,24 @@ def _run(*command):
 
 
 @contextlib.contextmanager
-def mounted(folder, *arguments):
-    """Mounts at `folder` with arguments of mount(8), and unmounts at the end."""
-    folder = Path(folder)
-    folder.mkdir(parents=True, exist_ok=True)
-    _run("mount", *arguments, str(folder))
+def mounted(directory, *arguments):
+    """Mounts at `directory` with arguments of mount(8), and unmounts at the end."""
+    directory = Path(directory)
+    directory.mkdir(parents=True, exist_ok=True)
+    _run("mount", *arguments, str(directory))
     try:
         if _AS_ROOT:
-            _run("chown", f"{os.getuid()}:{os.getgid()}", str(folder))
-        yield folder
+            _run("chown", f"{os.getuid()}:{os.getgid()}", str(directory))
+        yield directory
     except BaseException:
         # A server of the failed test may still be using the mount, which then disappears when that server exits.
-        _run("umount", "--lazy", str(folder))
+        _run("umount", "--lazy", str(directory))
         raise
-    _run("umount", str(folder))
+    _run("umount", str(directory))
 
 
-def tmpfs(folder, mib):
-    return mounted(folder, "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs")
+def tmpfs(directory, mib):
+    return mounted(directory, "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs")
 
 
 def make_ext4_image(path, mib):
@@ -43,9 +43,9 @@ def make_ext4_image(path, mib):
     _run("mkfs.ext4", "-q", "-F", str(path))
 
 
-def ext4(folder, image):
+def ext4(directory, image):
     """Mounts the image without periodic journal commits, so that only fsynced data reaches it."""
-    return mounted(folder, "-o", "loop,commit=600", str(image))
+    return mounted(directory, "-o", "loop,commit=600", str(image))
 
 
 def make_btrfs_image(path, mib):
@@ -54,8 +54,8 @@ def make_btrfs_image(path, mib):
     _run("mkfs.btrfs", "-q", "-f", "-d", "single", "-m", "single", str(path))
 
 
-def btrfs(folder, image):
-    return mounted(folder, "-o", "loop", str(image))
+def btrfs(directory, image):
+    return mounted(directory, "-o", "loop", str(image))
 
 
 def make_quota(volume, mib):
@@ -89,15 +89,15 @@ def no_periodic_write_back():
             knob.write_text(before)
 
 
-def free_bytes(folder):
-    return shutil.disk_usage(folder).free
+def free_bytes(directory):
+    return shutil.disk_usage(directory).free
 
 
 class Filler:
     """A file that consumes free disk space until it is released."""
 
-    def __init__(self, folder):
-        self._path = Path(folder) / "filler"
+    def __init__(self, directory):
+        self._path = Path(directory) / "filler"
 
     def leave(self, free):
         """Grows until at most `free` bytes are left."""
@@ -116,7 +116,7 @@ class Filler:
 
 
 @contextlib.contextmanager
-def folder_in_memory(fallback):
+def directory_in_memory(fallback):
     """Yields a directory in RAM, for tests that do not depend on durability, or `fallback` if there is none."""
     shared = Path("/dev/shm")
     if not (shared.is_dir() and os.access(shared, os.W_OK) and free_bytes(shared) > 2 << 30):

@@ -24,7 +24,7 @@ def _ready(connection, events, seconds):
     return next((found for _, found in poller.poll(seconds * 1000)), 0)
 
 
-def read_answer(connection, seconds=10.0):
+def read_response(connection, seconds=10.0):
     """Reads until the response is complete or the connection closes. Returns (status or None, body)."""
     received = b""
     deadline = Deadline(seconds)
@@ -56,8 +56,8 @@ def _is_complete(received):
     return body.endswith(b"0\r\n\r\n")
 
 
-def send_until_refused(connection, parts, most_bytes):
-    """Sends parts until the server responds or disconnects, or `most_bytes` are exceeded. Returns the number of bytes sent."""
+def send_until_rejected(connection, parts, max_bytes):
+    """Sends parts until the server responds or disconnects, or `max_bytes` are exceeded. Returns the number of bytes sent."""
     sent = 0
     for part in parts:
         if _ready(connection, select.POLLIN | select.POLLOUT, 10) != select.POLLOUT:
@@ -67,12 +67,12 @@ def send_until_refused(connection, parts, most_bytes):
         except (BrokenPipeError, ConnectionResetError):
             return sent
         sent += len(part)
-        if sent > most_bytes:
+        if sent > max_bytes:
             return sent
     return sent
 
 
-def is_cut(connection):
+def is_closed(connection):
     """Returns whether the other side has closed the connection. Pending data is discarded."""
     while True:
         if not _ready(connection, select.POLLIN, 0):

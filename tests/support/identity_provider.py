@@ -23,8 +23,8 @@ def openssl(*arguments: str, stdin: bytes = b"") -> bytes:
 
 
 class IdentityProvider:
-    def __init__(self, folder: Path) -> None:
-        self._key = str(folder / "issuer.key")
+    def __init__(self, directory: Path) -> None:
+        self._key = str(directory / "issuer.key")
         openssl("genrsa", "-out", self._key, "2048")
         modulus = bytes.fromhex(openssl("rsa", "-in", self._key, "-noout", "-modulus").decode().partition("=")[2])
         keys = json.dumps({"keys": [{"kty": "RSA", "kid": "1", "use": "sig", "alg": "RS256", "n": base64url(modulus), "e": "AQAB"}]}).encode()

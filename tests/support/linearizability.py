@@ -95,5 +95,5 @@ def forget_unseen_writes(history):
     return [one for one in history if not (one.kind == "write" and one.open and one.argument not in read)]
 
 
-def shown(history):
+def format_history(history):
     return "\n".join(str(one) for one in sorted(history, key=lambda one: one.began))

@@ -5,7 +5,7 @@ import threading
 import time
 
 from support.linearizability import UNKNOWN, Operation
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 
 CALL_SECONDS = 2
 
@@ -19,8 +19,8 @@ class HistoryClient(threading.Thread):
 
     def __init__(self, number, peer, keys, names, rng, values, stop):
         super().__init__(daemon=True)
-        self._label = f"client {number} at {peer.folder.name}"
-        self._rest = RestClient(peer.host, peer.lasting_http_port, timeout=CALL_SECONDS + 8)
+        self._label = f"client {number} at {peer.directory.name}"
+        self._rest = RestClient(peer.host, peer.reserved_http_port, timeout=CALL_SECONDS + 8)
         self._keys, self._names = keys, names
         self._rng, self._values, self._stop_event = rng, values, stop
         self.histories = {thing: [] for thing in [*keys, *names]}
@@ -63,7 +63,7 @@ class HistoryClient(threading.Thread):
         operation = Operation(time.monotonic(), kind, argument, by=self._label)
         try:
             response = call()
-        except NotAnswering:
+        except NoResponse:
             response = None
         ended = time.monotonic()
         if response is not None and (response.status == 200 or (kind == "create" and response.status == 409)):

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlencode
 
-from support.peer_process import lasting_port
+from support.peer_process import reserve_port
 from support.server_process import REPOSITORY
 from support.waiting import wait_until
 
@@ -54,10 +54,10 @@ class ObjectStore:
     host = "127.0.0.1"
     bucket = "backups"
 
-    def __init__(self, folder: Path, iam: dict[str, Any] | None = None) -> None:
-        self.port = lasting_port()
+    def __init__(self, directory: Path, iam: dict[str, Any] | None = None) -> None:
+        self.port = reserve_port()
         self.url = f"http://{self.host}:{self.port}"
-        data = folder / "object_store"
+        data = directory / "object_store"
         data.mkdir()
         admin = {"name": "admin", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET_KEY}], "actions": ["Admin"]}
         (data / "s3.json").write_text(json.dumps({"identities": [admin]}))
@@ -66,12 +66,12 @@ class ObjectStore:
             "filer.localSocket": "filer.sock", "s3": "true", "s3.config": "s3.json", "s3.domainName": "localhost", "s3.localSocket": "s3.sock",
             "s3.port": self.port, "s3.port.iceberg": 0}
         for name in ("master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"):
-            options[name] = lasting_port()
+            options[name] = reserve_port()
         self._grpc_ports = [port for name, port in options.items() if name.endswith(".grpc")]
         if iam is not None:
             (data / "iam.json").write_text(json.dumps(iam))
             options["s3.iam.config"] = "iam.json"
-        self._log_path = folder / "object_store.log"
+        self._log_path = directory / "object_store.log"
         with self._log_path.open("wb") as log:
             self._process = subprocess.Popen([weed_path(), "-logtostderr", "server", *(f"-{name}={value}" for name, value in options.items())],
                                              cwd=data, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)

@@ -45,18 +45,18 @@ def expected(release: str, name: str) -> dict[str, Any]:
     return json.loads((GOLDEN / release / "expected.json").read_text())[name]
 
 
-def pack(release: str, folder: Path, name: str) -> None:
+def pack(release: str, directory: Path, name: str) -> None:
     target = GOLDEN / release / f"{name}.tar.xz"
     with tarfile.open(target, "w:xz", preset=9) as archive:
-        archive.add(folder, ".")
+        archive.add(directory, ".")
     print(f"{target.name}: {target.stat().st_size} bytes")
 
 
-def unpack(release: str, name: str, folder: Path) -> Path:
-    folder.mkdir(parents=True)
+def unpack(release: str, name: str, directory: Path) -> Path:
+    directory.mkdir(parents=True)
     with tarfile.open(GOLDEN / release / f"{name}.tar.xz") as archive:
-        archive.extractall(folder)
-    return folder
+        archive.extractall(directory)
+    return directory
 
 
 def unpack_snapshot(release: str, to: Path) -> Path:

@@ -2,7 +2,7 @@
 """A group of peers that form one cluster, with helpers that wait for cluster-wide conditions."""
 
 from support.peer_process import PeerProcess
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.waiting import wait_until
 
 FORMING_SECONDS = 30.0
@@ -64,7 +64,7 @@ class PeerGroup:
                 peer.assert_running()
                 try:
                     views.append(peer.cluster())
-                except NotAnswering:
+                except NoResponse:
                     return False
             first = views[0]["raft_info"]
             return all(
@@ -82,7 +82,7 @@ class PeerGroup:
         def known():
             try:
                 leaders = {peer.raft()["leader"] for peer in peers}
-            except NotAnswering:
+            except NoResponse:
                 return None
             if len(leaders) != 1 or not all(leaders):
                 return None
@@ -113,7 +113,7 @@ class PeerGroup:
         for peer in peers:
             try:
                 view = peer.cluster()
-                lines.append(f"{peer.folder.name}: id {view['peer_id']} members {sorted(view['peers'])} {view['raft_info']}")
-            except (NotAnswering, AssertionError) as error:
-                lines.append(f"{peer.folder.name}: {error}")
+                lines.append(f"{peer.directory.name}: id {view['peer_id']} members {sorted(view['peers'])} {view['raft_info']}")
+            except (NoResponse, AssertionError) as error:
+                lines.append(f"{peer.directory.name}: {error}")
         return "\n  ".join(["", *lines])

@@ -94,11 +94,11 @@ def network(hosts):
 class NetworkedPeer(PeerProcess):
     """A peer that runs on host `place` of a network."""
 
-    def __init__(self, folder, net, place, **options):
+    def __init__(self, directory, net, place, **options):
         self.host = net.address(place)
         self.place = place
         self.prefix = (*_AS_ROOT, "ip", "netns", "exec", net.name(place))
-        super().__init__(folder, **options)
+        super().__init__(directory, **options)
 
     def new_port(self, purpose):
         return HTTP_PORT if purpose == "http" else P2P_PORT

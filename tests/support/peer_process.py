@@ -8,7 +8,7 @@ import signal
 import socket
 from pathlib import Path
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.server_process import ServerProcess
 from support.waiting import wait_until
 
@@ -19,7 +19,7 @@ _allocated_ports: set[int] = set()
 TICK_MS = 50
 
 
-def lasting_port():
+def reserve_port():
     """A free port that stays free while its owner is down."""
     while True:
         port = random.SystemRandom().choice(_PORTS)
@@ -37,9 +37,9 @@ def lasting_port():
 class PeerProcess(ServerProcess):
     """`uri` is the address that the peer advertises. With None, the member that admits the peer derives the address."""
 
-    def __init__(self, folder, bootstrap=(), uri="own", reinit=False, peer_id=None, **options):
-        super().__init__(folder, **options)
-        self.lasting_http_port = self.new_port("http")
+    def __init__(self, directory, bootstrap=(), uri="own", reinit=False, peer_id=None, **options):
+        super().__init__(directory, **options)
+        self.reserved_http_port = self.new_port("http")
         self.p2p_port = self.new_port("p2p")
         self.uri = f"http://{self.host}:{self.p2p_port}/" if uri == "own" else uri
         self.bootstrap = list(bootstrap)
@@ -56,10 +56,10 @@ class PeerProcess(ServerProcess):
         self._id = None
 
     def new_port(self, _purpose):
-        return lasting_port()
+        return reserve_port()
 
     def choose_http_port(self):
-        return self.lasting_http_port
+        return self.reserved_http_port
 
     # -- life cycle ---------------------------------------------------------------------------
 
@@ -75,15 +75,15 @@ class PeerProcess(ServerProcess):
         self.client.api_key = self.settings.get("QDRANT__SERVICE__API_KEY")
         return self
 
-    def wait_answering(self, seconds=60.0):
+    def wait_live(self, seconds=60.0):
         """Waits until HTTP is up, regardless of the cluster's state. Fails if the peer exits."""
         def responses():
             self.assert_running()
             try:
                 return self.client.get("/healthz").status == 200
-            except NotAnswering:
+            except NoResponse:
                 return False
-        wait_until(responses, f"/healthz of {self.folder}", seconds, poll=0.02)
+        wait_until(responses, f"/healthz of {self.directory}", seconds, poll=0.02)
         return self
 
     def wait_ready(self, seconds=60.0):

@@ -4,7 +4,7 @@
 import collections
 import re
 
-from support.waiting import DeadlinePassed, wait_until
+from support.waiting import WaitTimeout, wait_until
 
 SETTINGS = {"QDRANT__LOG_LEVEL": "DEBUG"}
 # Matches a step, or the first line that a server logs at startup.
@@ -12,7 +12,7 @@ STEP = re.compile(r"step directory=(\S+) name=shard\.(\S+)|^(Version): ", re.MUL
 # Maps each step to its job and the phase that the step begins. None ends the job.
 PHASES = {
     "checkpoint.begin": ("checkpoint", "checkpoint"),
-    "checkpoint.mark": ("checkpoint", "log cut"),
+    "checkpoint.mark": ("checkpoint", "log truncation"),
     "checkpoint.end": ("checkpoint", None),
     "vacuum.begin": ("vacuum", "vacuum"),
     "vacuum.switched": ("vacuum", None),
@@ -44,11 +44,11 @@ class Phases:
             return self.open() & set(wanted) or any(self.ended[w] > before[w] for w in wanted) or not self._server.running()
         try:
             wait_until(seen, "a phase", seconds, poll=0.001)
-        except DeadlinePassed:
+        except WaitTimeout:
             return False
         return True
 
-    def count_kill(self, among=("checkpoint", "log cut", "graph build", "vacuum")):
+    def count_kill(self, among=("checkpoint", "log truncation", "graph build", "vacuum")):
         """Counts the phases that a kill interrupted. Call this after the server has died."""
         hit = self.open() & set(among)
         self.hits.update(hit or {"nothing of these"})

@@ -33,7 +33,7 @@ class Undecided(Exception):
     """The search exceeded its limit on visited states."""
 
 
-def judge(history, states_max=STATES_MAX):
+def find_violations(history, states_max=STATES_MAX):
     """Returns the violations in the history of one point as lines of text, or an empty list if the history is valid."""
     violations = _phantom_and_torn_reads(history)
     if violations:
@@ -55,7 +55,7 @@ def excerpt(history, lines=40, states_max=STATES_MAX):
     while low < high:
         middle = (low + high) // 2
         try:
-            wrong = bool(judge(_until(history, ends[middle]), states_max))
+            wrong = bool(find_violations(_until(history, ends[middle]), states_max))
         except Undecided:
             wrong = False
         low, high = (low, middle) if wrong else (middle + 1, high)

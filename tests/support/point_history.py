@@ -7,12 +7,12 @@ import time
 
 from support.linearizability import UNKNOWN
 from support.point_checker import MISSING, PointOperation
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 
 CALL_SECONDS = 4
 # A peer without quorum serves default reads from its local state, during a partition and until it hears from the others again.
 PARTITION_MARGIN_SECONDS = 6.0
-REFUSALS = (408, 500, 503)
+REJECTION_STATUSES = (408, 500, 503)
 
 
 def state_of(records):
@@ -64,7 +64,7 @@ class PointClient(threading.Thread):
 
     def __init__(self, name, peer, collection, points, rng, numbers, clock, stop, working=None, changes=True):
         super().__init__(daemon=True, name=name)
-        self._rest = RestClient(peer.host, peer.lasting_http_port, timeout=CALL_SECONDS + 2, retry=False)
+        self._rest = RestClient(peer.host, peer.reserved_http_port, timeout=CALL_SECONDS + 2, retry=False)
         self._path = f"/collections/{collection}/points"
         self.peer = peer
         self._points, self._rng, self._numbers, self._clock, self._stop_event = points, rng, numbers, clock, stop
@@ -114,7 +114,7 @@ class PointClient(threading.Thread):
         operation = PointOperation(time.monotonic(), kind, argument, by=by, weak=weak)
         try:
             response = call()
-        except NotAnswering:
+        except NoResponse:
             response = None
         ended = time.monotonic()
         acknowledged = response is not None and response.status == 200
@@ -129,7 +129,7 @@ class PointClient(threading.Thread):
         elif response is not None and kind == "change" and response.status == 404:
             operation.outcome, operation.ended, acknowledged = MISSING, ended, True
         else:
-            assert response is None or response.status in REFUSALS, f"{kind} of point {point}: {response}"
+            assert response is None or response.status in REJECTION_STATUSES, f"{kind} of point {point}: {response}"
             if kind == "read":
                 return False  # a failed read observes and changes nothing
         assert acknowledged or operation.outcome == UNKNOWN
@@ -139,10 +139,10 @@ class PointClient(threading.Thread):
         return acknowledged
 
 
-def merged(clients, point, cut_off, split=()):
+def merged(clients, point, without_quorum, split=()):
     """Returns the combined history of a point.
 
-    Default reads count as strong, unless their peer had no quorum: `cut_off` lists those intervals as (peer, begin, end). `split` lists
+    Default reads count as strong, unless their peer had no quorum: `without_quorum` lists those intervals as (peer, begin, end). `split` lists
     (begin, end) of each split brain, during which all reads are weak because they miss the other side's writes.
     """
     history = []
@@ -150,7 +150,7 @@ def merged(clients, point, cut_off, split=()):
         for operation in client.histories[point]:
             if operation.weak:
                 operation.weak = any(client.peer is peer and operation.began <= end + PARTITION_MARGIN_SECONDS and operation.ended >= begin
-                                     for peer, begin, end in cut_off)
+                                     for peer, begin, end in without_quorum)
             if operation.kind == "read" and any(operation.began <= end and operation.ended >= begin for begin, end in split):
                 operation.weak = True
             history.append(operation)

@@ -11,7 +11,7 @@ import qdrant_edge as edge
 
 from support.comparison import assert_same_hits, same_json
 from support.edge_oracle import edge_filter
-from support.every_ranking import CONFIG, DENSE, INDEXES, Json, Original, RandomPoints, RandomQueries, change_served, edge_vector, random_change
+from support.every_ranking import CONFIG, DENSE, INDEXES, Json, RankingOracle, RandomPoints, RandomQueries, change_served, edge_vector, random_change
 
 TOLERANCE = 2e-4
 ALL = 100_000
@@ -38,17 +38,17 @@ class Comparison:
         self.rng = rng
         self.points = RandomPoints(rng)
         self.queries = RandomQueries(self.points)
-        self.original = Original()
+        self.oracle = RankingOracle()
         self.records: dict[Any, Json] = {}
         self._fresh = itertools.count()
 
     def change(self) -> None:
-        kind, body = random_change(self.points, sorted(self.original.records(), key=str), self._fresh)
-        self.original.apply(kind, body)
+        kind, body = random_change(self.points, sorted(self.oracle.records(), key=str), self._fresh)
+        self.oracle.apply(kind, body)
         change_served(self.collection, kind, body)
 
     def compare(self) -> None:
-        self.records = self.original.records()
+        self.records = self.oracle.records()
         self.queries.see(self.records)
         self._compare_points()
         self._compare_queries()
@@ -77,7 +77,7 @@ class Comparison:
                 self._check_sparse_search(body)
                 continue
             try:
-                expected = self.original.query(request)
+                expected = self.oracle.query(request)
             except Exception:  # noqa: BLE001 - the engine has no specific exception type for an invalid query
                 assert self.collection.query(**body).status == 400, body
                 continue
@@ -103,7 +103,7 @@ class Comparison:
         order = {"key": key, "direction": "desc" if descending else "asc", **({"start_from": start} if start else {})}
         records = self.collection.scroll(order_by=order, limit=limit, **where).result["points"]
         found = [(record["id"], record["order_value"]) for record in records]
-        expected = self.original.ordered(key, descending, start, filter, limit)
+        expected = self.oracle.ordered(key, descending, start, filter, limit)
         # The engine removes a point's duplicate values after applying the limit, so it may return fewer results.
         assert len(expected) <= len(found) <= limit and [value for _, value in found[:len(expected)]] == [value for _, value in expected], (order, filter)
         by_id = sorted(found, key=lambda one: (isinstance(one[0], str), one[0]), reverse=descending)
@@ -114,7 +114,7 @@ class Comparison:
     def _compare_facets(self) -> None:
         key, limit = self.rng.choice(["k", "n", "b", "u", "o[].k"]), self.rng.choice([1, 3, 100])
         filter, where = self._where()
-        counts = [(str(value) if key == "u" else value, count) for value, count in self.original.facet(key, filter, ALL) if count]
+        counts = [(str(value) if key == "u" else value, count) for value, count in self.oracle.facet(key, filter, ALL) if count]
         expected = sorted(counts, key=lambda one: (-one[1], one[0]))[:limit]
         for exact in (True, False):
             response = self.collection.client.post(f"{self.collection.path}/facet", {"key": key, "limit": limit, "exact": exact, **where})
@@ -123,14 +123,14 @@ class Comparison:
     def _compare_groups(self) -> None:
         """Compares grouped queries, and also random sampling and pagination."""
         filter, where = self._where()
-        matching = [id for id, _ in self.original.query(edge.QueryRequest(ALL, filter=edge_filter(filter)))]
+        matching = [id for id, _ in self.oracle.query(edge.QueryRequest(ALL, filter=edge_filter(filter)))]
         assert [hit["id"] for hit in self.collection.query(limit=9, offset=2, **where).result["points"]] == matching[2:11]
         sample = {hit["id"] for hit in self.collection.query(query={"sample": "random"}, limit=7, **where).result["points"]}
         assert len(sample) == min(7, len(matching)) and sample <= set(matching)
         name, key = self.rng.choice(sorted(DENSE)), self.rng.choice(["k", "n"])
         vector = self.points.vector(name)
         scores: dict[Any, list[float]] = {}
-        for id, score in self.original.query(edge.QueryRequest(ALL, query=edge.Query.Nearest(vector, using=name), filter=edge_filter(filter))):
+        for id, score in self.oracle.query(edge.QueryRequest(ALL, query=edge.Query.Nearest(vector, using=name), filter=edge_filter(filter))):
             value = (self.records[id].payload or {}).get(key)
             for group in set(value if isinstance(value, list) else [] if value is None else [value]):
                 scores.setdefault(group, []).append(score)
@@ -156,4 +156,4 @@ def run_comparison(collection: Any, rng: Random, shards: int, steps: int, betwee
             if step % 5 == 0:
                 comparison.compare()
     finally:
-        comparison.original.close()
+        comparison.oracle.close()

@@ -8,14 +8,14 @@ import socket
 import threading
 from urllib.parse import quote, urlencode
 
-from support.waiting import SLOWDOWN, Refused
+from support.waiting import SLOWDOWN, RequestRejected
 
 
-class NotAnswering(Exception):
+class NoResponse(Exception):
     """The connection failed or closed before a complete response arrived."""
 
 
-class Answer:
+class RestResponse:
     """The status, headers and body of a response."""
 
     def __init__(self, status, headers, body, request):
@@ -34,9 +34,9 @@ class Answer:
 
     @property
     def result(self):
-        """The `result` field of a successful response. Raises Refused on an error status."""
+        """The `result` field of a successful response. Raises RequestRejected on an error status."""
         if self.status != 200:
-            raise Refused(str(self))
+            raise RequestRejected(str(self))
         document = self.json
         assert document["status"] == "ok" and document["time"] >= 0, str(self)
         return document["result"]
@@ -115,19 +115,19 @@ class RestClient:
             try:
                 connection.request(method, path, body=data, headers=sent)
                 response = connection.getresponse()
-                answer = Answer(response.status, response.headers, response.read(), description)
+                complete = RestResponse(response.status, response.headers, response.read(), description)
                 if response.will_close:
                     self.close()
-                return answer
+                return complete
             except (http.client.RemoteDisconnected, ConnectionResetError, BrokenPipeError) as disconnect:
                 self.close()
                 # The server may have closed a reused connection while it was idle, so retry once on a new one.
                 if attempt == 1 or not reused:
-                    raise NotAnswering(f"{description}: {disconnect!r}") from disconnect
+                    raise NoResponse(f"{description}: {disconnect!r}") from disconnect
             except (OSError, http.client.HTTPException) as failed:
                 self.close()
-                raise NotAnswering(f"{description}: {failed!r}") from failed
-        raise NotAnswering(description)
+                raise NoResponse(f"{description}: {failed!r}") from failed
+        raise NoResponse(description)
 
     def get(self, path, **more):
         return self.request("GET", path, **more)

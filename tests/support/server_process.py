@@ -13,7 +13,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 from support.waiting import SLOWDOWN, wait_until
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -63,14 +63,14 @@ class ServerProcess:
     prefix: Sequence[str] = ()
     binary: str | None = None  # overrides QDRANTD_BINARY
 
-    def __init__(self, folder, storage=None, durability=None, settings=None, arguments=()):
-        self.folder = Path(folder)
-        self.folder.mkdir(parents=True, exist_ok=True)
-        self.storage = Path(storage) if storage else self.folder / "storage"
+    def __init__(self, directory, storage=None, durability=None, settings=None, arguments=()):
+        self.directory = Path(directory)
+        self.directory.mkdir(parents=True, exist_ok=True)
+        self.storage = Path(storage) if storage else self.directory / "storage"
         self.durability = durability
         self.settings = dict(settings or {})
         self.arguments = list(arguments)
-        self.log_path = self.folder / "server.log"
+        self.log_path = self.directory / "server.log"
         self.http_port = None
         self.grpc_port = None
         self.process = None
@@ -89,7 +89,7 @@ class ServerProcess:
             "QDRANT__SERVICE__HTTP_PORT": str(self.http_port),
             "QDRANT__SERVICE__GRPC_PORT": str(self.grpc_port),
             "QDRANT__STORAGE__STORAGE_PATH": str(self.storage),
-            "QDRANT__STORAGE__SNAPSHOTS_PATH": str(self.folder / "snapshots"),
+            "QDRANT__STORAGE__SNAPSHOTS_PATH": str(self.directory / "snapshots"),
             "QDRANT__TELEMETRY_DISABLED": "true",
         })
         if self.durability:
@@ -97,7 +97,7 @@ class ServerProcess:
         environment.update(self.settings)
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                [*self.prefix, str(self.binary or binary_path()), *self.arguments], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL,
+                [*self.prefix, str(self.binary or binary_path()), *self.arguments], cwd=self.directory, env=environment, stdin=subprocess.DEVNULL,
                 stdout=log, stderr=subprocess.STDOUT)
         self.client = RestClient(self.host, self.http_port)
         return self
@@ -113,10 +113,10 @@ class ServerProcess:
                 raise StartFailed(f"the server exited with {code} while starting\n{self.log_tail()}", code)
             try:
                 return self.client.get("/readyz").status == 200
-            except NotAnswering:
+            except NoResponse:
                 return False
         try:
-            wait_until(ready, f"/readyz of {self.folder}", seconds, poll=0.005)
+            wait_until(ready, f"/readyz of {self.directory}", seconds, poll=0.005)
         except StartFailed:
             raise
         except AssertionError as timeout:
@@ -133,7 +133,7 @@ class ServerProcess:
             self.process.wait()
             self._forget()
 
-    def ask_to_stop(self):
+    def request_stop(self):
         """Sends SIGTERM without waiting."""
         self.process.send_signal(signal.SIGTERM)
 

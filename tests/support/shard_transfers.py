@@ -3,8 +3,8 @@
 
 import threading
 
-from support.rest_client import NotAnswering, RestClient
-from support.waiting import DeadlinePassed, wait_until
+from support.rest_client import NoResponse, RestClient
+from support.waiting import WaitTimeout, wait_until
 
 TRANSFER_SECONDS = 30
 
@@ -14,12 +14,12 @@ class ShardTransfers(threading.Thread):
 
     def __init__(self, cluster, collection, factor, rng, stop, working):
         super().__init__(daemon=True, name="transfers")
-        self._clients = [RestClient(peer.host, peer.lasting_http_port, timeout=15, retry=False) for peer in cluster]
+        self._clients = [RestClient(peer.host, peer.reserved_http_port, timeout=15, retry=False) for peer in cluster]
         self._peers = [peer.id for peer in cluster]
         self._path = f"/collections/{collection}/cluster"
         self._factor, self._rng, self._stop_event, self._working = factor, rng, stop, working
-        self.started = self.ended = self.refused = 0
-        self.last_refusal = None
+        self.started = self.ended = self.rejected = 0
+        self.last_rejection = None
         self.failure = None
 
     def run(self):
@@ -35,7 +35,7 @@ class ShardTransfers(threading.Thread):
         """Returns ({shard: {peer id: state}}, transfers), or None if the chosen peer does not respond with them."""
         try:
             found = self._rng.choice(self._clients).get(self._path)
-        except NotAnswering:
+        except NoResponse:
             return None
         if found.status != 200:
             return None
@@ -72,18 +72,18 @@ class ShardTransfers(threading.Thread):
             return self._stop_event.is_set() or (view and not [one for one in view[1] if one["shard_id"] == shard])
         try:
             wait_until(ended, "the transfer ends", TRANSFER_SECONDS, poll=0.1)
-        except DeadlinePassed:
+        except WaitTimeout:
             return
         self.ended += 1
 
     def _request(self, body):
         try:
             response = self._rng.choice(self._clients).post(self._path, body, timeout=10)
-        except NotAnswering:
+        except NoResponse:
             return False
         if response.status == 200:
             return True
-        self.refused += 1
-        self.last_refusal = str(response)
+        self.rejected += 1
+        self.last_rejection = str(response)
         assert response.status in (400, 404, 408, 500, 503), str(response)
         return False

@@ -44,7 +44,7 @@ class DataSet:
         return float(np.sum(scores >= self.exact_scores[query, k - 1] - SCORE_SLACK)) / k
 
 
-def data_folder():
+def data_directory():
     """Returns the directory of the real data, or None."""
     named = os.environ.get("QDRANTD_DATA")
     directory = Path(named) if named else REPOSITORY.parent / "shared" / "data"
@@ -65,16 +65,16 @@ def exact_scores(vectors, queries, k):
     return np.concatenate(best)
 
 
-def load_real(folder, limit=None):
-    vectors = normalised(np.load(folder / "vectors.f16.npy")[:limit])
-    queries = normalised(np.load(folder / "queries.f16.npy"))
-    with open(folder / "queries.jsonl", encoding="utf-8") as lines:
+def load_real(directory, limit=None):
+    vectors = normalised(np.load(directory / "vectors.f16.npy")[:limit])
+    queries = normalised(np.load(directory / "queries.f16.npy"))
+    with open(directory / "queries.jsonl", encoding="utf-8") as lines:
         texts = [json.loads(line)["text"] for line in lines]
-    with gzip.open(folder / "payload.jsonl.gz", "rt", encoding="utf-8") as lines:
+    with gzip.open(directory / "payload.jsonl.gz", "rt", encoding="utf-8") as lines:
         payloads = [line.rstrip("\n") for _, line in zip(range(len(vectors)), lines)]
-    whole = limit is None or limit >= len(np.load(folder / "vectors.f16.npy", mmap_mode="r"))
-    scores = np.load(folder / "scores.f32.npy") if whole else exact_scores(vectors, queries, 10)
-    return DataSet(f"real data, {folder.name}", vectors, queries, texts, scores, payloads)
+    whole = limit is None or limit >= len(np.load(directory / "vectors.f16.npy", mmap_mode="r"))
+    scores = np.load(directory / "scores.f32.npy") if whole else exact_scores(vectors, queries, 10)
+    return DataSet(f"real data, {directory.name}", vectors, queries, texts, scores, payloads)
 
 
 def generate(count=20_000, dimension=128, seed=1):
@@ -101,5 +101,5 @@ def generate(count=20_000, dimension=128, seed=1):
 
 
 def load(limit=None):
-    directory = data_folder()
+    directory = data_directory()
     return generate(limit or 20_000) if directory is None else load_real(directory, limit)

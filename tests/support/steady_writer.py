@@ -6,7 +6,7 @@ import json
 import threading
 import time
 
-from support.rest_client import NotAnswering, RestClient
+from support.rest_client import NoResponse, RestClient
 from support.waiting import wait_until
 
 
@@ -15,7 +15,7 @@ class SteadyWriter(threading.Thread):
 
     def __init__(self, point, size, peers, collection="c"):
         super().__init__(daemon=True)
-        self._clients = [RestClient(peer.host, peer.lasting_http_port, timeout=60, retry=False) for peer in peers]
+        self._clients = [RestClient(peer.host, peer.reserved_http_port, timeout=60, retry=False) for peer in peers]
         self._path = f"/collections/{collection}/points?wait=true"
         self._body = json.dumps({"points": [{"id": point, "vector": [1.0] * size}]}).encode()
         self._stop_event = threading.Event()
@@ -31,7 +31,7 @@ class SteadyWriter(threading.Thread):
                     self.acknowledged.append(time.monotonic())
                 else:
                     self.failed.append(str(response))
-            except NotAnswering as error:
+            except NoResponse as error:
                 if "ConnectionRefusedError" in str(error):
                     continue
                 self.failed.append(str(error))

@@ -24,11 +24,11 @@ class Deadline:
         return self.left() == 0.0
 
 
-class DeadlinePassed(AssertionError):
+class WaitTimeout(AssertionError):
     """A condition did not become true in time."""
 
 
-class Refused(AssertionError):
+class RequestRejected(AssertionError):
     """A request returned an error instead of a result. `wait_until` treats this as a false condition and retries."""
 
 
@@ -44,10 +44,10 @@ def wait_until(condition, what, seconds=30.0, poll=0.01):
         try:
             if value := condition():
                 return value
-        except Refused as rejected:
+        except RequestRejected as rejected:
             rejection = rejected
         if deadline.passed():
-            raise DeadlinePassed(f"timed out after {seconds * SLOWDOWN:g} s waiting until: {what() if callable(what) else what}") from rejection
+            raise WaitTimeout(f"timed out after {seconds * SLOWDOWN:g} s waiting until: {what() if callable(what) else what}") from rejection
         pause.wait(min(poll, deadline.left() or poll))
 
 

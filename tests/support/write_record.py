@@ -11,7 +11,7 @@ import threading
 ABSENT = None
 
 
-class Loss(AssertionError):
+class DataLoss(AssertionError):
     """The server's data contradicts the record."""
 
 
@@ -25,7 +25,7 @@ class WriteRecord:
         self._possible = {}
         self.acknowledged_points = 0
         self.acknowledged_requests = 0
-        self.unanswered_requests = 0
+        self.unacknowledged_requests = 0
 
     def state(self, point):
         with self._lock:
@@ -45,12 +45,12 @@ class WriteRecord:
                 self._acknowledged[point] = copy.deepcopy(state)
                 self._possible.pop(point, None)
 
-    def refuse(self, states):
+    def reject(self, states):
         """Does nothing, because a request that failed may still have written some of its points."""
 
-    def unanswered(self):
+    def unacknowledged(self):
         with self._lock:
-            self.unanswered_requests += 1
+            self.unacknowledged_requests += 1
 
     def expected_points(self):
         with self._lock:

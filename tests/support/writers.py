@@ -6,7 +6,7 @@ import itertools
 import threading
 import uuid
 
-from support.rest_client import NotAnswering
+from support.rest_client import NoResponse
 from support.write_record import ABSENT, WriteRecord
 
 OWNERS = 4
@@ -78,7 +78,7 @@ class Writers:
         for thread in self._threads:
             thread.start()
 
-    def leave_alone(self, target):
+    def exclude(self, target):
         """Stops writing to `target`."""
         self._chosen = [other for other in self.targets if other is not target]
 
@@ -94,7 +94,7 @@ class Writers:
     def _guarded(self, client, owner, round_number):
         try:
             self._write(client, owner, self._seed.rng(f"writer {owner} round {round_number}"))
-        except NotAnswering:
+        except NoResponse:
             pass
         except BaseException as failure:  # noqa: BLE001 - reported by stop()
             self.failures.append(failure)
@@ -115,16 +115,16 @@ class Writers:
             target.record.begin(states)
             try:
                 response = client.request(method, f"/collections/{target.name}{tail}", body, wait=rng.random() < 0.8)
-            except NotAnswering:
-                target.record.unanswered()
+            except NoResponse:
+                target.record.unacknowledged()
                 raise
             if response.status == 200:
                 target.record.acknowledge(states)
             else:
-                self.refused(response)
+                self.on_rejection(response)
 
-    def refused(self, answer):
-        raise AssertionError(f"a write failed: {answer}")
+    def on_rejection(self, response):
+        raise AssertionError(f"a write failed: {response}")
 
     def _operation(self, target, owner, ids, rng):
         """Returns (method, path, body, resulting states) of a random update."""

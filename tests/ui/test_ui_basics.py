@@ -7,7 +7,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
-from support.file_systems import folder_in_memory
+from support.file_systems import directory_in_memory
 
 SECRET = "a key for this test"
 READ_ONLY = "a read-only key"
@@ -91,7 +91,7 @@ def test_console_autocompletes_and_sends_a_request(new_server: Callable, open_pa
 
 def test_long_collection_list_is_virtualized(new_server: Callable, open_page: Callable[..., Page], tmp_path: Path) -> None:
     """Only the visible rows are in the DOM, and the End key reaches the last row."""
-    with folder_in_memory(tmp_path) as directory:
+    with directory_in_memory(tmp_path) as directory:
         server = new_server(directory / "server").start()
         for number in range(150):
             server.client.put(f"/collections/tenant-{number}", {"vectors": {"size": 4, "distance": "Dot"}, "shard_number": 1})

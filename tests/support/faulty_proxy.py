@@ -8,23 +8,23 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from support.server_process import ServerProcess
 
 
-class MoodyDoor(ThreadingHTTPServer):
-    """Forwards requests to a server. The first writes fail with the statuses in `moods`, and writes beyond `closed_after` with 403."""
+class FaultyProxy(ThreadingHTTPServer):
+    """Forwards requests to a server. The first writes fail with `injected_statuses`, and writes beyond `write_limit` fail with 403."""
 
     def __init__(self, server: ServerProcess) -> None:
         super().__init__(("127.0.0.1", 0), _ProxyHandler)
-        self.behind = (server.host, server.http_port)
-        self.moods: list[int] = []
-        self.closed_after: int | None = None
+        self.upstream = (server.host, server.http_port)
+        self.injected_statuses: list[int] = []
+        self.write_limit: int | None = None
         self.written = 0
         self.lock = threading.Lock()
         self.url = f"http://127.0.0.1:{self.server_port}"
 
-    def mood(self) -> int:
+    def next_injected_status(self) -> int:
         with self.lock:
-            if self.moods:
-                return self.moods.pop(0)
-            if self.closed_after is not None and self.written >= self.closed_after:
+            if self.injected_statuses:
+                return self.injected_statuses.pop(0)
+            if self.write_limit is not None and self.written >= self.write_limit:
                 return 403
             self.written += 1
             return 0
@@ -32,22 +32,22 @@ class MoodyDoor(ThreadingHTTPServer):
 
 class _ProxyHandler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    server: MoodyDoor
+    server: FaultyProxy
 
     def _forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
-        injected_status = self.server.mood() if self.command == "PUT" and "/points" in self.path else 0
-        status, answer = injected_status, b'{"status":{"error":"not now"}}'
+        injected_status = self.server.next_injected_status() if self.command == "PUT" and "/points" in self.path else 0
+        status, response_body = injected_status, b'{"status":{"error":"not now"}}'
         if not injected_status:
-            connection = http.client.HTTPConnection(*self.server.behind)
+            connection = http.client.HTTPConnection(*self.server.upstream)
             connection.request(self.command, self.path, body, {"content-type": "application/json"})
             response = connection.getresponse()
-            status, answer = response.status, response.read()
+            status, response_body = response.status, response.read()
             connection.close()
         self.send_response(status)
-        self.send_header("content-length", str(len(answer)))
+        self.send_header("content-length", str(len(response_body)))
         self.end_headers()
-        self.wfile.write(answer)
+        self.wfile.write(response_body)
 
     do_GET = do_PUT = do_POST = do_DELETE = _forward
 

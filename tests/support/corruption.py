@@ -12,10 +12,10 @@ from support.server_process import binary_path
 PAGE = 4096
 
 
-def alter_payloads(shard_folder):
+def alter_payloads(shard_directory):
     """Alters some payloads in a shard of a stopped server, keeping all checksums valid."""
     tool = Path(os.environ.get("QDRANTD_ALTER_PAYLOADS", binary_path().parent / "src" / "shard" / "alter_payloads"))
-    done = subprocess.run([tool, shard_folder], capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run([tool, shard_directory], capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 0 and int(done.stdout) > 0, f"{done.stdout} {done.stderr}"
 
 
@@ -35,52 +35,52 @@ def files_by_kind(storage):
     return found
 
 
-def shard_folders(storage):
+def shard_directories(storage):
     """Returns the sorted relative paths of all shard directories."""
     return sorted(path.relative_to(storage) for path in storage.glob("collections/[0-9]*/[0-9]*") if path.is_dir())
 
 
-class FolderDamage:
+class DirectoryCorruption:
     """Removes, empties, swaps or overwrites the directory of a shard or a collection."""
 
-    WAYS = ["remove", "empty", "swap", "copy"]
+    METHODS = ["remove", "empty", "swap", "copy"]
 
     def __init__(self, rng, storage, number):
         self._storage = storage
-        shards = shard_folders(storage)
+        shards = shard_directories(storage)
         collections = sorted({directory.parent for directory in shards})
-        self.way = self.WAYS[number % len(self.WAYS)]
+        self.method = self.METHODS[number % len(self.METHODS)]
         # Pick a shard in two out of three cases, and otherwise a whole collection.
         candidates = collections if rng.random() < 0.33 else shards
-        self.kind = f"directory of a {'collection' if candidates is collections else 'shard'}: {self.way}"
-        self.folder = rng.choice(candidates)
-        self._other = rng.choice([directory for directory in candidates if directory != self.folder])
-        self.touched = [self.folder / "any"]
-        if self.way == "swap":
+        self.kind = f"directory of a {'collection' if candidates is collections else 'shard'}: {self.method}"
+        self.directory = rng.choice(candidates)
+        self._other = rng.choice([directory for directory in candidates if directory != self.directory])
+        self.touched = [self.directory / "any"]
+        if self.method == "swap":
             self.touched.append(self._other / "any")
 
     def __str__(self):
-        return f"{self.way} {self.folder} {self._other if self.way in ('swap', 'copy') else ''}"
+        return f"{self.method} {self.directory} {self._other if self.method in ('swap', 'copy') else ''}"
 
     def apply(self):
-        path, other = self._storage / self.folder, self._storage / self._other
-        if self.way == "swap":
+        path, other = self._storage / self.directory, self._storage / self._other
+        if self.method == "swap":
             temporary = path.with_name("swapping")
             path.rename(temporary)
             other.rename(path)
             temporary.rename(other)
             return
         shutil.rmtree(path)
-        if self.way == "empty":
+        if self.method == "empty":
             path.mkdir()
-        if self.way == "copy":
+        if self.method == "copy":
             shutil.copytree(other, path)
 
     def changes_nothing(self, _original):
         return False
 
 
-class Damage:
+class FileCorruption:
     """One file corruption. `apply` performs it, and `touched` lists the affected files."""
 
     def __init__(self, rng, storage, kind, kinds):
@@ -90,20 +90,20 @@ class Damage:
         self.file = rng.choice(kinds[kind])
         others = [f for candidates in ([kinds[kind]] * 3 + list(kinds.values())) for f in candidates if f != self.file]
         self._other = rng.choice(others) if others else None
-        self.way = rng.choice(["flip", "flip", "flip", "truncate", "truncate", "zero", "swap", "delete", "append", "replace"])
-        if self._other is None and self.way in ("swap", "replace"):
-            self.way = "flip"
-        if (storage / self.file).stat().st_size == 0 and self.way in ("flip", "truncate", "zero"):
-            self.way = "append"
+        self.method = rng.choice(["flip", "flip", "flip", "truncate", "truncate", "zero", "swap", "delete", "append", "replace"])
+        if self._other is None and self.method in ("swap", "replace"):
+            self.method = "flip"
+        if (storage / self.file).stat().st_size == 0 and self.method in ("flip", "truncate", "zero"):
+            self.method = "append"
         self.touched = [self.file]
         self.detail = ""
 
     def __str__(self):
-        return f"{self.way} {self.file} {self.detail}"
+        return f"{self.method} {self.file} {self.detail}"
 
     def apply(self):
         path = self._storage / self.file
-        getattr(self, f"_{self.way}")(path)
+        getattr(self, f"_{self.method}")(path)
 
     def changes_nothing(self, original):
         """Returns whether every touched file still has its original content, for example after swapping two identical files."""

@@ -7,7 +7,7 @@ An entry may also have {recall, peer, peer_name, peer_recall}, where the peer is
 import json
 
 
-class Figures:
+class BenchmarkResults:
     def __init__(self, path):
         self.path = path
         self.lines = []
