@@ -90,7 +90,7 @@ qd_precompile(shard_crash_test model TEST)
 add_test(NAME shard_crash_test COMMAND shard_crash_test)
 set_tests_properties(shard_crash_test PROPERTIES LABELS crash TIMEOUT ${QD_TEST_TIMEOUT} ENVIRONMENT "${QD_TEST_ENVIRONMENT}")
 
-# Makes a replica diverge, for the tests that use tests/support/damage.py.
+# Makes a replica diverge, for the tests that use tests/support/corruption.py.
 add_executable(alter_payloads testing/alter_payloads.cpp)
 target_include_directories(alter_payloads PRIVATE "${CMAKE_SOURCE_DIR}/src")
 target_link_libraries(alter_payloads PRIVATE qd_shard qd_warnings)

@@ -27,7 +27,7 @@ def threads_by_name(peer):
     return {name: min(count, LIBRARY_THREADS_MAX.get(name, count)) for name, count in names.items()}
 
 
-def test_idle_peer_has_few_threads(new_cluster, say):
+def test_idle_peer_has_few_threads(new_cluster, print_result):
     cluster = new_cluster(3, kind=OnTwoCpus)
     collection = cluster[0].client.collection("c")
     assert collection.create({"vectors": {"size": 2, "distance": "Dot"}, "shard_number": 6, "replication_factor": 2}).result
@@ -38,4 +38,4 @@ def test_idle_peer_has_few_threads(new_cluster, say):
     # A pool ends its surplus threads after ten idle seconds.
     wait_until(lambda: all(sum(threads_by_name(peer).values()) <= THREADS_MAX for peer in cluster),
                lambda: f"no peer has more than {THREADS_MAX} threads: {[threads_by_name(peer) for peer in cluster]}", 60, poll=0.5)
-    say(f"threads of an idle peer: {threads_by_name(cluster[0])}")
+    print_result(f"threads of an idle peer: {threads_by_name(cluster[0])}")
