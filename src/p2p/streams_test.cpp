@@ -128,6 +128,20 @@ TEST(Streams, AcceptUnknownSenderAndReachIt) {
     EXPECT_TRUE(a.inbox.wait_messages(1));
 }
 
+TEST(Streams, ReportTheUriOfAMember) {
+    for (const bool inferred : {false, true}) {
+        ChannelsOptions options;
+        options.dial.uri_is_inferred = inferred;
+        Peer a(1, std::move(options));
+        Peer b(2);
+        a.channels->set_identity({kA, kCluster, "http://moved:7000/"});
+        a.channels->set_peers({{kB, b.uri()}});
+        a.send(kB, 1);
+        ASSERT_TRUE(b.inbox.wait_messages(1));
+        EXPECT_EQ(b.inbox.member_uris().at(kA), inferred ? uri_of(7000) : "http://moved:7000/");
+    }
+}
+
 TEST(Streams, AMovedMemberIsDialledAtItsNewAddress) {
     Peer a(1);
     Peer b(2);

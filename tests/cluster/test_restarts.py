@@ -202,6 +202,27 @@ def test_the_cluster_forms_again_when_all_addresses_change(new_cluster, hints):
     assert [peer.key("before", linearizable=True) for peer in cluster] == [1, 1, 1]
 
 
+def test_a_moved_follower_learns_the_new_address_of_the_leader_from_its_stream(new_cluster):
+    cluster = new_cluster(3)
+    for peer in cluster:
+        peer.kill()
+        peer.p2p_port = lasting_port()
+        peer.settings["QDRANT__CLUSTER__P2P__PORT"] = str(peer.p2p_port)
+        peer.uri = peer.p2p_uri
+    quorum, late = cluster[:2], cluster[2]
+    for peer in quorum:
+        peer.bootstrap = [one.p2p_uri for one in quorum]
+        peer.launch()
+    for peer in quorum:
+        peer.wait_ready(60)
+    leader = cluster.wait_leader(quorum)
+    late.bootstrap = [peer.p2p_uri for peer in quorum if peer is not leader]
+    late.launch()
+    late.wait_ready(20)
+    addresses = {str(peer.id): {"uri": peer.p2p_uri} for peer in cluster}
+    wait_until(lambda: late.cluster()["peers"] == addresses, "the late peer knows the new addresses")
+
+
 def test_clone_of_a_running_peer_is_rejected(new_cluster):
     cluster = new_cluster(2)
     original = cluster[1]

@@ -49,8 +49,9 @@ class PeerHandler {
                        Reply<consensus::JoinResult> reply) = 0;
     /// A member has a new address.
     virtual void announce(PeerId peer, std::string uri, Deadline deadline, Reply<bool> reply) = 0;
-    /// A member whose URI was inferred has connected from `uri`.
-    virtual void on_inferred_uri_changed(PeerId peer, std::string uri) = 0;
+    /// A member has opened a Raft stream and can be dialled at `uri`, which may differ from its
+    /// entry in the address book.
+    virtual void on_member_connected(PeerId peer, std::string uri) = 0;
     virtual void report(Deadline deadline, Reply<consensus::PeerReport> reply) = 0;
     virtual void wait_applied(std::uint64_t index, Deadline deadline,
                               Reply<std::uint64_t> reply) = 0;

@@ -72,9 +72,10 @@ class ConsensusHandler final : public PeerHandler {
                              }
                          });
     }
-    /// A peer with several network interfaces may call from any of them, so its address is updated
-    /// only if the old one is unresponsive.
-    void on_inferred_uri_changed(PeerId peer, std::string uri) override {
+    /// A leader that has moved cannot replicate its new address to a follower that responds to the
+    /// old one. The address is updated only if the old one is unresponsive, because a peer may call
+    /// from any of its network interfaces, and the caller may run on a copy of a member's storage.
+    void on_member_connected(PeerId peer, std::string uri) override {
         const auto metadata = consensus_.published();
         const auto known = metadata->state.peers().find(peer);
         if (known == metadata->state.peers().end() || known->second == uri) return;

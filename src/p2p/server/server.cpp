@@ -113,13 +113,9 @@ class IncomingStream final
         }
         if (membership == MembershipStatus::kUnknown)
             incoming_.handler.on_unknown_peer(sender, std::exchange(uri_, {}));
-        if (membership == MembershipStatus::kMember && frame_.hello().composed()) {
-            auto uri = PeerUri::parse(frame_.hello().uri());
-            auto host = caller_host(context_->peer());
-            if (uri.ok() && host.ok()) {
-                uri->host = std::move(*host);
-                incoming_.handler.on_inferred_uri_changed(sender, uri->text());
-            }
+        if (membership == MembershipStatus::kMember) {
+            if (const auto uri = sender_uri(); uri.ok())
+                incoming_.handler.on_member_connected(sender, uri->text());
         }
         sender_ = sender;
         incoming_.streams.add(sender, context_);
@@ -130,6 +126,15 @@ class IncomingStream final
         }
         StartWrite(&hello_response_);
         return {};
+    }
+
+    /// The URI in the hello. An inferred host may be outdated, so the caller's host replaces it.
+    [[nodiscard]] Result<PeerUri> sender_uri() const {
+        QD_ASSIGN(auto uri, PeerUri::parse(frame_.hello().uri()));
+        if (frame_.hello().composed()) {
+            QD_ASSIGN(uri.host, caller_host(context_->peer()));
+        }
+        return uri;
     }
 
     void deliver(raft::Message message) {

@@ -96,8 +96,8 @@ class Inbox final : public PeerHandler {
         change([&] { met_[peer] = std::move(uri); });
         reply(true);
     }
-    void on_inferred_uri_changed(PeerId peer, std::string uri) override {
-        change([&] { met_[peer] = std::move(uri); });
+    void on_member_connected(PeerId peer, std::string uri) override {
+        change([&] { member_uris_[peer] = std::move(uri); });
     }
     void report(Deadline, Reply<consensus::PeerReport> reply) override {
         consensus::PeerReport report;
@@ -147,6 +147,10 @@ class Inbox final : public PeerHandler {
         const std::lock_guard lock(mutex_);
         return met_;
     }
+    std::map<PeerId, std::string> member_uris() const {
+        const std::lock_guard lock(mutex_);
+        return member_uris_;
+    }
     std::vector<std::string> joiners() const {
         const std::lock_guard lock(mutex_);
         return joiners_;
@@ -178,6 +182,7 @@ class Inbox final : public PeerHandler {
     std::map<PeerId, MembershipStatus> membership_statuses_;
     std::vector<raft::Message> messages_;
     std::map<PeerId, std::string> met_;
+    std::map<PeerId, std::string> member_uris_;
     std::vector<std::string> joiners_;
     std::vector<Waiter> waiters_;
 };
