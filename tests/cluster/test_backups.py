@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Cluster backups: a consistent cut of all collections is written to a directory or a bucket and restored into a cluster of any size."""
 
+import hashlib
 import itertools
+import json
 import random
 import threading
 from collections.abc import Iterator
@@ -195,3 +197,34 @@ def test_backups_survive_a_peer_being_killed(new_cluster, tmp_path: Path) -> Non
         return response.result["name"] if response.status == 200 else None
     for name in (earlier, without_one["name"], wait_until(last, "another peer coordinates a backup", seconds=60)):
         assert cluster[2].client.post(f"/backups/{name}/verify", wait=True).result["verified"]["intact"] is True
+
+
+@pytest.mark.parametrize("change", ["deleted before", "added during", "deleted during", "replaced during"])
+def test_backup_restores_the_vectors_of_its_recorded_configuration(new_cluster, tmp_path: Path, change: str) -> None:
+    peer = new_cluster(2, settings={"QDRANT__BACKUPS__FOLDER": str(tmp_path / "target")})[0]
+    dense = {"size": 2, "distance": "Dot"}
+    assert peer.client.put("/collections/a", {"vectors": {"kept": dense, "extra": dense}, "shard_number": 2}).result is True
+    vectors = {"kept": [1, 2], "extra": [3, 4]}
+    assert peer.client.collection("a").upsert([{"id": number, "vector": vectors} for number in range(20)]).result
+    if change == "deleted before":
+        assert peer.client.delete("/collections/a/vectors/extra?wait=true").result
+    name = back_up(peer)["name"]
+    # A change between the shards' checkpoints and the cut shows only in the manifest, so it is made there.
+    path = tmp_path / "target" / "backups" / name
+    manifest = json.loads(path.read_text().split("\n", 1)[1])
+    config = manifest["collections"][0]["head"]["config"]
+    if change == "added during":
+        config["params"]["sparse_vectors"] = {"added": {}}
+        config["vector_lives"] = {"changes": 1, "born": {"added": 1}}
+    elif change == "deleted during":
+        del config["params"]["vectors"]["extra"]
+        config["vector_lives"] = {"changes": 1, "born": {}}
+    elif change == "replaced during":
+        config["vector_lives"] = {"changes": 2, "born": {"extra": 2}}
+    text = json.dumps(manifest)
+    path.write_text(f"{hashlib.sha256(text.encode()).hexdigest()}\n{text}\n")
+
+    restore(peer, name, rename={"a": "b"})
+    expected = vectors if change == "added during" else {"kept": vectors["kept"]}
+    records = peer.client.post("/collections/b/points/scroll", {"limit": 100, "with_vector": True}).result["points"]
+    assert [record["vector"] for record in records] == [expected] * 20

@@ -11,6 +11,8 @@
 #include <qdrantd/shard/snapshot_check.hpp>
 #include <qdrantd/storage/file.hpp>
 
+#include "cluster/backups/jobs/job_record.hpp"
+#include "cluster/backups/repository/catalog.hpp"
 #include "cluster/backups/repository/manifest.hpp"
 #include "cluster/backups/repository/stored_shard.hpp"
 
@@ -27,6 +29,29 @@ constexpr Duration kShardOpenTimeout = std::chrono::seconds(60);
 constexpr Duration kShardOpenPollInterval = std::chrono::milliseconds(50);
 
 TimePoint monotonic_now() { return SystemClock::instance().now(); }
+
+/// The manifest of the backup that a run restores, or an empty one if the job is not on record.
+Result<BackupManifest> manifest_of_restore(std::uint64_t run, const meta::State& state,
+                                           ObjectStore& target) {
+    const auto record = state.cluster_keys().find(key_of_job(run));
+    const auto job =
+        record == state.cluster_keys().end() ? std::nullopt : decode_job(record->second);
+    if (!job) return BackupManifest();
+    return read_manifest(target, job->name);
+}
+
+/// The shard is identified by its digest, because its collection may be restored under another
+/// name.
+std::optional<model::VectorGenerations> source_generations_of(const BackupManifest& manifest,
+                                                              const ShardToRestore& restored) {
+    for (const auto& collection : manifest.collections) {
+        for (const auto& shard : collection.shards) {
+            if (shard.id == restored.shard && shard.digest == restored.digest)
+                return collection.head.config.params.vector_generations;
+        }
+    }
+    return std::nullopt;
+}
 
 }  // namespace
 
@@ -155,6 +180,7 @@ Result<BackupResponse> BackupParticipant::dispatch(const BackupRequest& request)
         case BackupStep::kLink:
         case BackupStep::kLinkWithoutQuorum:
             QD_TRY(link(request, *session));
+            response.index = deps_.log->published()->index;
             break;
         case BackupStep::kResume:
             response.affirmative = deps_.pause->end(session->pause.exchange(0));
@@ -164,10 +190,8 @@ Result<BackupResponse> BackupParticipant::dispatch(const BackupRequest& request)
                          [this, session, run = request.run] { return store(run, *session); }));
             break;
         case BackupStep::kRestore:
-            QD_TRY(begin(session, [this, session, shards = request.restored]() -> Status {
-                for (const auto& shard : shards)
-                    QD_TRY(restore(*session, shard));
-                return {};
+            QD_TRY(begin(session, [this, session, request] {
+                return restore(request.run, *session, request.restored);
             }));
             break;
         case BackupStep::kProgress: {
@@ -320,7 +344,21 @@ Error BackupParticipant::reject_corrupt(std::uint64_t run, const ShardAddress& s
     return {ErrorCode::kPreconditionFailed, message};
 }
 
-Status BackupParticipant::restore(Session& session, const ShardToRestore& shard) {
+Status BackupParticipant::restore(std::uint64_t run, Session& session,
+                                  const std::vector<ShardToRestore>& shards) {
+    // The coordinator records the job before it creates the collections.
+    for (const auto& shard : shards)
+        QD_TRY(wait_until_open(session, shard));
+    QD_ASSIGN(const auto manifest,
+              manifest_of_restore(run, deps_.log->published()->state, *deps_.target));
+    for (const auto& shard : shards)
+        QD_TRY(restore_shard(session, shard, source_generations_of(manifest, shard)));
+    return {};
+}
+
+Status BackupParticipant::restore_shard(
+    Session& session, const ShardToRestore& shard,
+    const std::optional<model::VectorGenerations>& source_generations) {
     ContentStore objects(*deps_.target);
     QD_ASSIGN(const auto stored, objects.get_shard(shard.digest));
     QD_ASSIGN(const auto staged, TempPath::in(session.directory));
@@ -330,11 +368,19 @@ Status BackupParticipant::restore(Session& session, const ShardToRestore& shard)
             fmt::format("shard {} of collection `{}`", shard.shard.value, shard.collection),
             std::move(fetched).error());
     }
-    // The collection is new, and may not be open here yet.
+    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
+        deps_.snapshots->recover_shard(shard.collection, shard.shard, staged.path(),
+                                       source_generations, std::move(reply));
+    }));
+    return {};
+}
+
+/// The collection is new, and may not be open on this peer yet.
+Status BackupParticipant::wait_until_open(Session& session, const ShardToRestore& shard) const {
     for (const auto deadline = Deadline::after(kShardOpenTimeout);;) {
         QD_TRY(check_cancelled(session));
         const auto collection = deps_.registry->find(shard.collection);
-        if (collection.ok() && (*collection)->local_shards().contains(shard.shard)) break;
+        if (collection.ok() && (*collection)->local_shards().contains(shard.shard)) return {};
         if (deadline.passed()) {
             return Error{ErrorCode::kTimeout,
                          fmt::format("shard {} of {} did not open on peer {}", shard.shard.value,
@@ -342,11 +388,6 @@ Status BackupParticipant::restore(Session& session, const ShardToRestore& shard)
         }
         QD_TRY(pause_for(kShardOpenPollInterval, {}));
     }
-    QD_TRY(sync_wait<bool>([&](Reply<bool> reply) {
-        deps_.snapshots->recover_shard(shard.collection, shard.shard, staged.path(),
-                                       std::move(reply));
-    }));
-    return {};
 }
 
 }  // namespace qdrantd::cluster

@@ -87,7 +87,10 @@ class BackupParticipant {
     Status begin(const SessionPtr& session, std::function<Status()> work);
     Status store(std::uint64_t run, Session& session);
     Error reject_corrupt(std::uint64_t run, const ShardAddress& shard, const Error& reason);
-    Status restore(Session& session, const ShardToRestore& shard);
+    Status restore(std::uint64_t run, Session& session, const std::vector<ShardToRestore>& shards);
+    Status restore_shard(Session& session, const ShardToRestore& shard,
+                         const std::optional<model::VectorGenerations>& source_generations);
+    Status wait_until_open(Session& session, const ShardToRestore& shard) const;
     [[nodiscard]] Status check_cancelled(Session& session) const;
 
     const Dependencies deps_;

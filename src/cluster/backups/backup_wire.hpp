@@ -54,7 +54,8 @@ struct BackupResponse {
     /// For kResume, writes were still paused; for kIsCoordinator, the peer coordinates the run; for
     /// kProgress, the work has finished.
     bool affirmative = false;
-    std::uint64_t index = 0;                                // for kPause, the peer's metadata index
+    /// The peer's metadata index after a pause or a link step. Older peers send 0 for a link step.
+    std::uint64_t index = 0;
     std::uint64_t done = 0, total = 0, uploaded_bytes = 0;  // bytes
     /// For kPrepare, the peer's unusable replicas. For kProgress, the shards that it has uploaded.
     std::vector<BackedUpShard> shards;

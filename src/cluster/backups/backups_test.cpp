@@ -60,6 +60,24 @@ TEST(BackupWireTest, RoundTripsRequestsAndResponses) {
         EXPECT_FALSE(from_wire<BackupRequest>(std::string_view(bytes).substr(0, cut)).ok()) << cut;
 }
 
+TEST(BackupCutTest, IsRepeatedOnlyIfARecordedVectorWasRemoved) {
+    model::CollectionParams recorded;
+    recorded.sparse_vectors["initial"] = {};
+    add_vector(recorded, "added", model::VectorParams());
+    auto grown = recorded;
+    add_vector(grown, "later", model::SparseVectorParams());
+    EXPECT_TRUE(check_no_vector_removed("c", recorded, grown).ok());
+    for (const auto* name : {"initial", "added"}) {
+        auto now = recorded;
+        ASSERT_TRUE(remove_vector(now, name));
+        EXPECT_FALSE(check_no_vector_removed("c", recorded, now).ok());
+        add_vector(now, name, model::VectorParams());
+        const auto replaced = check_no_vector_removed("c", recorded, now);
+        ASSERT_FALSE(replaced.ok());
+        EXPECT_EQ(replaced.error().code, ErrorCode::kUnavailable);
+    }
+}
+
 class BackupTargetTest : public ::testing::Test {
   protected:
     BackupTargetTest() { fs::remove_all(root_); }

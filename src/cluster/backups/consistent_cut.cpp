@@ -29,6 +29,25 @@ bool is_transient_cut_error(const Error& error) {
            error.code == ErrorCode::kPreconditionFailed || error.code == ErrorCode::kNotFound;
 }
 
+/// Returns the highest metadata index in the responses, or the first error.
+template <typename Responses>
+Result<std::uint64_t> highest_index(const Responses& responses) {
+    QD_TRY(first_peer_error(responses));
+    std::uint64_t index = 0;
+    for (const auto& [peer, response] : responses)
+        index = std::max(index, response->index);
+    return index;
+}
+
+Result<MetadataPtr> wait_for_metadata(const consensus::MetaLog& log, std::uint64_t index,
+                                      Deadline deadline) {
+    for (;; std::this_thread::sleep_for(kMetadataPollInterval)) {
+        if (auto metadata = log.published(); metadata->index >= index) return metadata;
+        if (deadline.passed())
+            return Error{ErrorCode::kTimeout, "timed out waiting for the newest metadata"};
+    }
+}
+
 /// Pauses writes on the given peers from begin() until end() or destruction.
 class ClusterWritePause {
   public:
@@ -42,12 +61,7 @@ class ClusterWritePause {
     /// Returns the highest metadata index among the peers.
     Result<std::uint64_t> begin(std::uint32_t pause_ms_max) {
         const BackupRequest request{BackupStep::kPause, run_, pause_ms_max};
-        const auto responses = peers_.broadcast(paused_, request, kShortCallTimeout);
-        QD_TRY(first_peer_error(responses));
-        std::uint64_t index = 0;
-        for (const auto& [peer, response] : responses)
-            index = std::max(index, response->index);
-        return index;
+        return highest_index(peers_.broadcast(paused_, request, kShortCallTimeout));
     }
     /// Fails if the pause has already expired on some peer.
     Status end() {
@@ -126,18 +140,13 @@ Result<ConsistentCut> try_cut(const BackupParticipants& peers, const consensus::
     QD_ASSIGN(const auto index, paused.begin(pause_ms));
     ConsistentCut cut;
     cut.scope = scope;
-    for (cut.metadata = log.published(); cut.metadata->index < index;
-         cut.metadata = log.published()) {
-        if (deadline.passed())
-            return Error{ErrorCode::kTimeout, "timed out waiting for the newest metadata"};
-        std::this_thread::sleep_for(kMetadataPollInterval);
-    }
+    QD_ASSIGN(cut.metadata, wait_for_metadata(log, index, deadline));
     QD_ASSIGN(cut.shards, choose_shards(cut.metadata->state, scope));
     const auto step = scope.has_quorum ? BackupStep::kLink : BackupStep::kLinkWithoutQuorum;
     std::map<PeerId, BackupRequest> links;
     for (const auto& [peer, shards] : cut.shards)
         links[peer] = {step, run, 0, shards, {}};
-    auto linked = first_peer_error(peers.call_each(links, pause + kShortCallTimeout));
+    auto linked = highest_index(peers.call_each(links, pause + kShortCallTimeout));
     // A replica that runs out of time reports that it cannot pass the read barrier.
     if (!linked.ok() && is_transient_cut_error(linked.error()) && deadline.passed())
         linked.error().code = ErrorCode::kTimeout;
@@ -146,6 +155,9 @@ Result<ConsistentCut> try_cut(const BackupParticipants& peers, const consensus::
     const auto paused_for = SystemClock::instance().now() - begun;
     cut.pause_ms = static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(paused_for).count());
+    QD_ASSIGN(const auto after,
+              wait_for_metadata(log, *linked, Deadline::after(kShortCallTimeout)));
+    QD_TRY(check_vectors_intact(cut, after->state));
     return cut;
 }
 
@@ -180,6 +192,16 @@ Result<ShardsByPeer> choose_shards(const meta::State& state, const CutScope& sco
         }
     }
     return chosen;
+}
+
+Status check_vectors_intact(const ConsistentCut& cut, const meta::State& now) {
+    for (const auto& [name, recorded] : cut.metadata->state.collections()) {
+        const auto current = now.collection(name);
+        if (!cut.scope.covers(name) || !current || current->incarnation != recorded->incarnation)
+            continue;
+        QD_TRY(check_no_vector_removed(name, recorded->config.params, current->config.params));
+    }
+    return {};
 }
 
 Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self,

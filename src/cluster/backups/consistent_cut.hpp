@@ -50,6 +50,10 @@ struct ConsistentCut {
     ShardsByPeer shards;
     std::uint64_t pause_ms = 0;
 };
+/// Pausing writes does not pause configuration changes. Fails with kUnavailable if a vector that
+/// the cut records has been removed in `now`, because the linked files may lack its values. A
+/// restore tolerates every other difference between the recorded configuration and the files.
+Status check_vectors_intact(const ConsistentCut& cut, const meta::State& now);
 Result<ConsistentCut> make_consistent_cut(const BackupParticipants& peers, PeerId self,
                                           const consensus::MetaLog& log, std::uint64_t run,
                                           const std::set<std::string>& collections,

@@ -56,8 +56,11 @@ Result<std::vector<ShardAddress>> LinkedReplicas::prepare(const std::vector<Shar
             QD_TRY(deps_.check_cancelled());
             const auto prepared = prepare_one(shard, links);
             if (prepared.ok()) return {};
-            log_warn("cluster", "backup_replica_unusable", "uid={} shard={} error={:?}", shard.uid,
-                     shard.shard.value, describe(prepared.error()));
+            const auto metadata = shard_metadata_of(deps_.log->published()->state, shard);
+            log_warn("cluster", "backup_replica_unusable",
+                     "collection={:?} uid={} shard={} error={:?}",
+                     metadata ? metadata->collection : std::string(), shard.uid, shard.shard.value,
+                     describe(prepared.error()));
             unusable.lock()->push_back(shard);
             return {};
         });

@@ -180,6 +180,38 @@ TEST_F(LocalSnapshotsTest, FailedRecoveryRollsBackAllShards) {
     EXPECT_EQ(leftovers(), 0U);
 }
 
+TEST_F(LocalSnapshotsTest, RestoresSnapshotDuringWhichAVectorWasAddedOrRemoved) {
+    ASSERT_TRUE(peer_.create("c", 3).ok());
+    ASSERT_TRUE(peer_.put("c", 1, 50).ok());
+    for (const bool add : {true, false}) {
+        const auto change = [this, add](Reply<model::UpdateResult> reply) {
+            const auto deadline = Deadline::after(std::chrono::seconds(30));
+            if (!add)
+                return peer_.collections.delete_vector("c", "extra", true, deadline,
+                                                       std::move(reply));
+            peer_.collections.create_vector("c", "extra", model::SparseVectorParams(), true,
+                                            deadline, std::move(reply));
+        };
+        // The change happens between the first shard and the second.
+        const auto changed = std::make_shared<std::atomic<bool>>(false);
+        install_fault_handler([change, changed](std::string_view name) {
+            if (name == "shard.snapshot.linked" && !changed->exchange(true)) {
+                EXPECT_TRUE(sync_wait<model::UpdateResult>(change).ok());
+            }
+            return false;
+        });
+        const auto snapshot = make("c");
+        install_fault_handler({});
+        ASSERT_TRUE(snapshot.ok()) << describe(snapshot.error());
+        const std::string name = add ? "added" : "removed";
+        const auto restored = recover(name, path_of("c", snapshot->name));
+        ASSERT_TRUE(restored.ok()) << describe(restored.error());
+        EXPECT_EQ(*peer_.count(name), 50U);
+        // The first snapshot predates the addition. The second was taken again after the removal.
+        EXPECT_TRUE(log_.published()->state.collection(name)->config.params.sparse_vectors.empty());
+    }
+}
+
 TEST_F(LocalSnapshotsTest, StorageSnapshotOmitsCollectionsDeletedMeanwhile) {
     for (const auto* name : {"a", "b", "c", "d"})
         ASSERT_TRUE(peer_.create(name).ok());

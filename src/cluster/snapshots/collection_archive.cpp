@@ -232,6 +232,7 @@ Result<UnpackedArchive> read_unpacked_archive(const std::string& directory,
     auto decoded = model::decode_collection_config(config);
     if (!decoded.ok()) return invalid_archive(decoded.error().message);
     unpacked.head.config = *std::move(decoded);
+    unpacked.source_generations = unpacked.head.config.params.vector_generations;
     if (unpacked.head.config.params.shard_number > kShardsMax)
         return invalid_archive(fmt::format("it has more than {} shards", kShardsMax));
     QD_ASSIGN(const auto schema, read_header_file(in(kSchemaFile), kSchemaFile));
@@ -386,6 +387,24 @@ Status check_compatible(const model::CollectionConfig& snapshot,
     if (theirs.vectors.by_name.size() != ours.vectors.by_name.size() || !same_sparse)
         return not_compatible("the snapshot has other vectors");
     return {};
+}
+
+Status check_no_vector_removed(const std::string& collection,
+                               const model::CollectionParams& recorded,
+                               const model::CollectionParams& now) {
+    const auto check = [&](const auto& vectors) -> Status {
+        for (const auto& [name, params] : vectors) {
+            if (vector_state(now, stored_name(recorded, name)) != model::VectorState::kRemoved)
+                continue;
+            return Error{ErrorCode::kUnavailable,
+                         fmt::format("vector `{}` of collection `{}` was deleted while the shards "
+                                     "were read; try again",
+                                     name, collection)};
+        }
+        return {};
+    };
+    QD_TRY(check(recorded.vectors.by_name));
+    return check(recorded.sparse_vectors);
 }
 
 Status check_keys(const UnpackedArchive& archive, const model::ShardKeys& existing) {

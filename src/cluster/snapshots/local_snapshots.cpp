@@ -216,12 +216,14 @@ void LocalSnapshots::recover_upload(SnapshotScope scope, UploadedSnapshot file,
         });
 }
 
-void LocalSnapshots::recover_shard(const std::string& collection, ShardId shard,
-                                   const std::string& directory, Reply<bool> reply) {
+void LocalSnapshots::recover_shard(
+    const std::string& collection, ShardId shard, const std::string& directory,
+    const std::optional<model::VectorGenerations>& source_generations, Reply<bool> reply) {
     run(jobs_, std::move(reply), [=, this](const SnapshotJob& job) -> Result<bool> {
         QD_ASSIGN(const auto target, deps_.registry->find(collection));
         QD_ASSIGN(const auto record, job.record_of(collection));
-        UnpackedArchive archive{archive_header_of(*record), {{shard, directory}}};
+        UnpackedArchive archive{
+            archive_header_of(*record), {{shard, directory}}, source_generations};
         archive.head.config = *target->config();
         return as_true(
             SnapshotRecovery(job).recover_into(collection, archive, SnapshotPriority::kSnapshot));

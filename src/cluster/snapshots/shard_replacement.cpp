@@ -32,12 +32,15 @@ replication::SetChange catching_up_change(const replication::ReplicaSet& set, Pe
 
 /// Lost shards are installed first: their metadata change may be rejected, and then the local
 /// shards are still untouched.
-Status ShardReplacement::run(const ShardDirectories& shards) const {
+Status ShardReplacement::run(const UnpackedArchive& archive) const {
+    const auto& shards = archive.shards;
     QD_ASSIGN(const auto plan, make_plan(shards));
     for (const auto& [id, directory] : plan.prefer_replicas)
         QD_TRY(job_.verify(directory));
-    for (const auto* ready : {&plan.local, &plan.lost})
-        QD_TRY(collection_.prepare(*ready, plan.epochs, job_.check_cancelled));
+    for (const auto* ready : {&plan.local, &plan.lost}) {
+        QD_TRY(collection_.prepare(*ready, archive.source_generations, plan.epochs,
+                                   job_.check_cancelled));
+    }
     QD_TRY(job_.check_cancelled());
     // Preparing takes time, so check that the placement has not changed.
     QD_ASSIGN(auto now, make_plan(shards));

@@ -21,7 +21,7 @@ class ShardReplacement {
           collection_(collection),
           priority_(priority) {}
 
-    Status run(const collection::ShardDirectories& shards) const;
+    Status run(const UnpackedArchive& archive) const;
 
   private:
     using ShardDirectories = collection::ShardDirectories;

@@ -13,6 +13,8 @@ namespace qdrantd::cluster {
 
 namespace {
 
+constexpr int kPackAttempts = 3;
+
 /// Shards are packed one after another, so points must not move between them in the meantime.
 Status check_not_resharded(const meta::CollectionRecord& before,
                            const meta::CollectionRecord& now) {
@@ -98,22 +100,36 @@ Result<PackedArchive> SnapshotPacker::write_archive(const Fill& fill) const {
 Result<PackedArchive> SnapshotPacker::pack_collection(const SnapshotScope& scope,
                                                       collection::Collection& collection,
                                                       const SnapshotManifest* omitted) const {
-    auto packed = write_archive(
-        [&](auto& archive) { return add_shards(scope, collection, omitted, archive); });
-    // A deletion closes the shards. That fails the packing, or leaves shards out of the archive.
-    if (is_deleted(scope.collection, collection)) return collection_not_found(scope.collection);
-    return packed;
+    for (int attempt = 1;; ++attempt) {
+        const auto config = collection.config();
+        auto packed = write_archive([&](auto& archive) {
+            return add_shards(scope, collection, *config, omitted, archive);
+        });
+        // A deletion closes the shards. That fails the packing, or leaves shards out of the
+        // archive.
+        if (is_deleted(scope.collection, collection)) return collection_not_found(scope.collection);
+        if (!packed.ok()) return packed;
+        // A vector that was added meanwhile is harmless, because a restore omits it.
+        auto intact =
+            check_no_vector_removed(scope.collection, config->params, collection.config()->params);
+        if (intact.ok()) return packed;
+        if (attempt == kPackAttempts) return std::move(intact).error();
+    }
 }
 
 Status SnapshotPacker::add_shards(const SnapshotScope& scope, collection::Collection& collection,
+                                  const model::CollectionConfig& config,
                                   const SnapshotManifest* omitted,
                                   storage::ArchiveWriter& archive) const {
     QD_ASSIGN(const auto before, job_.record_of(scope.collection));
     QD_TRY(check_not_resharded(*before, *before));
     auto head = archive_header_of(*before);
-    head.config = *collection.config();
+    head.config = config;
     head.schema = collection.schema();
-    const auto shards = scope.shard ? std::set{*scope.shard} : collection.local_shards();
+    auto shards = scope.shard ? std::set{*scope.shard} : collection.local_shards();
+    // A shard key may have just been created or deleted. The header could not describe its shards.
+    if (!scope.shard)
+        std::erase_if(shards, [&](ShardId id) { return placement_in(*before, id) == nullptr; });
     QD_TRY(add_archive_header(archive, head, shards));
     for (const auto id : shards) {
         QD_TRY(job_.check_cancelled());

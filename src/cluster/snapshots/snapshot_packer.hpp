@@ -44,7 +44,8 @@ class SnapshotPacker {
                                                         collection::Collection& collection,
                                                         const SnapshotManifest* omitted) const;
     Status add_shards(const SnapshotScope& scope, collection::Collection& collection,
-                      const SnapshotManifest* omitted, storage::ArchiveWriter& archive) const;
+                      const model::CollectionConfig& config, const SnapshotManifest* omitted,
+                      storage::ArchiveWriter& archive) const;
     Status add_collections(std::int64_t time_sec, storage::ArchiveWriter& archive) const;
     [[nodiscard]] Status check_open(const SnapshotScope& scope,
                                     const collection::Collection& collection) const;

@@ -123,8 +123,7 @@ Status SnapshotRecovery::recover_into(const std::string& name, const UnpackedArc
     QD_TRY(check_keys(archive, record->keys()));
     JoinedReplicas replicas(job_, name, priority);
     auto status = replicas.join(archive);
-    if (status.ok())
-        status = ShardReplacement(job_, name, *collection, priority).run(archive.shards);
+    if (status.ok()) status = ShardReplacement(job_, name, *collection, priority).run(archive);
     if (!status.ok()) {
         replicas.leave();
     } else if (priority == SnapshotPriority::kSnapshot) {

@@ -41,6 +41,8 @@ Status add_archive_header(storage::ArchiveWriter& archive, const ArchiveHeader& 
 struct UnpackedArchive {
     ArchiveHeader head;
     std::map<ShardId, std::string> shards;  // the directory of each shard
+    /// The generations of the vectors in the collection that the shards come from, if known.
+    std::optional<model::VectorGenerations> source_generations = {};
 
     [[nodiscard]] std::set<ShardId> shard_ids() const;
     /// The shards of the collection that the archive lacks.
@@ -65,6 +67,11 @@ model::CreateCollection create_request_of(const ArchiveHeader& head);
 /// Fails with kBadInput if the snapshot's points do not fit the existing collection.
 Status check_compatible(const model::CollectionConfig& snapshot,
                         const model::CollectionConfig& existing);
+/// Fails with kUnavailable if a vector of `recorded` has been removed by `now`, even if its name
+/// was added again. Shard files that were linked in between may lack the values of that vector.
+Status check_no_vector_removed(const std::string& collection,
+                               const model::CollectionParams& recorded,
+                               const model::CollectionParams& now);
 /// Fails with kBadInput unless each shard key in the archive has the same shards in `existing`.
 Status check_keys(const UnpackedArchive& archive, const model::ShardKeys& existing);
 

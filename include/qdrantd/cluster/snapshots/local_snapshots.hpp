@@ -69,8 +69,10 @@ class LocalSnapshots final : public SnapshotService {
     Result<std::string> new_upload_path() override;
 
     /// Like recover() with the priority `snapshot`, for a shard snapshot that is already unpacked
-    /// on the storage file system. The caller removes the directory.
+    /// on the storage file system. The caller removes the directory. `source_generations` is
+    /// that of UnpackedArchive.
     void recover_shard(const std::string& collection, ShardId shard, const std::string& directory,
+                       const std::optional<model::VectorGenerations>& source_generations,
                        Reply<bool> reply);
 
     /// Blocks until everything is restored.
