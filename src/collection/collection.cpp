@@ -405,10 +405,13 @@ class ShardedCollection final : public Collection,
         return pinned->link_snapshot(directory, deadline);
     }
 
-    Status prepare(const ShardDirectories& snapshots, const std::map<ShardId, Epoch>& epochs,
+    Status prepare(const ShardDirectories& snapshots,
+                   const std::optional<model::VectorGenerations>& source_generations,
+                   const std::map<ShardId, Epoch>& epochs,
                    const std::function<Status()>& check_cancelled) override {
         for (const auto& [id, directory] : snapshots) {
             auto target = snapshot_target(id);
+            target.source_generations = source_generations;
             if (const auto at = epochs.find(id); at != epochs.end()) target.epoch = at->second;
             QD_TRY(shard::prepare_snapshot(directory, target, check_cancelled));
         }

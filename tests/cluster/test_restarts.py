@@ -206,7 +206,7 @@ def test_a_moved_follower_learns_the_new_address_of_the_leader_from_its_stream(n
     cluster = new_cluster(3)
     for peer in cluster:
         peer.kill()
-        peer.p2p_port = lasting_port()
+        peer.p2p_port = reserve_port()
         peer.settings["QDRANT__CLUSTER__P2P__PORT"] = str(peer.p2p_port)
         peer.uri = peer.p2p_uri
     quorum, late = cluster[:2], cluster[2]

@@ -182,7 +182,9 @@ class Collection {
     /// each once with its future configuration while the old shards keep serving. Calls
     /// `check_cancelled` often and returns its error. `epochs` gives the starting epoch of the
     /// shards that do not start in the first one. Blocks on disk I/O.
+    /// `source_generations` is that of shard::SnapshotTarget.
     virtual Status prepare(const ShardDirectories& snapshots,
+                           const std::optional<model::VectorGenerations>& source_generations,
                            const std::map<ShardId, Epoch>& epochs,
                            const std::function<Status()>& check_cancelled) = 0;
     /// Atomically replaces local shards with prepared snapshots. The shards reply kUnavailable

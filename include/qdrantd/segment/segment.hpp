@@ -108,8 +108,13 @@ class Segment {
     /// other derived files are skipped because they can be rebuilt.
     static Status verify(const std::string& directory, const SegmentManifest& manifest,
                          const std::function<Status()>& check_cancelled);
+    /// The removed vectors that points of a closed segment still name, although their files are
+    /// gone.
+    static Result<std::vector<std::string>> dropped_vectors(const storage::KvStore& store,
+                                                            const SegmentManifest& manifest);
     /// Changes the stored vector names of a closed segment, in the store and in `manifest`, which
-    /// the caller must persist. REQUIRES: the checkpoint covers every applied mutation.
+    /// the caller must persist. Points lose the vectors that are not in `names`.
+    /// REQUIRES: the checkpoint covers every applied mutation, and `names` has all its vectors.
     static Status rename_vectors(storage::KvStore& store, SegmentManifest& manifest,
                                  const std::map<std::string, std::string>& names);
     /// Erases every key of segment `number`. The caller removes its directory.

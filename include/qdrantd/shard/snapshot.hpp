@@ -16,6 +16,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,11 @@ struct SnapshotTarget {
     /// REQUIRES: no replica has ever logged this epoch, or its entries could be mistaken for a part
     /// of the new history.
     Epoch epoch{1};
+    /// For a new incarnation, the generations in the configuration that was recorded with the
+    /// snapshot, whose vectors the caller has compared with those of `config`. The files may then
+    /// predate or postdate that configuration. If unset, they must have exactly the target's
+    /// vectors.
+    std::optional<model::VectorGenerations> source_generations;
 };
 
 Result<SnapshotFileList> read_snapshot_list(const std::string& directory);

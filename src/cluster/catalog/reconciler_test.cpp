@@ -405,7 +405,7 @@ TEST_F(ReconcilerTest, KeepsRestoredLostShardAcrossChangesAndRestart) {
     const auto directory = collection_directory(*log_.published()->state.collection("c"));
     fs::remove_all(directory + "/0");
     const auto collection = *peer_->registry.find("c");
-    ASSERT_TRUE(collection->prepare({{ShardId(0), staged}}, {}, {}).ok());
+    ASSERT_TRUE(collection->prepare({{ShardId(0), staged}}, {}, {}, {}).ok());
     const auto restored = collection->add_restored_shards({{ShardId(0), staged}});
     ASSERT_TRUE(restored.ok()) << describe(restored.error());
     // The metadata does not list a replica of the restored shard yet.

@@ -64,6 +64,27 @@ Status Segment::verify(const std::string& directory, const SegmentManifest& mani
     return {};
 }
 
+Result<std::vector<std::string>> Segment::dropped_vectors(const storage::KvStore& store,
+                                                          const SegmentManifest& manifest) {
+    std::vector<std::string> dropped;
+    std::string previous;  // most points have the same vectors as their predecessor
+    const auto begin = segment_begin(manifest.number);
+    const auto rows = store.iterate(kPointsFamily, begin, segment_end(manifest.number));
+    for (rows->seek(begin); rows->valid(); rows->next()) {
+        QD_ASSIGN(const auto row, view_point_value(rows->value()));
+        if (row.slot >= manifest.slots || row.vectors == previous) continue;
+        previous = row.vectors;
+        QD_ASSIGN(auto names, decode_vector_names(row.vectors));
+        for (auto& name : names) {
+            if (manifest.find_vector(name) == nullptr &&
+                std::find(dropped.begin(), dropped.end(), name) == dropped.end())
+                dropped.push_back(std::move(name));
+        }
+    }
+    QD_TRY(rows->status());
+    return dropped;
+}
+
 Status Segment::rename_vectors(storage::KvStore& store, SegmentManifest& manifest,
                                const std::map<std::string, std::string>& names) {
     const auto rename = [&](std::string& name) {
@@ -80,6 +101,7 @@ Status Segment::rename_vectors(storage::KvStore& store, SegmentManifest& manifes
     for (rows->seek(begin); rows->valid(); rows->next()) {
         QD_ASSIGN(const auto row, view_point_value(rows->value()));
         QD_ASSIGN(auto vectors, decode_vector_names(row.vectors));
+        std::erase_if(vectors, [&](const auto& name) { return !names.contains(name); });
         std::for_each(vectors.begin(), vectors.end(), rename);
         batch.put(kPointsFamily, rows->key(),
                   encode_point_value({row.slot, row.version, std::move(vectors)}));

@@ -168,13 +168,15 @@ Result<std::unique_lock<std::mutex>> lock_checkpoints(const ShardData& data, Dea
 }
 
 /// Discards the log and the replication state. Only the last operation remains, moved to the
-/// target's epoch, and the vectors get the target's stored names.
+/// target's epoch. The vectors get the target's stored names, and points forget removed vectors.
 /// REQUIRES: that operation is the last in the log, is applied, and is in the segment's files.
 Status start_new_incarnation(storage::KvStore& store, const SnapshotTarget& target,
                              storage::WriteBatch& batch) {
     QD_ASSIGN(auto state, state_of(store));
     const auto names = target_vector_names(state.manifest, target.config.params);
-    if (!names.empty()) {
+    QD_ASSIGN(const auto dropped, segment::Segment::dropped_vectors(store, state.manifest));
+    const auto is_renamed = [](const auto& name) { return name.first != name.second; };
+    if (!dropped.empty() || std::any_of(names.begin(), names.end(), is_renamed)) {
         QD_TRY(segment::Segment::rename_vectors(store, state.manifest, names));
         batch.put(kMetaFamily, kManifestKey, encode_manifest(state.manifest));
     }
@@ -308,6 +310,7 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& target,
     QD_ASSIGN(const auto list, read_snapshot_list(staged));
     QD_TRY(verify_snapshot(staged, list, check_cancelled));
     StoredState state;
+    std::vector<std::string> dropped;
     {
         const auto store =
             storage::open_rocksdb(join_path(staged, kStoreDirectory), store_families(),
@@ -316,8 +319,13 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& target,
         auto read = state_of(**store);
         if (!read.ok()) return as_input_error(read.error());
         state = *std::move(read);
+        if (target.new_incarnation) {
+            auto names = segment::Segment::dropped_vectors(**store, state.manifest);
+            if (!names.ok()) return as_input_error(names.error());
+            dropped = *std::move(names);
+        }
     }
-    QD_TRY(check_vectors(state.manifest, target.config.params, target.new_incarnation));
+    QD_ASSIGN(auto config, trial_config(state.manifest, dropped, target));
     if (check_cancelled) QD_TRY(check_cancelled());
     // The trial open uses no location or registry, so it writes nothing outside the directory.
     QD_TRY(write_place(staged, target, {}, false));
@@ -330,9 +338,7 @@ Status prepare_snapshot(const std::string& staged, const SnapshotTarget& target,
         options.id = target.id;
         options.must_exist = true;
         options.shared = target.shared;
-        options.schema = {
-            target.new_incarnation ? stored_config(state.manifest, target.config) : target.config,
-            target.schema};
+        options.schema = {std::move(config), target.schema};
         // Uncommitted entries must not be applied.
         options.replicated = true;
         options.verifies_log = options.verifies_vectors = true;

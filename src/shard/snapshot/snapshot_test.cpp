@@ -276,6 +276,111 @@ TEST_F(SnapshotTest, RejectsIncompatibleVectors) {
     EXPECT_NE(status.error().message.find("not compatible"), std::string::npos);
 }
 
+/// Snapshots of a shard whose vector `extra` is added or removed.
+class ChangedVectorsTest : public SnapshotTest {
+  protected:
+    using Ids = std::vector<model::PointId>;
+
+    void add_extra() {
+        add_vector(config_.params, "extra", test_config().params.vectors.by_name.at(""));
+        source_->set_config(config_);
+    }
+    void remove_extra() {
+        EXPECT_TRUE(remove_vector(config_.params, "extra"));
+        source_->set_config(config_);
+    }
+    void put(std::uint64_t id) {
+        auto point = test_point(id, 1);
+        if (config_.params.vectors.by_name.contains("extra"))
+            point.vectors.push_back({"extra", model::DenseVector{1, 2, 3, 4}});
+        EXPECT_TRUE(apply(*source_, upsert({point})).ok());
+    }
+    /// `after_checkpoint` runs between the checkpoint and the linking of the files.
+    void take_snapshot(const std::function<void()>& after_checkpoint = [] {}) {
+        install_fault_handler([after_checkpoint](std::string_view name) {
+            if (name == "shard.snapshot.copy") after_checkpoint();
+            return false;
+        });
+        const auto created = source_->snapshot(root_ + "/linked");
+        install_fault_handler({});
+        ASSERT_TRUE(created.ok()) << describe(created.error());
+        source_->stop();
+        copy_listed(root_ + "/linked", staged_);
+    }
+    /// Restores the snapshot into a collection that was created with the vectors of `recorded`.
+    void expect_restored(const model::CollectionConfig& recorded, std::size_t count,
+                         const Ids& with_extra) {
+        auto destination = target();
+        destination.config = recorded;
+        destination.config.params.vector_generations = {};
+        destination.source_generations = recorded.params.vector_generations;
+        const auto restored = restore(staged_, destination);
+        ASSERT_TRUE(restored.ok()) << describe(restored.error());
+        auto options = env_.options(destination.directory);
+        options.id = destination.id;
+        options.registry = destination.registry;
+        options.config = destination.config;
+        const auto shard = Shard::open(std::move(options));
+        ASSERT_TRUE(shard.ok()) << describe(shard.error());
+        const auto points = all_points(**shard);
+        ASSERT_TRUE(points.ok()) << describe(points.error());
+        EXPECT_EQ(points->size(), count);
+        Ids found;
+        for (const auto& [id, record] : *points) {
+            if (model::find_vector(*record.vectors, "extra") != nullptr) found.push_back(id);
+        }
+        EXPECT_TRUE(found == with_extra);
+    }
+
+    model::CollectionConfig config_ = test_config();
+    const std::unique_ptr<Shard> source_ = open("old");
+};
+
+TEST_F(ChangedVectorsTest, RestoresVectorAddedAfterTheCheckpoint) {
+    put(1);
+    take_snapshot([this] {
+        add_extra();
+        put(2);
+    });
+    expect_restored(config_, 2, {model::PointId(2)});
+}
+
+TEST_F(ChangedVectorsTest, OmitsVectorAddedAfterTheRecordedConfiguration) {
+    put(1);
+    add_extra();
+    put(2);
+    take_snapshot();
+    expect_restored(test_config(), 2, {});
+}
+
+TEST_F(ChangedVectorsTest, OmitsVectorRemovedBeforeTheCheckpoint) {
+    add_extra();
+    put(1);
+    remove_extra();
+    take_snapshot();
+    expect_restored(config_, 1, {});
+}
+
+TEST_F(ChangedVectorsTest, DoesNotResurrectVectorReplacedAfterTheCheckpoint) {
+    add_extra();
+    put(1);
+    take_snapshot([this] {
+        remove_extra();
+        add_extra();
+        put(2);
+    });
+    expect_restored(config_, 2, {model::PointId(2)});
+}
+
+TEST_F(ChangedVectorsTest, VectorRemovedAfterTheRecordedConfigurationStartsEmpty) {
+    add_extra();
+    put(1);
+    const auto recorded = config_;
+    remove_extra();
+    take_snapshot();
+    expect_restored(recorded, 1, {});
+}
+
 TEST_F(SnapshotTest, FailedStepKeepsTheOldShard) {
     for (const auto* step :
          {"shard.checkpoint.begin", "shard.checkpoint.manifest", "shard.checkpoint.end",

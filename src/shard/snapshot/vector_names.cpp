@@ -12,6 +12,8 @@ namespace {
 
 using VectorKind = segment::SegmentManifest::Kind;
 
+constexpr std::uint32_t kLastGeneration = UINT32_MAX;
+
 bool fits(const segment::SegmentManifest::Vector& vector, const model::CollectionParams& target) {
     const std::string name(model::configured_name(vector.name));
     const bool is_sparse = target.sparse_vectors.contains(name);
@@ -27,47 +29,65 @@ bool fits(const segment::SegmentManifest::Vector& vector, const model::Collectio
 }
 
 void rename(model::NamedVectors& vectors, const std::map<std::string, std::string>& names) {
-    for (auto& vector : vectors) {
-        if (const auto found = names.find(vector.name); found != names.end())
-            vector.name = found->second;
-    }
+    std::erase_if(vectors, [&](const auto& vector) { return !names.contains(vector.name); });
+    for (auto& vector : vectors)
+        vector.name = names.at(vector.name);
 }
 
-}  // namespace
-
+/// With `exact`, the snapshot must have the target's vectors and no others. Otherwise it may lack
+/// some, or have vectors that the target has not added yet or has already removed.
 Status check_vectors(const segment::SegmentManifest& manifest,
-                     const model::CollectionParams& target, bool new_incarnation) {
+                     const model::CollectionParams& target, bool exact) {
     if (manifest.slots == 0) return {};
     const auto& vectors = manifest.vectors;
     const auto count = target.vectors.by_name.size() + target.sparse_vectors.size();
     const auto is_known = [&](const auto& vector) {
         using model::VectorState;
         const auto state = vector_state(target, vector.name);
-        if (new_incarnation || state == VectorState::kConfigured) return fits(vector, target);
+        if (exact || state == VectorState::kConfigured) return fits(vector, target);
         return state != VectorState::kUnknown;
     };
-    const bool complete = !new_incarnation || vectors.size() == count;
+    const bool complete = !exact || vectors.size() == count;
     if (complete && std::all_of(vectors.begin(), vectors.end(), is_known)) return {};
     return Error{ErrorCode::kBadInput,
                  "Snapshot is not compatible with existing collection: other vectors"};
 }
 
-model::CollectionConfig stored_config(const segment::SegmentManifest& manifest,
-                                      model::CollectionConfig target) {
+model::VectorGenerations generations_in(const segment::SegmentManifest& manifest) {
     std::vector<std::string> stored;
+    stored.reserve(manifest.vectors.size());
     for (const auto& vector : manifest.vectors)
         stored.push_back(vector.name);
-    target.params.vector_generations = model::generations_of(stored);
-    return target;
+    return model::generations_of(stored);
+}
+
+}  // namespace
+
+Result<model::CollectionConfig> trial_config(const segment::SegmentManifest& manifest,
+                                             const std::vector<std::string>& dropped,
+                                             const SnapshotTarget& target) {
+    auto config = target.config;
+    if (target.new_incarnation) {
+        auto& generations = config.params.vector_generations;
+        generations = target.source_generations.value_or(generations_in(manifest));
+        // No stored name is newer than this, so all but the configured ones count as removed.
+        generations.changes = kLastGeneration;
+        // A vector that was removed after the configuration was recorded starts empty.
+        for (const auto& name : dropped) {
+            if (vector_state(config.params, name) == model::VectorState::kConfigured)
+                generations.added_at[std::string(model::configured_name(name))] = kLastGeneration;
+        }
+    }
+    const bool exact = target.new_incarnation && !target.source_generations;
+    QD_TRY(check_vectors(manifest, config.params, exact));
+    return config;
 }
 
 std::map<std::string, std::string> target_vector_names(const segment::SegmentManifest& manifest,
                                                        const model::CollectionParams& target) {
     std::map<std::string, std::string> names;
-    for (const auto& vector : manifest.vectors) {
-        auto name = model::stored_name(target, model::configured_name(vector.name));
-        if (name != vector.name) names.emplace(vector.name, std::move(name));
-    }
+    for (const auto& vector : manifest.vectors)
+        names.emplace(vector.name, model::stored_name(target, model::configured_name(vector.name)));
     return names;
 }
 

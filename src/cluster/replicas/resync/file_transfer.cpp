@@ -160,7 +160,9 @@ void FileTransferSource::sweep() {
         }
     }
     for (const auto& [id, session] : expired) {
-        log_info("cluster", "snapshot_transfer_expired", "uid={} shard={} peer={} directory={}",
+        log_info("cluster", "snapshot_transfer_expired",
+                 "collection={:?} uid={} shard={} peer={} directory={}",
+                 options_.collection_name ? options_.collection_name(session.shard) : std::string(),
                  session.shard.uid, session.shard.shard.value, session.reader.value,
                  directory_of(id));
         end(id, session);

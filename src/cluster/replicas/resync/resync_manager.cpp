@@ -34,6 +34,18 @@ constexpr Duration kResyncFailureTtl = std::chrono::minutes(10);
 
 TimePoint resync_now() { return SystemClock::instance().now(); }
 
+/// For log events. The name is empty if this peer does not know the collection.
+std::string collection_name(const CollectionRegistry& registry, const GlobalShardId& shard) {
+    const auto collection = registry.find(shard.uid, shard.incarnation);
+    const auto table = registry.table();
+    for (const auto* names : {&table->collections, &table->staged}) {
+        for (const auto& [name, entry] : *names) {
+            if (entry == collection) return name;
+        }
+    }
+    return {};
+}
+
 /// The transfer is retried when the primary repeats its request.
 Error retry_later_error(std::string reason) { return {ErrorCode::kUnavailable, std::move(reason)}; }
 
@@ -50,6 +62,10 @@ ResyncManager::ResyncManager(Dependencies dependencies)
            .is_needed = [this](const GlobalShardId& shard,
                                PeerId reader) { return needs_resync(shard, reader); },
            .release = [this](const GlobalShardId& shard, PeerId reader) { release(shard, reader); },
+           .collection_name =
+               [this](const GlobalShardId& shard) {
+                   return collection_name(*deps_.registry, shard);
+               },
            .bytes_per_sec = deps_.bytes_per_sec}),
       downloads_({.name = "resync",
                   .concurrency = deps_.concurrency_max,
@@ -92,15 +108,18 @@ std::shared_ptr<collection::ShardReplica> ResyncManager::local_replica(
 
 void ResyncManager::request_resync(const GlobalShardId& shard,
                                    const replication::ResyncRequest& request) {
-    log_info("cluster", "snapshot_transfer_needed", "uid={} shard={} peer={} rebuild={}", shard.uid,
+    const auto name = collection_name(*deps_.registry, shard);
+    log_info("cluster", "snapshot_transfer_needed",
+             "collection={:?} uid={} shard={} peer={} rebuild={}", name, shard.uid,
              shard.shard.value, request.peer.value, request.rebuild);
     kResyncMethod.call(*deps_.calls, request.peer, {shard, request.incarnation},
                        Deadline::after(kResyncCallTimeout),
-                       [shard, peer = request.peer](const Result<NoFields>& started) {
+                       [name, shard, peer = request.peer](const Result<NoFields>& started) {
                            if (started.ok()) return;
                            log_info("cluster", "snapshot_transfer_not_started",
-                                    "uid={} shard={} peer={} error={:?}", shard.uid,
-                                    shard.shard.value, peer.value, describe(started.error()));
+                                    "collection={:?} uid={} shard={} peer={} error={:?}", name,
+                                    shard.uid, shard.shard.value, peer.value,
+                                    describe(started.error()));
                        });
 }
 
@@ -137,9 +156,10 @@ Result<TransferredSnapshot> ResyncManager::create_snapshot(const GlobalShardId& 
     }
     state.list = *std::move(list);
     state.position.at.seq = state.list.applied;
-    log_info("cluster", "snapshot_transfer_prepared", "uid={} shard={} for={} at={} bytes={}",
-             shard.uid, shard.shard.value, reader.value, state.position.at.seq.value,
-             state.list.bytes());
+    log_info("cluster", "snapshot_transfer_prepared",
+             "collection={:?} uid={} shard={} for={} at={} bytes={}",
+             collection_name(*deps_.registry, shard), shard.uid, shard.shard.value, reader.value,
+             state.position.at.seq.value, state.list.bytes());
     return state;
 }
 
@@ -200,11 +220,15 @@ void ResyncManager::run(const ResyncTask& task, TransferProgress& progress) {
     const auto ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(resync_now() - started_at).count();
     if (status.ok()) {
-        log_info("cluster", "snapshot_transfer_finished", "uid={} shard={} from={} bytes={} ms={}",
-                 shard.uid, shard.shard.value, task.from.value, progress.all.load(), ms);
+        log_info("cluster", "snapshot_transfer_finished",
+                 "collection={:?} uid={} shard={} from={} bytes={} ms={}",
+                 collection_name(*deps_.registry, shard), shard.uid, shard.shard.value,
+                 task.from.value, progress.all.load(), ms);
     } else {
-        log_warn("cluster", "snapshot_transfer_failed", "uid={} shard={} from={} ms={} error={:?}",
-                 shard.uid, shard.shard.value, task.from.value, ms, describe(status.error()));
+        log_warn("cluster", "snapshot_transfer_failed",
+                 "collection={:?} uid={} shard={} from={} ms={} error={:?}",
+                 collection_name(*deps_.registry, shard), shard.uid, shard.shard.value,
+                 task.from.value, ms, describe(status.error()));
     }
     const std::lock_guard lock(mutex_);
     incoming_.erase(shard);

@@ -63,6 +63,8 @@ class FileTransferSource {
         std::function<bool(const GlobalShardId&, PeerId reader)> is_needed;
         /// Releases the log that was retained for `reader`.
         std::function<void(const GlobalShardId&, PeerId reader)> release;
+        /// Names the shard's collection in log events. May be null.
+        std::function<std::string(const GlobalShardId&)> collection_name = {};
         std::size_t sessions_max = 4;
         std::size_t part_bytes_max = std::size_t{1} << 20;
         std::uint64_t bytes_per_sec = 0;  // over all sessions; 0 means unlimited
