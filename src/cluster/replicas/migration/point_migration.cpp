@@ -342,7 +342,11 @@ Status PointMigration::follow_to_barrier(ShardId source) {
         options.deadline = hold_deadline_;
         client.update(model::DeleteVectors{}, options, std::move(reply));
     };
-    QD_ASSIGN(const auto barrier, request<model::UpdateResult>(source, Role::kReplicas, send));
+    auto written = request<model::UpdateResult>(source, Role::kReplicas, send);
+    // The final changes of an earlier source may have used up the hold, which must then grow.
+    if (hold_deadline_.passed() && !(written.ok() && written->operation_id))
+        catch_up_.fell_behind();
+    QD_ASSIGN(const auto barrier, std::move(written));
     if (!barrier.operation_id) return migration_timeout("the barrier write", source);
     const auto& covered = covered_[source];
     while (covered.value < *barrier.operation_id) {
