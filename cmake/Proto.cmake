@@ -1,29 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-# qd_proto(<target> <folder> FILES a.proto … [GRPC a.proto …])
-# Defines a library of the code generated from proto/<folder>/*.proto, with services for the files listed under GRPC.
-# Include it as "<folder>/a.pb.h". The code is generated at configure time, so that clang-tidy finds the headers before
+# qd_proto(<target> <directory> FILES a.proto … [GRPC a.proto …])
+# Defines a library of the code generated from proto/<directory>/*.proto, with services for the files listed under GRPC.
+# Include it as "<directory>/a.pb.h". The code is generated at configure time, so that clang-tidy finds the headers before
 # anything is built. Unchanged files are not rewritten.
-function(qd_proto target folder)
+function(qd_proto target directory)
   cmake_parse_arguments(ARG "" "" "FILES;GRPC" ${ARGN})
   set(out "${CMAKE_BINARY_DIR}/proto")
   set(fresh "${CMAKE_BINARY_DIR}/proto.fresh")
   set(sources "")
-  file(MAKE_DIRECTORY "${out}/${folder}" "${fresh}")
+  file(MAKE_DIRECTORY "${out}/${directory}" "${fresh}")
   get_target_property(plugin gRPC::grpc_cpp_plugin LOCATION)
   foreach(file IN LISTS ARG_FILES)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/proto/${folder}/${file}")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/proto/${directory}/${file}")
     get_filename_component(name "${file}" NAME_WE)
-    set(made "${folder}/${name}.pb.h" "${folder}/${name}.pb.cc")
+    set(generated "${directory}/${name}.pb.h" "${directory}/${name}.pb.cc")
     set(services "")
     if(file IN_LIST ARG_GRPC)
-      list(APPEND made "${folder}/${name}.grpc.pb.h" "${folder}/${name}.grpc.pb.cc")
+      list(APPEND generated "${directory}/${name}.grpc.pb.h" "${directory}/${name}.grpc.pb.cc")
       set(services "--grpc_out=${fresh}" "--plugin=protoc-gen-grpc=${plugin}")
     endif()
     execute_process(
       COMMAND "${Protobuf_PROTOC_EXECUTABLE}" "--proto_path=${CMAKE_SOURCE_DIR}/proto" "--cpp_out=${fresh}" ${services}
-              "${folder}/${file}"
+              "${directory}/${file}"
       WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/proto" COMMAND_ERROR_IS_FATAL ANY)
-    foreach(part IN LISTS made)
+    foreach(part IN LISTS generated)
       file(COPY_FILE "${fresh}/${part}" "${out}/${part}" ONLY_IF_DIFFERENT)
       if(part MATCHES "[.]cc$")
         list(APPEND sources "${out}/${part}")

@@ -82,7 +82,7 @@ stage_system() {
     directories=$(system_test_directories) || die "no system tests found under tests/"
     # Use fewer kills, power cuts and corruptions, and shorter chaos runs. --deep runs the full amounts.
     export QDRANTD_KILLS=${QDRANTD_KILLS-15} QDRANTD_POWER_CUTS=${QDRANTD_POWER_CUTS-4}
-    export QDRANTD_DAMAGES=${QDRANTD_DAMAGES-120} QDRANTD_CHAOS_SECONDS=${QDRANTD_CHAOS_SECONDS-30}
+    export QDRANTD_CORRUPTIONS=${QDRANTD_CORRUPTIONS-120} QDRANTD_CHAOS_SECONDS=${QDRANTD_CHAOS_SECONDS-30}
     # shellcheck disable=SC2086
     run_pytest release system 3300 -m "not deep" $directories
 }

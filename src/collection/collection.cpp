@@ -449,7 +449,7 @@ class ShardedCollection final : public Collection,
     }
 
     Status install(ShardId shard, const std::string& snapshot,
-                   const replication::SnapshotPosition& mark,
+                   const replication::SnapshotPosition& position,
                    const std::function<Status()>& check_cancelled) override {
         QD_ASSIGN(const auto local, local_shard(shard));
         auto target = snapshot_target(shard);
@@ -457,7 +457,8 @@ class ShardedCollection final : public Collection,
         QD_TRY(shard::prepare_snapshot(snapshot, target, check_cancelled));
         QD_ASSIGN(const auto pinned, local->handle().acquire());
         // A shard that stops still completes its outstanding replies.
-        QD_TRY(sync_wait<void>([&](auto reply) { pinned->begin_install(mark, std::move(reply)); }));
+        QD_TRY(sync_wait<void>(
+            [&](auto reply) { pinned->begin_install(position, std::move(reply)); }));
         auto installed = shard::install_snapshot(snapshot, target);
         auto opened = sync_wait<void>(
             [&](auto reply) { pinned->end_install(installed.ok(), std::move(reply)); });
@@ -707,9 +708,10 @@ class ShardedCollection final : public Collection,
         for (const auto& [id, client] : built->all)
             built->ids.push_back(id);
         for (const auto id : layout.lost)
-            layout.uses[id] = ShardAvailability::kLost;
-        built->shard_map = ShardMap(built->ids, std::move(layout.keys),
-                                    config()->params.custom_sharding, layout.uses, layout.ring);
+            layout.shard_availability[id] = ShardAvailability::kLost;
+        built->shard_map =
+            ShardMap(built->ids, std::move(layout.keys), config()->params.custom_sharding,
+                     layout.shard_availability, layout.ring);
         built->keys_version = layout.keys_version;
         built->min_keys_version = std::move(layout.min_keys_version);
         for (const auto& [id, local] : built->local_replicas)

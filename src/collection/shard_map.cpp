@@ -8,7 +8,7 @@
 namespace qdrantd::collection {
 
 ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys,
-                   bool custom, const ShardAvailabilityMap& uses,
+                   bool custom, const ShardAvailabilityMap& shard_availability,
                    const std::optional<RingChange>& change)
     : custom_(custom), moving_(change.has_value()), keys_(std::move(keys)), change_(change) {
     std::sort(shards.begin(), shards.end());
@@ -17,14 +17,15 @@ ShardMap::ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKe
         const auto* key = key_of(shard);
         auto& group = groups_[key != nullptr ? std::optional(*key) : std::nullopt];
         group.shards.push_back(shard);
-        const auto use = uses.find(shard);
-        if (use == uses.end()) continue;
-        group.use = std::max(group.use, use->second);
-        if (key != nullptr && use->second == ShardAvailability::kLost) lost_.insert(shard);
+        const auto entry = shard_availability.find(shard);
+        if (entry == shard_availability.end()) continue;
+        group.availability = std::max(group.availability, entry->second);
+        if (key != nullptr && entry->second == ShardAvailability::kLost) lost_.insert(shard);
     }
     for (auto& [key, group] : groups_) {
         group.ring.emplace(group.shards);
-        moving_ = moving_ || group.unready() || group.use == ShardAvailability::kMirroredToFallback;
+        moving_ = moving_ || group.unready() ||
+                  group.availability == ShardAvailability::kMirroredToFallback;
         if (!change || !change->mixed || change->key != key) continue;
         for (const auto shard : group.shards) {
             auto filter = std::make_shared<model::Filter>();
@@ -51,7 +52,7 @@ std::shared_ptr<const model::Filter> ShardMap::ownership_filter(ShardId shard) c
 }
 
 bool ShardMap::may_clean_up(ShardId shard) const {
-    if (!change_ || !change_->filling) return true;
+    if (!change_ || !change_->migrating) return true;
     const auto* key = key_of(shard);
     return change_->key != (key != nullptr ? std::optional(*key) : std::nullopt);
 }
@@ -81,7 +82,7 @@ Result<ShardMap::Groups> ShardMap::target_or_fallback(const model::ShardKey& tar
     Groups groups;
     if (first != nullptr && first->usable()) groups.push_back(first);
     const bool both = purpose == Purpose::kWrite && first != nullptr &&
-                      first->use == ShardAvailability::kMirroredToFallback;
+                      first->availability == ShardAvailability::kMirroredToFallback;
     if ((groups.empty() || both) && second != nullptr && second != first && second->usable())
         groups.push_back(second);
     if (!groups.empty()) return groups;
@@ -132,7 +133,7 @@ bool ShardMap::is_held_by_resharding(const model::ShardKeySelector& selector) co
 
 bool ShardMap::is_held(const model::ShardKeySelector& selector) const {
     const auto closing = [](const Group* group) {
-        return group != nullptr && group->use == ShardAvailability::kClosing;
+        return group != nullptr && group->availability == ShardAvailability::kClosing;
     };
     if (!moving_) return false;
     if (is_held_by_resharding(selector)) return true;

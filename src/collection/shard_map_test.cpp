@@ -98,30 +98,32 @@ TEST(ShardMap, UsesFallbackWhileTargetDoesNotExist) {
     EXPECT_EQ(shards.for_read({{ShardKey("x")}, ShardKey("y")}).error().code, ErrorCode::kNotFound);
 }
 
-/// Shard 4 is the target and has the availability `use`. Shard 3 is its fallback.
-ShardMap filled(ShardAvailability use) {
+/// Shard 4 is the target and has the availability `availability`. Shard 3 is its fallback.
+ShardMap filled(ShardAvailability availability) {
     return {{ShardId(3), ShardId(4)},
             {{ShardId(3), kNumber}, {ShardId(4), kDigit}},
             true,
-            {{ShardId(4), use}}};
+            {{ShardId(4), availability}}};
 }
 
 TEST(ShardMap, SwitchesToTargetOnceItIsFilled) {
     const model::ShardKeySelector both{{kDigit}, kNumber};
-    const auto reads = [&](ShardAvailability use) { return filled(use).for_read(both).value(); };
-    const auto writes = [&](ShardAvailability use) {
+    const auto reads = [&](ShardAvailability availability) {
+        return filled(availability).for_read(both).value();
+    };
+    const auto writes = [&](ShardAvailability availability) {
         std::vector<ShardId> shards;
-        const auto parts = filled(use).route(both, upsert(1)).value();
+        const auto parts = filled(availability).route(both, upsert(1)).value();
         for (const auto& [shard, part] : parts)
             shards.push_back(shard);
         return shards;
     };
     const std::vector fallback{ShardId(3)};
     const std::vector target{ShardId(4)};
-    for (const auto use :
-         {ShardAvailability::kFilling, ShardAvailability::kClosing, ShardAvailability::kLost}) {
-        EXPECT_EQ(reads(use), fallback);
-        EXPECT_EQ(writes(use), fallback);
+    for (const auto availability :
+         {ShardAvailability::kPopulating, ShardAvailability::kClosing, ShardAvailability::kLost}) {
+        EXPECT_EQ(reads(availability), fallback);
+        EXPECT_EQ(writes(availability), fallback);
     }
     EXPECT_EQ(reads(ShardAvailability::kMirroredToFallback), target);
     EXPECT_EQ(writes(ShardAvailability::kMirroredToFallback),
@@ -129,12 +131,12 @@ TEST(ShardMap, SwitchesToTargetOnceItIsFilled) {
     EXPECT_EQ(reads(ShardAvailability::kAll), target);
     EXPECT_EQ(writes(ShardAvailability::kAll), target);
     const auto without_fallback =
-        filled(ShardAvailability::kFilling).for_read({{kDigit}, ShardKey("x")});
+        filled(ShardAvailability::kPopulating).for_read({{kDigit}, ShardKey("x")});
     EXPECT_EQ(without_fallback.error().code, ErrorCode::kUnavailable);
 }
 
 TEST(ShardMap, SkipsOrRejectsKeyThatIsBeingFilled) {
-    const auto shards = filled(ShardAvailability::kFilling);
+    const auto shards = filled(ShardAvailability::kPopulating);
     EXPECT_TRUE(shards.moving());
     EXPECT_EQ(shards.for_read({}).value(), std::vector{ShardId(3)});
     EXPECT_EQ(shards.route({}, model::DeletePoints{model::Filter{}}).value().size(), 1U);
@@ -165,7 +167,7 @@ TEST(ShardMap, HoldsWritesDuringCutover) {
     EXPECT_TRUE(shards.is_held({}));
     EXPECT_FALSE(shards.is_held({{kNumber}}));
     EXPECT_FALSE(shards.is_held({{kNumber}, kDigit}));
-    EXPECT_FALSE(filled(ShardAvailability::kFilling).is_held({{kDigit}, kNumber}));
+    EXPECT_FALSE(filled(ShardAvailability::kPopulating).is_held({{kDigit}, kNumber}));
 }
 
 TEST(ShardMap, ACollectionWithoutKeysIsOneRing) {
@@ -177,7 +179,7 @@ TEST(ShardMap, ACollectionWithoutKeysIsOneRing) {
 }
 
 TEST(ShardMap, AShardThatIsBeingFilledTakesNoRequests) {
-    const RingChange change{.key = std::nullopt, .excluded_shard = ShardId(2), .filling = true};
+    const RingChange change{.key = std::nullopt, .excluded_shard = ShardId(2), .migrating = true};
     const ShardMap shards({ShardId(0), ShardId(1), ShardId(2)}, {}, false, {}, change);
     EXPECT_EQ(shards.for_read({}).value(), (std::vector{ShardId(0), ShardId(1)}));
     EXPECT_EQ(points_of(shards.route({}, upsert(100)).value(), ShardId(2)), 0U);

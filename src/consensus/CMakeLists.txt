@@ -24,7 +24,7 @@ qd_module(consensus
     proposals_test.cpp
         standalone_meta_test.cpp
   BENCHES consensus_bench.cpp)
-target_compile_definitions(consensus_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
+target_compile_definitions(consensus_test PRIVATE QD_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 
 # The simulated power loss test is a separate program, because it is slower than the unit tests.
 add_executable(consensus_crash_test crash/power_loss_test.cpp testing/node_cluster.cpp)

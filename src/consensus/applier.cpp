@@ -85,7 +85,7 @@ Status apply_entry(const raft::Entry& entry, AppliedBatch& batch) {
             const auto command = meta::decode_command(entry.data);
             if (!command.ok()) return inapplicable(entry, command.error());
             auto outcome = batch.state.apply(*command, entry.term);
-            batch.results.emplace_back(command->id, outcome.answer);
+            batch.results.emplace_back(command->id, outcome.result);
             append_deltas(batch, std::move(outcome));
             return {};
         }

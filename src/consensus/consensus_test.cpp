@@ -22,7 +22,7 @@ class ConsensusTest : public ::testing::Test {
   protected:
     ~ConsensusTest() override { install_fault_handler({}); }
 
-    TestFolder directory_{"consensus"};
+    TestDirectory directory_{"consensus"};
     LocalNetwork network_{directory_ / ""};
 };
 
@@ -53,7 +53,7 @@ TEST_F(ConsensusTest, SinglePeerCommitsAndRestarts) {
         EXPECT_EQ(*index, peer.published()->index);
         EXPECT_TRUE(network_.eventually([&] { return peer.status().leader == PeerId(1); }));
         const auto status = peer.hashed_status();
-        EXPECT_EQ(status.lane, ConsensusStatus::ThreadState::kWorking);
+        EXPECT_EQ(status.thread_state, ConsensusStatus::ThreadState::kWorking);
         EXPECT_EQ(status.identity.peer, PeerId(1));
         EXPECT_TRUE(status.is_voter);
         EXPECT_EQ(status.state_hash, peer.published()->state.hash());
@@ -101,13 +101,13 @@ TEST_F(ConsensusTest, StorageErrorRestartsConsensusFromDisk) {
     ASSERT_FALSE(lost.ok());
     EXPECT_EQ(lost.error().code, ErrorCode::kInternal);
     const auto status = peer.status();
-    EXPECT_EQ(status.lane, ConsensusStatus::ThreadState::kStoppedWithError);
-    EXPECT_NE(status.lane_error.find("attempt 1"), std::string::npos) << status.lane_error;
+    EXPECT_EQ(status.thread_state, ConsensusStatus::ThreadState::kStoppedWithError);
+    EXPECT_NE(status.thread_error.find("attempt 1"), std::string::npos) << status.thread_error;
     EXPECT_FALSE(change(peer, meta::SetClusterKey{"c", "1"}).ok());
     EXPECT_EQ(peer.published()->state.cluster_keys().size(), 1U);  // Reads still work.
     ASSERT_TRUE(network_.eventually(
-        [&] { return peer.status().lane == ConsensusStatus::ThreadState::kWorking; }));
-    EXPECT_EQ(peer.status().lane_error, "");
+        [&] { return peer.status().thread_state == ConsensusStatus::ThreadState::kWorking; }));
+    EXPECT_EQ(peer.status().thread_error, "");
     ASSERT_TRUE(change(peer, meta::SetClusterKey{"d", "1"}).ok());
     // The proposal that reported a failure had reached the log.
     EXPECT_TRUE(peer.published()->state.cluster_keys().contains("b"));
@@ -136,7 +136,7 @@ TEST_F(ConsensusTest, FollowerPublishesDurableResultOfFailedWrite) {
     ASSERT_TRUE(change(leader, meta::SetClusterKey{"b", "1"}).ok());
     ASSERT_TRUE(network_.eventually([&] { return writes.load() >= 2; }));
     ASSERT_TRUE(network_.eventually(
-        [&] { return follower.status().lane == ConsensusStatus::ThreadState::kWorking; }));
+        [&] { return follower.status().thread_state == ConsensusStatus::ThreadState::kWorking; }));
     const auto has_key = [](const MetaSnapshot& snapshot) {
         return snapshot.state.cluster_keys().contains("b");
     };
@@ -156,7 +156,7 @@ TEST_F(ConsensusTest, StoppedPeerRepliesToAllWaiters) {
     EXPECT_EQ(change(peer, meta::SetClusterKey{"z", "1"}).error().code, ErrorCode::kInternal);
     EXPECT_FALSE(peer.receive({}));
     peer.stop();
-    EXPECT_EQ(peer.status().lane, ConsensusStatus::ThreadState::kStopped);
+    EXPECT_EQ(peer.status().thread_state, ConsensusStatus::ThreadState::kStopped);
     EXPECT_TRUE(peer.published());
 }
 

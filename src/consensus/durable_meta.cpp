@@ -30,15 +30,15 @@ Error corrupt(std::string reason) { return {ErrorCode::kChecksum, std::move(reas
 }  // namespace
 
 Result<std::unique_ptr<DurableMeta>> DurableMeta::open(Opener opener, std::string watermark_path,
-                                                       PeerId wanted) {
-    if (wanted.value > kPeerIdMax) {
+                                                       PeerId requested_id) {
+    if (requested_id.value > kPeerIdMax) {
         return Error{ErrorCode::kValidation,
-                     fmt::format("peer id {} is above 2^53 - 1", wanted.value)};
+                     fmt::format("peer id {} is above 2^53 - 1", requested_id.value)};
     }
     auto meta =
         std::unique_ptr<DurableMeta>(new DurableMeta(std::move(opener), std::move(watermark_path)));
     QD_TRY(meta->load_all());
-    if (meta->stored_.identity.peer == PeerId{}) QD_TRY(meta->make_identity(wanted));
+    if (meta->stored_.identity.peer == PeerId{}) QD_TRY(meta->make_identity(requested_id));
     if (!meta->watermark_path_.empty() && !meta->watermark_) {
         QD_ASSIGN(meta->watermark_,
                   StoreWatermark::create(meta->watermark_path_, meta->stored_.store_number,
@@ -73,14 +73,14 @@ Status DurableMeta::open_watermark() {
     return watermark.error();
 }
 
-Status DurableMeta::make_identity(PeerId wanted) {
+Status DurableMeta::make_identity(PeerId requested_id) {
     if (watermark_) return corrupt("the metadata store has lost its identity");
     Random random(Random::entropy());
     is_new_ = true;
     stored_.store_number = random.next();
     MetaWrite first;
-    first.identity = Identity{wanted, 0, ""};
-    if (wanted == PeerId{}) first.identity->peer = PeerId(1 + random.below(kPeerIdMax));
+    first.identity = Identity{requested_id, 0, ""};
+    if (requested_id == PeerId{}) first.identity->peer = PeerId(1 + random.below(kPeerIdMax));
     return write(first);
 }
 

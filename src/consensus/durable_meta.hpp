@@ -46,7 +46,7 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
     using Opener = std::function<Result<std::unique_ptr<storage::KvStore>>(storage::OpenMode)>;
     /// An empty `watermark_path` disables the watermark, as in-memory stores require.
     static Result<std::unique_ptr<DurableMeta>> open(Opener opener, std::string watermark_path,
-                                                     PeerId wanted);
+                                                     PeerId requested_id);
     Status reopen();
     /// Sets a function that runs before each write.
     void set_before_write(std::function<void()> call) { before_write_ = std::move(call); }
@@ -84,7 +84,7 @@ class DurableMeta final : public MetaStore, public raft::LogReader {
     Status load_raft_rows();
     Status load_log();
     Status load_tables();
-    Status make_identity(PeerId wanted);
+    Status make_identity(PeerId requested_id);
     template <typename T>
     Result<bool> load_row(storage::ColumnFamily family, std::string_view key, T& out);
     void put(storage::WriteBatch& batch, storage::ColumnFamily family, std::string_view key,

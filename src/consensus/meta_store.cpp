@@ -21,14 +21,15 @@ Result<std::unique_ptr<storage::KvStore>> open_meta_database(const std::string& 
 }
 
 Result<std::unique_ptr<MetaStore>> MetaStore::open(const std::string& directory,
-                                                   storage::SharedResources& shared, PeerId wanted,
+                                                   storage::SharedResources& shared,
+                                                   PeerId requested_id,
                                                    std::function<void()> before_write) {
     const auto parent = std::filesystem::path(directory).parent_path().string();
     if (!parent.empty()) QD_TRY(storage::create_directories_durably(parent));
     const auto opener = [directory, &shared](storage::OpenMode mode) {
         return open_meta_database(directory, shared, mode);
     };
-    QD_ASSIGN(auto meta, DurableMeta::open(opener, directory + ".mark", wanted));
+    QD_ASSIGN(auto meta, DurableMeta::open(opener, directory + ".mark", requested_id));
     meta->set_before_write(std::move(before_write));
     return std::unique_ptr<MetaStore>(std::move(meta));
 }

@@ -21,8 +21,8 @@ namespace fs = std::filesystem;
 
 class MetaStoreTest : public ::testing::Test {
   protected:
-    Result<std::unique_ptr<MetaStore>> open(PeerId wanted = {}) {
-        return MetaStore::open(directory_ / "meta", shared_, wanted);
+    Result<std::unique_ptr<MetaStore>> open(PeerId requested_id = {}) {
+        return MetaStore::open(directory_ / "meta", shared_, requested_id);
     }
     std::unique_ptr<DurableMeta> reopened(std::unique_ptr<DurableMeta> before = nullptr) {
         before.reset();
@@ -32,7 +32,7 @@ class MetaStoreTest : public ::testing::Test {
         return std::unique_ptr<DurableMeta>(static_cast<DurableMeta*>(opened->release()));
     }
 
-    TestFolder directory_{"meta_store"};
+    TestDirectory directory_{"meta_store"};
     storage::SharedResources shared_{storage::SharedResources::Options{}};
 };
 
@@ -313,7 +313,7 @@ TEST(MetaStoreFormat, BytesMatchTheGoldenFile) {
     for (const auto& row : state.rows_since({}))
         text += hex_of("table " + row.key.substr(0, 1),
                        row.key + "|" + sealed(kTablesFamily, row.key, *row.value));
-    const auto path = std::string(QD_GOLDEN_FOLDER) + "/meta_store.txt";
+    const auto path = std::string(QD_GOLDEN_DIR) + "/meta_store.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
         ASSERT_TRUE(storage::write_file_durably(path, text).ok());
     }

@@ -40,11 +40,11 @@ PeerReport make_report(const ConsensusStatus& status, std::string version) {
     report.applied = status.applied;
     if (status.role) report.role = role_name(*status.role);
     report.is_voter = status.is_voter;
-    report.lane = thread_state_name(status.lane);
-    report.lane_error = status.lane_error;
+    report.thread_state = thread_state_name(status.thread_state);
+    report.thread_error = status.thread_error;
     report.last_update_unix_ms = status.last_update_unix_ms;
     report.state_hash = status.state_hash;
-    report.metadata_level = meta::kCurrentFeatureVersion;
+    report.feature_version = meta::kCurrentFeatureVersion;
     return report;
 }
 

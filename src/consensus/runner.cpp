@@ -59,7 +59,7 @@ Runner::~Runner() { stop(); }
 Status Runner::make_node() {
     QD_ASSIGN(node_, Node::create({*store_, transport_, observer_, published_}, options_,
                                   Random::entropy()));
-    status_.lane = ConsensusStatus::ThreadState::kWorking;
+    status_.thread_state = ConsensusStatus::ThreadState::kWorking;
     status_.last_update_unix_ms = SystemClock::instance().wall_micros() / 1000;
     if (node_->removed()) {
         stop_with_state(ConsensusStatus::ThreadState::kStopped,
@@ -284,8 +284,8 @@ void Runner::restart(TimePoint now) {
             rejection_ = {};
             log_info("consensus", "consensus_restarted", "attempt={}", attempt_);
             const std::lock_guard lock(status_mutex_);
-            status_.lane = ConsensusStatus::ThreadState::kWorking;
-            status_.lane_error.clear();
+            status_.thread_state = ConsensusStatus::ThreadState::kWorking;
+            status_.thread_error.clear();
             status_retry_at_ = TimePoint::max();
             return;
         }
@@ -309,10 +309,10 @@ void Runner::stop_with_state(ConsensusStatus::ThreadState state, const Error& re
     retry_at_ = retry_at;
     {
         const std::lock_guard lock(status_mutex_);
-        status_.lane = state;
+        status_.thread_state = state;
         status_.leader = {};
         status_.role.reset();
-        status_.lane_error =
+        status_.thread_error =
             state == ConsensusStatus::ThreadState::kStoppedWithError ? reason.message : "";
         status_retry_at_ = retry_at;
         status_attempt_ = attempt_;
@@ -341,7 +341,7 @@ ConsensusStatus Runner::status_at(const std::shared_ptr<const MetaSnapshot>& sna
         if (status_retry_at_ != TimePoint::max()) {
             const auto remaining =
                 std::max(Duration::zero(), status_retry_at_ - SystemClock::instance().now());
-            status.lane_error +=
+            status.thread_error +=
                 fmt::format("; attempt {} failed, retrying in {} s", status_attempt_,
                             std::chrono::ceil<std::chrono::seconds>(remaining).count());
         }

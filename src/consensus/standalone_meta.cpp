@@ -49,7 +49,7 @@ class StandaloneMeta final : public MetaLog {
         }
         auto state = store_->state();
         auto outcome = state.apply({{}, std::move(change)});
-        if (outcome.deltas.empty()) return outcome.answer;
+        if (outcome.deltas.empty()) return outcome.result;
         MetaWrite write;
         write.applied = store_->applied() + 1;
         write.state = &state;
@@ -68,7 +68,7 @@ class StandaloneMeta final : public MetaLog {
             published_ = snapshot;
         }
         observer_.on_applied(std::move(snapshot), std::move(outcome.deltas));
-        return outcome.answer;
+        return outcome.result;
     }
 
     MetaObserver& observer_;

@@ -31,7 +31,7 @@ Result<bool> propose(MetaLog& log, meta::Change change) {
 }
 
 TEST(StandaloneMeta, AppliesPublishesNotifiesAndPersists) {
-    const TestFolder directory("standalone");
+    const TestDirectory directory("standalone");
     storage::SharedResources shared{storage::SharedResources::Options{}};
     Observer observer;
     std::uint64_t hash = 0;

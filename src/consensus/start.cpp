@@ -41,9 +41,9 @@ Status bootstrap(DurableMeta& store, const Bootstrap& options) {
 Status join(DurableMeta& store, const Join& options) {
     MetaWrite write;
     write.forget_raft = true;
-    write.identity = Identity{store.identity().peer, options.answer.cluster_id, options.uri};
+    write.identity = Identity{store.identity().peer, options.join_result.cluster_id, options.uri};
     write.hard_state = raft::HardState{0, raft::kNoPeer, 0, true};
-    write.address_book = options.answer.uris;
+    write.address_book = options.join_result.uris;
     return store.write(write);
 }
 

@@ -75,7 +75,7 @@ qd_module(index
     payload/payload_index_bench.cpp
   LINK PUBLIC roaring::roaring
   TEST_LINK ZLIB::ZLIB)
-target_compile_definitions(index_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
+target_compile_definitions(index_test PRIVATE QD_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 
 # Only hnswlib is compiled for the build machine's CPU, because that is how its users build it.
 if(TARGET hnsw_bench)

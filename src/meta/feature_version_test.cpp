@@ -54,7 +54,7 @@ TEST(FeatureVersion, RisesWithNewerFeatures) {
 }
 
 Result<bool> result_of(State& state, Change change) {
-    return state.apply(Command{{}, std::move(change)}).answer;
+    return state.apply(Command{{}, std::move(change)}).result;
 }
 
 TEST(FeatureVersion, IsRaisedOnceAllMembersSupportIt) {

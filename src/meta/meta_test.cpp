@@ -103,60 +103,60 @@ TEST(MetaCommand, RejectsUnknownKindOrVersionAndWrongLength) {
 
 TEST(MetaState, CollectionsAndAliasesShareOneNameSpace) {
     State state;
-    EXPECT_TRUE(*apply(state, CreateCollection{"c", config(4), {}}).answer);
-    EXPECT_EQ(apply(state, CreateCollection{"c", config(4), {}}).answer.error().code,
+    EXPECT_TRUE(*apply(state, CreateCollection{"c", config(4), {}}).result);
+    EXPECT_EQ(apply(state, CreateCollection{"c", config(4), {}}).result.error().code,
               ErrorCode::kAlreadyExists);
-    EXPECT_TRUE(apply(state, ChangeAliases{{PutAlias{"a", "c"}}}).answer.ok());
-    EXPECT_EQ(apply(state, CreateCollection{"a", config(4), {}}).answer.error().code,
+    EXPECT_TRUE(apply(state, ChangeAliases{{PutAlias{"a", "c"}}}).result.ok());
+    EXPECT_EQ(apply(state, CreateCollection{"a", config(4), {}}).result.error().code,
               ErrorCode::kBadInput);
-    EXPECT_EQ(apply(state, ChangeAliases{{PutAlias{"c", "c"}}}).answer.error().code,
+    EXPECT_EQ(apply(state, ChangeAliases{{PutAlias{"c", "c"}}}).result.error().code,
               ErrorCode::kAlreadyExists);
-    EXPECT_EQ(apply(state, ChangeAliases{{PutAlias{"x", "a"}}}).answer.error().code,
+    EXPECT_EQ(apply(state, ChangeAliases{{PutAlias{"x", "a"}}}).result.error().code,
               ErrorCode::kNotFound);
     const auto removed = apply(state, RemoveCollection{"c"});
-    EXPECT_TRUE(*removed.answer);
+    EXPECT_TRUE(*removed.result);
     ASSERT_EQ(removed.deltas.size(), 2U);
     EXPECT_EQ(std::get<CollectionRemoved>(removed.deltas.front()).uid, 1U);
     EXPECT_TRUE(state.aliases().empty());
-    EXPECT_FALSE(*apply(state, RemoveCollection{"c"}).answer);
-    EXPECT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).answer.ok());
+    EXPECT_FALSE(*apply(state, RemoveCollection{"c"}).result);
+    EXPECT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).result.ok());
     EXPECT_EQ(state.collections().at("c")->uid, 2U);
 }
 
 TEST(MetaState, AliasActionsBeforeAFailingOneStay) {
     State state;
-    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).answer.ok());
+    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).result.ok());
     const auto outcome = apply(
         state, ChangeAliases{{PutAlias{"a", "c"}, RenameAlias{"nobody", "x"}, PutAlias{"b", "c"}}});
-    EXPECT_EQ(outcome.answer.error().message, "Alias nobody does not exists!");
+    EXPECT_EQ(outcome.result.error().message, "Alias nobody does not exists!");
     EXPECT_EQ(state.aliases(), (std::map<std::string, std::string>{{"a", "c"}}));
 }
 
 TEST(MetaState, ConfigChangeRequiresExpectedVersion) {
     State state;
-    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).answer.ok());
-    EXPECT_TRUE(*apply(state, SetCollectionConfig{"c", 1, config(5)}).answer);
-    EXPECT_FALSE(*apply(state, SetCollectionConfig{"c", 1, config(6)}).answer);
+    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}}).result.ok());
+    EXPECT_TRUE(*apply(state, SetCollectionConfig{"c", 1, config(5)}).result);
+    EXPECT_FALSE(*apply(state, SetCollectionConfig{"c", 1, config(6)}).result);
     EXPECT_EQ(state.collections().at("c")->config, config(5));
-    EXPECT_FALSE(apply(state, SetCollectionConfig{"d", 1, config(6)}).answer.ok());
+    EXPECT_FALSE(apply(state, SetCollectionConfig{"d", 1, config(6)}).result.ok());
 }
 
 TEST(MetaState, ChangeForOneIncarnationDoesNotAffectAnother) {
     State state;
     const auto path = *model::JsonPath::parse("a");
-    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}, 10}).answer.ok());
-    ASSERT_TRUE(*apply(state, RemoveCollection{"c"}).answer);
-    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}, 11}).answer.ok());
+    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}, 10}).result.ok());
+    ASSERT_TRUE(*apply(state, RemoveCollection{"c"}).result);
+    ASSERT_TRUE(apply(state, CreateCollection{"c", config(4), {}, 11}).result.ok());
     EXPECT_EQ(state.collection("c")->incarnation, 11U);
     const auto before = state;
-    EXPECT_FALSE(*apply(state, SetCollectionConfig{"c", 1, config(5), 10}).answer);
-    EXPECT_FALSE(*apply(state, SetFieldIndex{"c", path, model::FieldSchema{}, 10}).answer);
-    EXPECT_FALSE(*apply(state, RemoveCollection{"c", 10}).answer);
+    EXPECT_FALSE(*apply(state, SetCollectionConfig{"c", 1, config(5), 10}).result);
+    EXPECT_FALSE(*apply(state, SetFieldIndex{"c", path, model::FieldSchema{}, 10}).result);
+    EXPECT_FALSE(*apply(state, RemoveCollection{"c", 10}).result);
     EXPECT_EQ(state, before);
-    EXPECT_TRUE(*apply(state, SetCollectionConfig{"c", 1, config(5), 11}).answer);
-    EXPECT_TRUE(*apply(state, SetFieldIndex{"c", path, model::FieldSchema{}, 11}).answer);
-    EXPECT_TRUE(*apply(state, SetFieldIndex{"c", path, std::nullopt}).answer);
-    EXPECT_TRUE(*apply(state, RemoveCollection{"c", 11}).answer);
+    EXPECT_TRUE(*apply(state, SetCollectionConfig{"c", 1, config(5), 11}).result);
+    EXPECT_TRUE(*apply(state, SetFieldIndex{"c", path, model::FieldSchema{}, 11}).result);
+    EXPECT_TRUE(*apply(state, SetFieldIndex{"c", path, std::nullopt}).result);
+    EXPECT_TRUE(*apply(state, RemoveCollection{"c", 11}).result);
 }
 
 TEST(MetaState, AdmissionSeparatesOlderCollectionsFromNewer) {
@@ -177,13 +177,13 @@ TEST(MetaState, AdmissionSeparatesOlderCollectionsFromNewer) {
 
 TEST(MetaState, ARemovedPeerComesBackOnlyWhenAdmitted) {
     State state;
-    EXPECT_TRUE(apply(state, PutPeer{PeerId(1), "http://a/"}).answer.ok());
-    EXPECT_TRUE(apply(state, PutPeer{PeerId(1), "http://b/"}).answer.ok());
+    EXPECT_TRUE(apply(state, PutPeer{PeerId(1), "http://a/"}).result.ok());
+    EXPECT_TRUE(apply(state, PutPeer{PeerId(1), "http://b/"}).result.ok());
     EXPECT_EQ(state.peers().at(PeerId(1)), "http://b/");
-    EXPECT_TRUE(*apply(state, RemovePeer{PeerId(1)}).answer);
-    EXPECT_FALSE(*apply(state, RemovePeer{PeerId(1)}).answer);
-    EXPECT_FALSE(apply(state, PutPeer{PeerId(1), "http://a/"}).answer.ok());
-    EXPECT_TRUE(apply(state, AdmitPeer{PeerId(1), "http://c/"}).answer.ok());
+    EXPECT_TRUE(*apply(state, RemovePeer{PeerId(1)}).result);
+    EXPECT_FALSE(*apply(state, RemovePeer{PeerId(1)}).result);
+    EXPECT_FALSE(apply(state, PutPeer{PeerId(1), "http://a/"}).result.ok());
+    EXPECT_TRUE(apply(state, AdmitPeer{PeerId(1), "http://c/"}).result.ok());
     EXPECT_TRUE(state.removed_peers().empty());
     EXPECT_EQ(state.peers().at(PeerId(1)), "http://c/");
 }
@@ -221,15 +221,15 @@ TEST(MetaState, BootstrapPlacesAllShardsOnFirstPeer) {
 TEST(MetaState, RetriedProposalIsAppliedOnceWithSameResult) {
     State state;
     const Command create{{5, 1}, CreateCollection{"c", config(4), {}}};
-    EXPECT_TRUE(state.apply(create).answer.ok());
+    EXPECT_TRUE(state.apply(create).result.ok());
     const auto before = state;
     const auto retried = state.apply(create);
-    EXPECT_TRUE(retried.answer.ok());
+    EXPECT_TRUE(retried.result.ok());
     EXPECT_TRUE(retried.deltas.empty());
     EXPECT_EQ(state, before);
     const Command rejected{{5, 2}, CreateCollection{"c", config(4), {}}};
     const auto first = state.apply(rejected);
-    EXPECT_EQ(state.apply(rejected).answer.error(), first.answer.error());
+    EXPECT_EQ(state.apply(rejected).result.error(), first.result.error());
 }
 
 Command random_command(Random& random, std::uint64_t counter) {
@@ -297,7 +297,7 @@ TEST(MetaState, EqualHistoriesGiveEqualHashesAlsoThroughSnapshots) {
         const auto command = random_command(random, i);
         const auto a = direct.apply(command);
         const auto b = restored.apply(*decode_command(encode(command)));
-        ASSERT_EQ(a.answer.ok(), b.answer.ok());
+        ASSERT_EQ(a.result.ok(), b.result.ok());
         ASSERT_EQ(a.deltas, b.deltas);
         if (!random.chance(0.01)) continue;
         auto snapshot = State::decode(restored.encode());

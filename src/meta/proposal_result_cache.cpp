@@ -6,7 +6,7 @@
 namespace qdrantd::meta {
 
 Result<bool> ProposalResult::result() const {
-    if (error.empty()) return answer;
+    if (error.empty()) return changed;
     return Error{static_cast<ErrorCode>(error_code), error};
 }
 

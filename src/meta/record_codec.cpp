@@ -266,7 +266,7 @@ std::map<std::string, std::string> read_string_map(ByteReader& in) {
 void write_proposal_result(ByteWriter& out, const ProposalResult& result) {
     out.u64(result.id.origin);
     out.u64(result.id.counter);
-    out.u8(result.answer ? 1 : 0);
+    out.u8(result.changed ? 1 : 0);
     out.u8(result.error_code);
     out.str(result.error);
 }
@@ -275,7 +275,7 @@ ProposalResult read_proposal_result(ByteReader& in) {
     ProposalResult result;
     result.id.origin = in.u64();
     result.id.counter = in.u64();
-    result.answer = in.u8() != 0;
+    result.changed = in.u8() != 0;
     result.error_code = in.u8();
     result.error = in.str();
     return result;

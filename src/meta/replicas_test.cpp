@@ -55,7 +55,7 @@ class ReplicasTest : public ::testing::Test {
         return change;
     }
     bool change(const SetChange& item, std::uint64_t term = 4, std::uint64_t lease_term = 4) {
-        return *apply(ChangeReplicas{{{"c", 77, ShardId(0), item}}, lease_term}, term).answer;
+        return *apply(ChangeReplicas{{{"c", 77, ShardId(0), item}}, lease_term}, term).result;
     }
     State state_;
 };
@@ -67,7 +67,7 @@ TEST_F(ReplicasTest, TheNewestStartOfAPeerIsKept) {
     EXPECT_TRUE(apply(PeerStarted{kOne, ProcessStart(11)}).deltas.empty());
     apply(PeerStarted{kOne, ProcessStart(12)});
     EXPECT_EQ(state_.started(kOne), ProcessStart(12));
-    EXPECT_EQ(apply(PeerStarted{PeerId(9), ProcessStart(1)}).answer.error().code,
+    EXPECT_EQ(apply(PeerStarted{PeerId(9), ProcessStart(1)}).result.error().code,
               ErrorCode::kPreconditionFailed);
     apply(RemovePeer{kOne});
     EXPECT_EQ(state_.started(kOne), ProcessStart(0));
@@ -97,15 +97,15 @@ TEST_F(ReplicasTest, WriteConsistencyFactorPropagatesToSets) {
 TEST_F(ReplicasTest, AChangeAppliesToTheSetItWasMadeForOnly) {
     create({kOne, kTwo});
     const auto remove = make_change(ChangeKind::kRemove, kTwo);
-    EXPECT_FALSE(*apply(ChangeReplicas{{{"c", 78, ShardId(0), remove}}, 0}).answer);
-    EXPECT_FALSE(*apply(ChangeReplicas{{{"d", 77, ShardId(0), remove}}, 0}).answer);
-    EXPECT_FALSE(*apply(ChangeReplicas{{{"c", 77, ShardId(1), remove}}, 0}).answer);
+    EXPECT_FALSE(*apply(ChangeReplicas{{{"c", 78, ShardId(0), remove}}, 0}).result);
+    EXPECT_FALSE(*apply(ChangeReplicas{{{"d", 77, ShardId(0), remove}}, 0}).result);
+    EXPECT_FALSE(*apply(ChangeReplicas{{{"c", 77, ShardId(1), remove}}, 0}).result);
     const auto before = state_;
     EXPECT_TRUE(change(remove));
     EXPECT_TRUE(before.collection("c")->shards.front().set.in_sync(kTwo));
     EXPECT_FALSE(set().in_sync(kTwo));
     const auto outcome = apply(ChangeReplicas{{{"c", 77, ShardId(0), remove}}, 0});
-    EXPECT_FALSE(*outcome.answer);
+    EXPECT_FALSE(*outcome.result);
     EXPECT_TRUE(outcome.deltas.empty());
 }
 
@@ -132,7 +132,7 @@ TEST_F(ReplicasTest, VoidChangeDoesNotBlockOthersInSameEntry) {
                                                {"c", 77, ShardId(0), remove},
                                                {"c", 77, ShardId(1), promote}},
                                               0});
-    EXPECT_TRUE(*outcome.answer);
+    EXPECT_TRUE(*outcome.result);
     EXPECT_EQ(outcome.deltas, (std::vector<Delta>{PlacementChanged{"c"}}));
     const auto& second = state_.collection("c")->shards.back().set;
     EXPECT_EQ(second.primary, kOne);
@@ -196,7 +196,7 @@ TEST_F(ReplicasTest, IncompleteReplicaIsNotPromoted) {
     create({kOne});
     Transfer transfer;
     transfer.key = {ShardId(0), std::nullopt, kOne, kTwo};
-    EXPECT_TRUE(*apply(StartTransfer{"c", 77, transfer}).answer);
+    EXPECT_TRUE(*apply(StartTransfer{"c", 77, transfer}).result);
     apply(RemovePeer{kOne});
     EXPECT_EQ(set().in_sync_count(), 0U);
     EXPECT_EQ(set().primary, replication::kNoPeer);
@@ -208,9 +208,9 @@ TEST_F(ReplicasTest, PurgesReplicasOfUnknownPeer) {
     create({kOne, kTwo});
     state_.become_only_peer(kOne, "http://one/");
     EXPECT_TRUE(state_.has_replicas(kTwo));
-    EXPECT_TRUE(*apply(RemovePeer{kTwo}).answer);
+    EXPECT_TRUE(*apply(RemovePeer{kTwo}).result);
     EXPECT_FALSE(state_.has_replicas(kTwo));
-    EXPECT_FALSE(*apply(RemovePeer{kTwo}).answer);
+    EXPECT_FALSE(*apply(RemovePeer{kTwo}).result);
 }
 
 TEST_F(ReplicasTest, ReinitializedClusterHasNoActivePrimary) {
@@ -247,7 +247,7 @@ TEST_F(ReplicasTest, ReinitializedClusterUsesUnissuedEpochs) {
             change.version = current.version;
             change.peer = kTwo;
             const ReplicaChange item{"c", state.collection("c")->incarnation, ShardId(0), change};
-            ASSERT_TRUE(*state.apply({{}, ChangeReplicas{{item}}}).answer);
+            ASSERT_TRUE(*state.apply({{}, ChangeReplicas{{item}}}).result);
         }
     };
     promote_repeatedly(remainder, 1000);

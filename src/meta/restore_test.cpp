@@ -20,7 +20,7 @@ class StagedRestoreTest : public ::testing::Test {
         EXPECT_TRUE(create(staged_name(kRestore, "live")).ok());
         EXPECT_TRUE(create(staged_name(kRestore, "new")).ok());
     }
-    Result<bool> run(Change change) { return state_.apply({{}, std::move(change)}).answer; }
+    Result<bool> run(Change change) { return state_.apply({{}, std::move(change)}).result; }
     Result<bool> create(std::string name) {
         CreateCollection change;
         change.name = std::move(name);

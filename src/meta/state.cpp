@@ -418,15 +418,15 @@ Outcome State::apply(const Command& command, std::uint64_t term) {
             return {earlier->result(), {}};
     }
     Outcome outcome;
-    outcome.answer = std::visit(Applier{*this, outcome.deltas, term}, command.change);
+    outcome.result = std::visit(Applier{*this, outcome.deltas, term}, command.change);
     if (!has_id) return outcome;
 
     ProposalResult entry{command.id};
-    if (outcome.answer.ok()) {
-        entry.answer = *outcome.answer;
+    if (outcome.result.ok()) {
+        entry.changed = *outcome.result;
     } else {
-        entry.error_code = static_cast<std::uint8_t>(outcome.answer.error().code);
-        entry.error = outcome.answer.error().message;
+        entry.error_code = static_cast<std::uint8_t>(outcome.result.error().code);
+        entry.error = outcome.result.error().message;
     }
     proposal_results_.add(std::move(entry));
     return outcome;

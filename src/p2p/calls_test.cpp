@@ -54,12 +54,13 @@ class Callee final : public cluster::PeerCallHandler {
 
     std::vector<Held> wait_held(std::size_t count) {
         std::unique_lock lock(mutex_);
-        EXPECT_TRUE(changed_.wait_for(lock, kPatience, [&] { return held_.size() >= count; }));
+        EXPECT_TRUE(changed_.wait_for(lock, kWaitTimeout, [&] { return held_.size() >= count; }));
         return std::exchange(held_, {});
     }
     std::vector<std::string> wait_messages(std::size_t count) {
         std::unique_lock lock(mutex_);
-        EXPECT_TRUE(changed_.wait_for(lock, kPatience, [&] { return messages_.size() >= count; }));
+        EXPECT_TRUE(
+            changed_.wait_for(lock, kWaitTimeout, [&] { return messages_.size() >= count; }));
         return messages_;
     }
 
@@ -86,7 +87,8 @@ class CallsTest : public ::testing::Test {
         server_.reset();
         server_ = start_server(inbox_, kCallee, port, {}, &callee_);
     }
-    ReplyWaiter<std::string> call(std::string body, Deadline deadline = Deadline::after(kPatience),
+    ReplyWaiter<std::string> call(std::string body,
+                                  Deadline deadline = Deadline::after(kWaitTimeout),
                                   CallKind kind = CallKind::kQuery) {
         ReplyWaiter<std::string> response;
         calls_.call(kCallee, kind, std::move(body), deadline, response.reply());
@@ -94,7 +96,7 @@ class CallsTest : public ::testing::Test {
     }
     /// Retries while the peer is unavailable.
     Result<std::string> call_until_available(const std::string& body) {
-        const auto end = Deadline::after(kPatience);
+        const auto end = Deadline::after(kWaitTimeout);
         while (true) {
             auto result = call(body).wait();
             if (result.ok() || result.error().code != ErrorCode::kUnavailable || end.passed())
@@ -117,7 +119,7 @@ class CallsTest : public ::testing::Test {
 
 TEST_F(CallsTest, CancellationReachesReadsButNotWrites) {
     std::stop_source client;
-    const auto deadline = Deadline::after(kPatience).cancelled_by(client.get_token());
+    const auto deadline = Deadline::after(kWaitTimeout).cancelled_by(client.get_token());
     auto read = call("read", deadline);
     auto write = call("write", deadline, CallKind::kUpdate);
     auto held = callee_.wait_held(2);
@@ -152,8 +154,8 @@ TEST_F(CallsTest, DeliversResponsesAndErrorsOutOfOrder) {
     auto held = callee_.wait_held(2);
     EXPECT_EQ(held[0].kind, CallKind::kCount);
     EXPECT_TRUE(held[0].deadline.is_never());
-    EXPECT_LE(held[1].deadline.left(), kPatience);
-    EXPECT_GT(held[1].deadline.left(), kPatience / 2);
+    EXPECT_LE(held[1].deadline.left(), kWaitTimeout);
+    EXPECT_GT(held[1].deadline.left(), kWaitTimeout / 2);
     held[1].reply(std::string());
     auto waiter = second;
     EXPECT_EQ(*waiter.wait(), "");
@@ -219,7 +221,7 @@ TEST_F(CallsTest, BrokenStreamFailsAllCallsAndReconnects) {
     const auto broken = held.wait();
     ASSERT_FALSE(broken.ok());
     EXPECT_EQ(broken.error().code, ErrorCode::kUnavailable);
-    const auto end = Deadline::after(kPatience);
+    const auto end = Deadline::after(kWaitTimeout);
     while (!calls_.connection_refused(kCallee) && !end.passed())
         std::this_thread::yield();
     EXPECT_TRUE(calls_.connection_refused(kCallee));
@@ -244,7 +246,7 @@ TEST_F(CallsTest, ReconnectsImmediatelyToPeerThatWasHeardFrom) {
         std::this_thread::yield();
     restart_server(port);
     // A connection attempt that was already in flight may still fail.
-    const auto end = Deadline::after(kPatience);
+    const auto end = Deadline::after(kWaitTimeout);
     auto back = call("echo back").wait();
     while (!back.ok() && !end.passed()) {
         channels_->reconnect_now(kCallee);
@@ -257,13 +259,13 @@ TEST_F(CallsTest, ReconnectsImmediatelyWhenRaftStreamConnects) {
     const auto port = server_->port();
     server_->stop();
     auto options = CallsTest::options();
-    options.backoff_min = options.backoff_max = 10 * kPatience;
+    options.backoff_min = options.backoff_max = 10 * kWaitTimeout;
     channels_->stop();
     channels_ = Channels::make(std::move(options));
     channels_->set_identity({kCaller, kCluster, "http://127.0.0.1:1/"});
     channels_->set_peers({{kCallee, uri_of(port)}});
     auto& calls = channels_->peer_calls();
-    const auto end = Deadline::after(kPatience);
+    const auto end = Deadline::after(kWaitTimeout);
     while (!calls.connection_refused(kCallee) && !end.passed())
         std::this_thread::yield();
     restart_server(port);
@@ -286,7 +288,7 @@ TEST_F(CallsTest, FailsFastAfterConnectTimeout) {
     const SilentPort silent;
     auto options = CallsTest::options();
     options.dial.connection_timeout = std::chrono::milliseconds(100);
-    options.backoff_min = options.backoff_max = kPatience;
+    options.backoff_min = options.backoff_max = kWaitTimeout;
     const auto channels = Channels::make(std::move(options));
     channels->set_identity({kCaller, kCluster, "http://127.0.0.1:1/"});
     channels->set_peers({{kCallee, uri_of(silent.port())}});
@@ -306,7 +308,7 @@ TEST_F(CallsTest, RejectsForeignMisaddressedAndRemovedCallers) {
         channels->set_identity(self);
         channels->set_peers({{to, uri_of(server_->port())}});
         ReplyWaiter<std::string> response;
-        channels->peer_calls().call(to, CallKind::kQuery, "echo", Deadline::after(kPatience),
+        channels->peer_calls().call(to, CallKind::kQuery, "echo", Deadline::after(kWaitTimeout),
                                     response.reply());
         auto result = response.wait();
         channels->stop();
@@ -373,7 +375,7 @@ class CallLinkTest : public ::testing::Test {
     std::shared_ptr<FakeStream> wait_stream(std::size_t number) {
         std::unique_lock lock(mutex_);
         const bool is_open =
-            opened_.wait_for(lock, kPatience, [&] { return streams_.size() >= number; });
+            opened_.wait_for(lock, kWaitTimeout, [&] { return streams_.size() >= number; });
         EXPECT_TRUE(is_open);
         return is_open ? streams_[number - 1] : std::make_shared<FakeStream>();
     }

@@ -75,7 +75,7 @@ TEST(Streams, RejectAnotherCluster) {
     EXPECT_TRUE(a.reports.wait(1));
     EXPECT_TRUE(b.inbox.messages().empty());
     ReplyWaiter<consensus::PeerReport> report;
-    a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
+    a.channels->request_report(kB, Deadline::after(kWaitTimeout), report.reply());
     EXPECT_EQ(report.wait().error().code, ErrorCode::kPreconditionFailed);
 }
 
@@ -99,7 +99,7 @@ TEST(Streams, RejectSenderRemovedAfterConnecting) {
     EXPECT_TRUE(a.wait_failing("removed from the cluster"));
     EXPECT_EQ(b.inbox.messages().size(), 1U);
     ReplyWaiter<std::uint64_t> applied;
-    a.channels->wait_applied(kB, 1, Deadline::after(kPatience), applied.reply());
+    a.channels->wait_applied(kB, 1, Deadline::after(kWaitTimeout), applied.reply());
     EXPECT_EQ(applied.wait().error().code, ErrorCode::kPreconditionFailed);
 }
 
@@ -154,7 +154,7 @@ TEST(Streams, AMovedMemberIsDialledAtItsNewAddress) {
     EXPECT_EQ(b.inbox.messages()[0].index, 5U);
     EXPECT_TRUE(gone.inbox.messages().empty());
     ReplyWaiter<consensus::PeerReport> report;
-    a.channels->request_report(kC, Deadline::after(kPatience), report.reply());
+    a.channels->request_report(kC, Deadline::after(kWaitTimeout), report.reply());
     EXPECT_EQ(report.wait().error().code, ErrorCode::kNotFound);
 }
 
@@ -218,7 +218,7 @@ TEST(Streams, ReconnectToRestartedPeer) {
 
 TEST(Streams, ReconnectImmediatelyOnRequest) {
     ChannelsOptions options;
-    options.backoff_min = options.backoff_max = 10 * kPatience;
+    options.backoff_min = options.backoff_max = 10 * kWaitTimeout;
     Peer a(1, options);
     Peer b(2);
     connect(a, b);
@@ -347,7 +347,7 @@ TEST(Calls, ReturnResponses) {
     Peer b(2);
     connect(a, b);
     ReplyWaiter<consensus::PeerReport> report;
-    a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
+    a.channels->request_report(kB, Deadline::after(kWaitTimeout), report.reply());
     const auto response = report.wait();
     ASSERT_TRUE(response.ok()) << describe(response.error());
     EXPECT_EQ(response->id, kB);
@@ -356,18 +356,18 @@ TEST(Calls, ReturnResponses) {
     EXPECT_EQ(response->role, "Leader");
     EXPECT_TRUE(response->is_voter);
     EXPECT_EQ(response->state_hash, UINT64_MAX);
-    EXPECT_EQ(response->lane, "stopped_with_err");
-    EXPECT_EQ(response->lane_error, "the disk is full");
+    EXPECT_EQ(response->thread_state, "stopped_with_err");
+    EXPECT_EQ(response->thread_error, "the disk is full");
     EXPECT_EQ(response->last_update_unix_ms, 12345);
 
     ReplyWaiter<std::uint64_t> applied;
-    a.channels->wait_applied(kB, 41, Deadline::after(kPatience), applied.reply());
+    a.channels->wait_applied(kB, 41, Deadline::after(kWaitTimeout), applied.reply());
     ASSERT_TRUE(b.inbox.wait_waiters(1));
     b.inbox.reply_to_waiters();
     EXPECT_EQ(*applied.wait(), 42U);
 
     ReplyWaiter<std::uint64_t> unknown_peer;
-    a.channels->wait_applied(kC, 1, Deadline::after(kPatience), unknown_peer.reply());
+    a.channels->wait_applied(kC, 1, Deadline::after(kWaitTimeout), unknown_peer.reply());
     EXPECT_EQ(unknown_peer.wait().error().code, ErrorCode::kNotFound);
 }
 
@@ -382,7 +382,7 @@ TEST(Calls, FailAtDeadlineAndWhenPeerIsDown) {
     // A reply after the server has stopped is dropped.
     b.inbox.reply_to_waiters();
     ReplyWaiter<std::uint64_t> gone;
-    a.channels->wait_applied(kB, 1, Deadline::after(kPatience), gone.reply());
+    a.channels->wait_applied(kB, 1, Deadline::after(kWaitTimeout), gone.reply());
     EXPECT_EQ(gone.wait().error().code, ErrorCode::kUnavailable);
 }
 
@@ -394,9 +394,9 @@ TEST(Calls, AreBounded) {
     connect(a, b);
     std::vector<ReplyWaiter<std::uint64_t>> waiting(3);
     for (auto& waiter : waiting)
-        a.channels->wait_applied(kB, 1, Deadline::after(kPatience), waiter.reply());
+        a.channels->wait_applied(kB, 1, Deadline::after(kWaitTimeout), waiter.reply());
     ReplyWaiter<std::uint64_t> over;
-    a.channels->wait_applied(kB, 1, Deadline::after(kPatience), over.reply());
+    a.channels->wait_applied(kB, 1, Deadline::after(kWaitTimeout), over.reply());
     EXPECT_EQ(over.wait().error().code, ErrorCode::kUnavailable);
     ASSERT_TRUE(b.inbox.wait_waiters(3));
     a.channels->stop();
@@ -421,7 +421,7 @@ TEST(Shutdown, RepliesToEveryCallOnceUnderLoad) {
         });
         std::thread calls([&] {
             for (auto& report : reports)
-                a.channels->request_report(kB, Deadline::after(kPatience), report.reply());
+                a.channels->request_report(kB, Deadline::after(kWaitTimeout), report.reply());
         });
         ASSERT_TRUE(b.inbox.wait_messages(50));
         if (server_first) b.server->stop();

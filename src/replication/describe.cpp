@@ -178,7 +178,7 @@ std::string describe(const WriteResponse& response) {
 }
 
 std::string describe(const ReadResult& read) {
-    return fmt::format("read {} {}", read.ticket, read.settled ? "settled" : "unsettled");
+    return fmt::format("read {} {}", read.ticket, read.caught_up ? "settled" : "unsettled");
 }
 
 std::string describe(const ResyncRequest& request) {

@@ -152,12 +152,12 @@ class Planner {
                             !mutant(Mutant::kAbsentPrimaryStays);
         const bool shutting_down = !unresponsive && may_leave(set_.primary, *view);
         const auto foreign = foreign_epoch();
-        const bool unfit =
+        const bool must_replace =
             unresponsive || absent || shutting_down || foreign != Epoch(0) ||
             (view->reported && (view->report.start != set_.primary_start ||
                                 view->report.resigning || view->report.fenced ||
                                 (should_yield(*view) && has_other_serving_replica(set_.primary))));
-        if (!unfit) return std::nullopt;
+        if (!must_replace) return std::nullopt;
         const PeerView* best = nullptr;
         PeerId chosen;
         for (const auto& replica : set_.replicas) {

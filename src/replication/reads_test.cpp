@@ -15,7 +15,7 @@ TEST(Reads, WaitUntilEntriesPresentOnArrivalAreApplied) {
     EXPECT_TRUE(node.reads.empty());
     node.step(append(1, at(1, 2), {1}, 2));
     ASSERT_EQ(node.reads.size(), 1U);
-    EXPECT_TRUE(node.reads[0].settled);
+    EXPECT_TRUE(node.reads[0].caught_up);
 }
 
 TEST(Reads, DoNotWaitForUnsyncedEntries) {
@@ -139,7 +139,7 @@ TEST(Reads, FailWhenBarrierTimesOut) {
     ASSERT_TRUE(node.replica.await_read(4, *node.replica.begin_read_barrier()).ok());
     node.ticks(3);
     ASSERT_EQ(node.reads.size(), 1U);
-    EXPECT_FALSE(node.reads[0].settled);
+    EXPECT_FALSE(node.reads[0].caught_up);
 }
 
 TEST(Reads, AreUnavailableOnOutOfSyncReplica) {

@@ -79,9 +79,9 @@ qd_module(segment
     search/pruned_scan_test.cpp search/sparse_search_test.cpp
     write/mutation_test.cpp
   BENCHES segment_bench.cpp
-  FUZZ effect_fuzz.cpp
+  FUZZ mutation_fuzz.cpp
   FUZZED write/mutation.cpp persist/segment_manifest.cpp persist/store_keys.cpp write/vector_encoding.cpp)
 if(QD_FUZZ)
   return()
 endif()
-target_compile_definitions(segment_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
+target_compile_definitions(segment_test PRIVATE QD_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")

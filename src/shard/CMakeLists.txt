@@ -79,7 +79,7 @@ qd_module(shard
 if(QD_FUZZ)
   return()
 endif()
-target_compile_definitions(shard_test PRIVATE QD_GOLDEN_FOLDER="${CMAKE_SOURCE_DIR}/tests/golden")
+target_compile_definitions(shard_test PRIVATE QD_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 
 # In-process tests of crashes, power loss and failing disks, which are slower than unit tests.
 add_executable(shard_crash_test crash/fault_points_test.cpp crash/power_loss_test.cpp crash/random_operations_test.cpp

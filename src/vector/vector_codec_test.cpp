@@ -252,7 +252,7 @@ TEST(VectorCodec, BytesMatchTheGoldenFile) {
             text += "\n";
         }
     }
-    const std::string path = std::string(QD_GOLDEN_FOLDER) + "/row_codec.txt";
+    const std::string path = std::string(QD_GOLDEN_DIR) + "/row_codec.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) std::ofstream(path) << text;
     std::ifstream file(path);
     EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), text);

@@ -7,7 +7,7 @@ Every response from a corrupt collection must be correct or an error, and all ot
 collection, as metadata files do, the server either refuses to start and gives a reason, or serves everything correctly. No corruption may
 make the server forget a collection or delete a shard's directory.
 
-QDRANTD_DAMAGES sets the number of corruptions.
+QDRANTD_CORRUPTIONS sets the number of corruptions.
 """
 
 import collections
@@ -29,7 +29,7 @@ from support.waiting import WaitTimeout, wait_until
 
 # About two thirds of the corruptions hit storage that was shut down cleanly and restarted. The rest hit storage after a SIGKILL, storage
 # that was never restarted, or whole directories.
-CORRUPTIONS = int(os.environ.get("QDRANTD_DAMAGES", "500"))
+CORRUPTIONS = int(os.environ.get("QDRANTD_CORRUPTIONS", "500"))
 POINTS = 400
 SIZE = 16
 COLLECTIONS = {"graph": 1, "sharded": 2, "other": 1}

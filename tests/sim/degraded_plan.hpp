@@ -37,7 +37,7 @@ struct Plan {
     double consensus_lag = 0;  // Per peer and turn: the peer applies nothing.
     double slow_disk = 0;      // Per write.
     double slow_apply = 0;     // Per apply.
-    double cut_log = 0.05;
+    double compact_log = 0.05;
     double any_time = 0;  // A replica enters degraded mode unconditionally.
     double operation = 0.2;
     double remove = 0.2;  // Per action.
@@ -75,7 +75,7 @@ struct Plan {
         plan.consensus_lag = maybe(0.8);
         plan.slow_disk = maybe(0.4);
         plan.slow_apply = maybe(0.5);
-        plan.cut_log = maybe(0.1);
+        plan.compact_log = maybe(0.1);
         plan.operation = 0.05 + random.unit() * 0.4;
         plan.remove = maybe(0.5);
         plan.change = maybe(0.5);

@@ -193,7 +193,7 @@ void World::handle_responses(Peer& node, const Ready& ready) {
     for (const auto& read : ready.reads) {
         const auto it = node.reads.find(read.ticket);
         if (it == node.reads.end()) continue;
-        if (read.settled) checker_.check(node.disk.rows, it->second.acknowledged, "S7");
+        if (read.caught_up) checker_.check(node.disk.rows, it->second.acknowledged, "S7");
         node.reads.erase(it);
     }
 }
@@ -266,7 +266,7 @@ void World::step_peer(Peer& node) {
     if (node.lease.valid(clock(), node.index)) node.leader_contact_at = *(node.leased_at = now_);
     pump(node);
     merge(node);
-    if (!node.write && random_.chance(plan_.cut_log)) {
+    if (!node.write && random_.chance(plan_.compact_log)) {
         node.disk.compact_before(node.replica->retain_log_from());
         node.replica->on_log_compacted(node.disk.first);
     }

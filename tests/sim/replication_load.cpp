@@ -94,7 +94,8 @@ void World::handle_responses(Peer& node, const Ready& ready) {
     for (const auto& done : ready.reads) {
         const auto it = node.reads.find(done.ticket);
         if (it == node.reads.end()) throw Violation("0 a read gets two results");
-        if (done.settled) checker_.on_read(node.disk.applied, it->second.floor, it->second.forced);
+        if (done.caught_up)
+            checker_.on_read(node.disk.applied, it->second.floor, it->second.forced);
         node.reads.erase(it);
     }
 }

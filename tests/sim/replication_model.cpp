@@ -246,7 +246,7 @@ void Model::pump(State& state, std::size_t at, Node& node) const {
             state.acknowledged = std::max(state.acknowledged, response.seq);
         }
         for (const auto& done : ready.reads) {
-            if (!done.settled) continue;
+            if (!done.caught_up) continue;
             if (node.disk.applied < state.floors[done.ticket - 1000])
                 fail(state, fmt::format("5 a read at {} is stale", at + 1));
             state.read = std::max(state.read, node.disk.applied);

@@ -154,7 +154,7 @@ void World::inject_faults() {
 
 void World::run_operator_actions() {
     auto& node = peers_[random_.below(peers_.size())];
-    if (random_.chance(plan_.cut_log) && node.replica && !node.write) {
+    if (random_.chance(plan_.compact_log) && node.replica && !node.write) {
         const auto first = std::min(node.replica->retain_log_from(), node.disk.applied);
         if (first > node.disk.first) {
             node.disk.compact_before(first);

@@ -41,7 +41,7 @@ struct Plan {
     double consensus_lag = 0;  // Per peer and turn: the peer applies nothing.
     double leader_change = 0;
     double transfer_leadership = 0;
-    double cut_log = 0;
+    double compact_log = 0;
     double set_state = 0;
     double force = 0;
     double remove = 0;  // An operator removes a healthy replica.
@@ -103,7 +103,7 @@ struct Plan {
         plan.consensus_lag = maybe(0.9);
         plan.leader_change = maybe(0.01);
         plan.transfer_leadership = maybe(0.01);
-        plan.cut_log = maybe(0.1);
+        plan.compact_log = maybe(0.1);
         plan.set_state = maybe(0.01);
         plan.force = random.chance(0.1) ? random.unit() * 0.004 : 0.0;
         plan.remove = maybe(0.02);

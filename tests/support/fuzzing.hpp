@@ -107,9 +107,9 @@ inline void replay(const std::string& corpus, Target target) {
 
 }  // namespace qdrantd::fuzzing
 
-#define QD_FUZZ_TARGET(name)                                                                   \
-    static void name(std::string_view input);                                                  \
-    TEST(Corpus, name) { ::qdrantd::fuzzing::replay(QD_CORPUS_FOLDER #name ".corpus", name); } \
+#define QD_FUZZ_TARGET(name)                                                                \
+    static void name(std::string_view input);                                               \
+    TEST(Corpus, name) { ::qdrantd::fuzzing::replay(QD_CORPUS_DIR #name ".corpus", name); } \
     static void name(std::string_view input)
 
 #define QD_HOLDS(condition)     \

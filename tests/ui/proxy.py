@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A reverse proxy that can put a server under a path prefix, as deployments with several services on one host do.
 
-If QDRANTD_PAGE names a directory (such as src/ui/web/dist), the proxy serves the web UI from there, with the same content security
+If QDRANTD_UI_DIR names a directory (such as src/ui/web/dist), the proxy serves the web UI from there, with the same content security
 policy as the server. This allows testing a change to the UI without rebuilding the server.
 """
 
@@ -20,7 +20,7 @@ POLICY = (
 
 class PageProxy:
     def __init__(self, port: int, prefix: str = "") -> None:
-        ui_dir = os.environ.get("QDRANTD_PAGE")
+        ui_dir = os.environ.get("QDRANTD_UI_DIR")
         handler = type("Handler", (_Handler,), {"port": port, "prefix": prefix, "ui_dir": Path(ui_dir).resolve() if ui_dir else None})
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
         self._server.daemon_threads = True

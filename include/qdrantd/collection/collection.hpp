@@ -53,8 +53,8 @@ struct ShardLayout {
     /// Shards with neither an in-sync replica anywhere nor a local replica. Their local files are
     /// kept, because a recovery may be about to use them.
     std::set<ShardId> lost;
-    ShardAvailabilityMap uses;       // only with custom sharding
-    std::optional<RingChange> ring;  // set during resharding
+    ShardAvailabilityMap shard_availability;  // only with custom sharding
+    std::optional<RingChange> ring;           // set during resharding
     /// Increases with every change of the fields above; writes carry it.
     std::uint64_t keys_version = 0;
     /// Local replicas reject writes that were routed by an older version than this.
@@ -195,12 +195,12 @@ class Collection {
                            const std::function<Status()>& agree = {}) = 0;
     /// Like restore(), for shards that are not local yet. Call it before place() adds them.
     virtual Status add_restored_shards(const ShardDirectories& snapshots) = 0;
-    /// Replaces the local replica with `snapshot`, the state of another replica at `mark`. If
+    /// Replaces the local replica with `snapshot`, the state of another replica at `position`. If
     /// Shard::begin_install() rejects the snapshot, the replica is unchanged. Calls
     /// `check_cancelled` until the replacement begins. The caller removes the directory. Blocks on
     /// disk I/O and on reads in flight.
     virtual Status install(ShardId shard, const std::string& snapshot,
-                           const replication::SnapshotPosition& mark,
+                           const replication::SnapshotPosition& position,
                            const std::function<Status()>& check_cancelled = {}) = 0;
 
     /// Opens all local shards, several at a time on the writer pool. Calls `check_cancelled` on the

@@ -80,7 +80,7 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
     /// cheaply.
     [[nodiscard]] std::uint64_t tick() const { return tick_.load(std::memory_order_relaxed); }
     /// True if one more shard can open without an eviction.
-    [[nodiscard]] bool has_room() const;
+    [[nodiscard]] bool has_capacity() const;
     /// True if `shards` more shards that are pinned open would fit.
     [[nodiscard]] bool could_keep_open(std::size_t shards) const;
     [[nodiscard]] std::size_t count() const;

@@ -25,7 +25,7 @@ enum class ShardAvailability : std::uint8_t {
     kAll,
     kMirroredToFallback,  // all requests; writes are mirrored to the fallback key
     kClosing,             // no requests; writes that would go to the fallback key wait
-    kFilling,             // points are still being migrated to the shard
+    kPopulating,          // points are still being migrated to the shard
     kLost,                // no replica is readable; requests that name the key fail
 };
 using ShardAvailabilityMap = std::map<ShardId, ShardAvailability>;  // omits shards with kAll
@@ -38,7 +38,7 @@ struct RingChange {
     bool held = false;  // writes must wait
     /// The shards hold points that belong to one another, which reads must filter out.
     bool mixed = false;
-    bool filling = false;  // those points must not be cleaned up yet
+    bool migrating = false;  // those points must not be cleaned up yet
 };
 
 class ShardMap {
@@ -46,7 +46,8 @@ class ShardMap {
     ShardMap() = default;
     /// `keys` has the key of every shard if `custom` is set, and is empty otherwise.
     ShardMap(std::vector<ShardId> shards, std::map<ShardId, model::ShardKey> keys, bool custom,
-             const ShardAvailabilityMap& uses = {}, const std::optional<RingChange>& change = {});
+             const ShardAvailabilityMap& shard_availability = {},
+             const std::optional<RingChange>& change = {});
 
     [[nodiscard]] bool custom() const { return custom_; }
     /// True while points migrate between shards, so that writes may have to be rerouted.
@@ -86,10 +87,13 @@ class ShardMap {
     struct Group {
         std::vector<ShardId> shards;  // in ascending order
         std::optional<HashRing> ring;
-        ShardAvailability use = ShardAvailability::kAll;
-        [[nodiscard]] bool usable() const { return use <= ShardAvailability::kMirroredToFallback; }
+        ShardAvailability availability = ShardAvailability::kAll;
+        [[nodiscard]] bool usable() const {
+            return availability <= ShardAvailability::kMirroredToFallback;
+        }
         [[nodiscard]] bool unready() const {
-            return use == ShardAvailability::kClosing || use == ShardAvailability::kFilling;
+            return availability == ShardAvailability::kClosing ||
+                   availability == ShardAvailability::kPopulating;
         }
     };
     using Groups = std::vector<const Group*>;

@@ -31,7 +31,7 @@ struct JoinRequest {
     /// True if the peer has its Raft log and only announces its address. If a current member joins
     /// with an empty log, it is first removed and then admitted again after two election timeouts.
     bool has_log = false;
-    std::uint32_t metadata_level = 0;  // Its feature version; not checked if has_log is set.
+    std::uint32_t feature_version = 0;  // Its feature version; not checked if has_log is set.
 };
 struct JoinResult {
     std::uint64_t cluster_id = 0;
@@ -46,7 +46,7 @@ struct Bootstrap {
 /// Starts as a new member that another peer has already admitted. Existing Raft state is discarded,
 /// but the peer id is kept. published() is empty, at index 0, until the leader's snapshot arrives.
 struct Join {
-    JoinResult answer;
+    JoinResult join_result;
     std::string uri;
 };
 /// Resumes from the stored Raft state.
@@ -75,8 +75,8 @@ struct ConsensusStatus {
     PeerId leader;              // 0 if unknown.
     std::optional<raft::Role> role;
     bool is_voter = false;
-    ThreadState lane = ThreadState::kStopped;
-    std::string lane_error;  // Includes the attempt number and the time until the next attempt.
+    ThreadState thread_state = ThreadState::kStopped;
+    std::string thread_error;  // Includes the attempt number and the time until the next attempt.
     std::int64_t last_update_unix_ms = 0;
     std::uint64_t state_hash = 0;  // The hash of meta::State at `applied`; 0 if not requested.
     std::uint64_t applied = 0;

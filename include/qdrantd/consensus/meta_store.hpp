@@ -30,10 +30,11 @@ struct Identity {
 class MetaStore {
   public:
     /// Opens the database in `directory`, creating it if necessary; its watermark is the file
-    /// <directory>.mark. `wanted` is the peer id for a new store, and 0 picks a random one.
+    /// <directory>.mark. `requested_id` is the peer id for a new store, and 0 picks a random one.
     /// `before_write` runs on the owner's thread before each write and may free disk space.
     static Result<std::unique_ptr<MetaStore>> open(const std::string& directory,
-                                                   storage::SharedResources& shared, PeerId wanted,
+                                                   storage::SharedResources& shared,
+                                                   PeerId requested_id,
                                                    std::function<void()> before_write = {});
     virtual ~MetaStore() = default;
 

@@ -32,11 +32,11 @@ struct PeerReport {
     std::string role;  // As in GET /cluster.
     bool is_voter = false;
     // The state of the consensus thread as in GET /cluster: working, stopped or stopped_with_err.
-    std::string lane = "working";
-    std::string lane_error;
+    std::string thread_state = "working";
+    std::string thread_error;
     std::int64_t last_update_unix_ms = 0;
-    std::uint64_t state_hash = 0;      // The hash of meta::State at `applied`.
-    std::uint32_t metadata_level = 0;  // The supported version (meta/feature_version.hpp).
+    std::uint64_t state_hash = 0;       // The hash of meta::State at `applied`.
+    std::uint32_t feature_version = 0;  // The supported version (meta/feature_version.hpp).
 };
 
 class Transport {

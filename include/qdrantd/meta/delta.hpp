@@ -58,7 +58,7 @@ using Delta = std::variant<PeersChanged, CollectionCreated, CollectionConfigChan
 struct Outcome {
     /// False if there was nothing to do (for example, the collection did not exist), or an error if
     /// the command was rejected.
-    Result<bool> answer = true;
+    Result<bool> result = true;
     std::vector<Delta> deltas;
 };
 

@@ -17,7 +17,7 @@ namespace qdrantd::meta {
 
 struct ProposalResult {
     ProposalId id;
-    bool answer = true;
+    bool changed = true;
     std::uint8_t error_code = 0;  // An ErrorCode; valid only if `error` is not empty.
     std::string error;
     bool operator==(const ProposalResult&) const = default;

@@ -72,12 +72,12 @@ struct WriteResponse {
     bool operator==(const WriteResponse&) const = default;
 };
 
-/// If `settled` is true, reading the applied state now or later is linearizable. Otherwise the read
-/// barrier timed out or the replica left the in-sync set, and the caller must use another replica
-/// or accept a stale read.
+/// If `caught_up` is true, reading the applied state now or later is linearizable. Otherwise the
+/// read barrier timed out or the replica left the in-sync set, and the caller must use another
+/// replica or accept a stale read.
 struct ReadResult {
     std::uint64_t ticket = 0;
-    bool settled = true;
+    bool caught_up = true;
     bool operator==(const ReadResult&) const = default;
 };
 

@@ -86,7 +86,7 @@ struct ReplicaReport {
     OpSeq applied;
     bool fenced = false;
     bool resigning = false;    // The primary cannot write to its log.
-    bool filling = false;      // A snapshot transfer to this replica is in progress.
+    bool resyncing = false;    // A snapshot transfer to this replica is in progress.
     bool is_listener = false;  // The peer receives updates but serves no requests.
     bool full = false;         // The disk has no space for writes that add data.
     // The replica has degraded writes that are neither adopted nor merged.

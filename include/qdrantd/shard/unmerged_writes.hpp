@@ -26,7 +26,7 @@ namespace qdrantd::shard {
 class ShardData;
 
 struct UnmergedMarker {
-    replication::DivergenceMarker mark;
+    replication::DivergenceMarker divergence;
     /// The shards on the hash ring that routed the writes. Empty if unknown.
     std::vector<ShardId> ring;
     bool operator==(const UnmergedMarker&) const = default;
@@ -53,7 +53,9 @@ class DetachedReplica {
                                                          storage::SharedResources& shared);
 
     /// Absent if the writes were merged, adopted or superseded before the replica was closed.
-    [[nodiscard]] const std::optional<replication::DivergenceMarker>& mark() const { return mark_; }
+    [[nodiscard]] const std::optional<replication::DivergenceMarker>& divergence() const {
+        return divergence_;
+    }
     /// The end of the log.
     [[nodiscard]] OpSeq last() const;
     /// Works like Shard::read_divergent_log().
@@ -64,7 +66,7 @@ class DetachedReplica {
     DetachedReplica() = default;
 
     std::shared_ptr<ShardData> data_;
-    std::optional<replication::DivergenceMarker> mark_;
+    std::optional<replication::DivergenceMarker> divergence_;
 };
 
 /// Returns the shard that receives a point, or nothing to leave the point out.

@@ -12,7 +12,7 @@ namespace qdrantd::cli {
 namespace {
 
 /// Whether the status blames the request body, possibly only one of its points.
-bool blames_points(long status) { return status == 400 || status == 413 || status == 422; }
+bool is_point_error(long status) { return status == 400 || status == 413 || status == 422; }
 
 /// Relies on PointJsonBuilder and ScrolledPoint writing the ID first.
 std::string_view id_of(std::string_view point) {
@@ -131,7 +131,7 @@ Status Uploader::write(RestClient& server, const Batch& batch, std::size_t first
         points_ += last - first;
         return {};
     }
-    if (!blames_points(response.status)) return rejection;
+    if (!is_point_error(response.status)) return rejection;
     if (last - first > 1) {
         // Bisect the batch to isolate the invalid points and write all others.
         const auto middle = first + (last - first) / 2;

@@ -244,7 +244,7 @@ TEST_F(BackupTargetTest, AnOlderManifestBelongsToTheClusterThatStillHasItsCollec
         create.name = "c";
         create.config.created_at = created_at;
         meta::State state;
-        EXPECT_TRUE(state.apply({{}, create}).answer.ok());
+        EXPECT_TRUE(state.apply({{}, create}).result.ok());
         return state;
     };
     EXPECT_TRUE(is_made_by(manifest, 7, state_with(41)));

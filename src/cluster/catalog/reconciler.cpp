@@ -44,7 +44,7 @@ collection::ShardAvailability availability_of(meta::ShardStage stage) {
     if (stage == ShardStage::kActive) return collection::ShardAvailability::kAll;
     if (stage == ShardStage::kActiveRead) return collection::ShardAvailability::kMirroredToFallback;
     if (stage == ShardStage::kClosing) return collection::ShardAvailability::kClosing;
-    return collection::ShardAvailability::kFilling;
+    return collection::ShardAvailability::kPopulating;
 }
 
 }  // namespace
@@ -197,12 +197,12 @@ collection::ShardLayout Reconciler::layout_of(const std::string& name,
                 change->excludes_shard() ? std::optional(change->shard) : std::nullopt,
             .held = change->blocks_writes(),
             .mixed = change->has_foreign_points(),
-            .filling = change->stage != meta::ReshardingStage::kWriteCommitted};
+            .migrating = change->stage != meta::ReshardingStage::kWriteCommitted};
     }
     for (const auto& placement : record.shards) {
         if (placement.key) layout.keys.emplace(placement.shard, *placement.key);
         if (placement.stage != meta::ShardStage::kActive)
-            layout.uses.emplace(placement.shard, availability_of(placement.stage));
+            layout.shard_availability.emplace(placement.shard, availability_of(placement.stage));
         if (placement.min_keys_version > 0)
             layout.min_keys_version.emplace(placement.shard, placement.min_keys_version);
         const bool only_local = placement.is_only_on(options_.self);
@@ -441,7 +441,7 @@ bool Reconciler::opens_eagerly(const LocalCollection& local) const {
                                   !placement.is_only_on(options_.self);
                        }) ||
            (options_.open_shards->count() < kEagerOpenShardsMax &&
-            options_.open_shards->has_room());
+            options_.open_shards->has_capacity());
 }
 
 /// Opens at least one shard, and then yields with kCancelled if newer metadata has arrived.

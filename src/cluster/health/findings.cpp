@@ -96,15 +96,15 @@ void evaluate_peer(PeerId peer, const PeerView& view, std::uint32_t newest_versi
                       peer.value)
                 : "Start it again."));
     }
-    if (view.report.lane != "working") {
+    if (view.report.thread_state != "working") {
         add(make_finding(
             FindingKind::kConsensusStopped, Severity::kDegraded,
             fmt::format("Peer {} is not applying changes to collections: {}.", peer.value,
-                        view.report.lane_error.empty() ? "its consensus has stopped"
-                                                       : view.report.lane_error),
+                        view.report.thread_error.empty() ? "its consensus has stopped"
+                                                         : view.report.thread_error),
             "", fmt::format("Check the log of peer {}.", peer.value)));
     }
-    if (view.report.metadata_level < newest_version) {
+    if (view.report.feature_version < newest_version) {
         add(make_finding(FindingKind::kOlderVersion, Severity::kInfo,
                          fmt::format("Peer {} runs an older version than other peers.", peer.value),
                          "New features can be used once all peers have been upgraded.",
@@ -206,7 +206,7 @@ std::vector<Finding> evaluate_cluster_health(const HealthInputs& inputs) {
         std::uint32_t newest_version = 0;
         for (const auto& [peer, view] : inputs.peers)
             newest_version =
-                std::max(newest_version, view.responsive ? view.report.metadata_level : 0);
+                std::max(newest_version, view.responsive ? view.report.feature_version : 0);
         for (const auto& [peer, view] : inputs.peers)
             evaluate_peer(peer, view, newest_version, availability.has_majority(), findings);
     }

@@ -30,7 +30,7 @@ class FindingsTest : public ::testing::Test {
             view.uri = "http://host:6335/";
             view.responsive = true;
             view.report.is_voter = true;
-            view.report.metadata_level = 2;
+            view.report.feature_version = 2;
             view.diagnostics = healthy_diagnostics();
             inputs_.peers.emplace(peer, std::move(view));
         }
@@ -54,10 +54,10 @@ class FindingsTest : public ::testing::Test {
         auto snapshot = std::make_shared<consensus::MetaSnapshot>();
         for (const auto peer : {kA, kB, kC})
             EXPECT_TRUE(
-                snapshot->state.apply({{}, meta::PutPeer{peer, "http://host:6335"}}).answer.ok());
+                snapshot->state.apply({{}, meta::PutPeer{peer, "http://host:6335"}}).result.ok());
         meta::CreateCollection create{"docs", record_.config, record_.shards, record_.incarnation};
         const auto outcome = snapshot->state.apply({{}, std::move(create)});
-        EXPECT_TRUE(outcome.answer.ok());
+        EXPECT_TRUE(outcome.result.ok());
         record_.uid = snapshot->state.collection("docs")->uid;
         inputs_.metadata = std::move(snapshot);
     }
@@ -140,8 +140,8 @@ TEST_F(FindingsTest, ReportsUnreachablePeerAndItsConsequences) {
     EXPECT_EQ(replicas.next, "The replica on peer 3 catches up when its peer is back.");
     EXPECT_EQ(replicas.collection, "docs");
     EXPECT_EQ(replicas.shard, ShardId(0));
-    EXPECT_EQ(replicas.replicas->there, 2U);
-    EXPECT_EQ(replicas.replicas->wanted, 3U);
+    EXPECT_EQ(replicas.replicas->serving, 2U);
+    EXPECT_EQ(replicas.replicas->desired, 3U);
 }
 
 TEST_F(FindingsTest, ReportsMissingReplicasAfterPeerRemoval) {
@@ -368,12 +368,12 @@ TEST_F(FindingsTest, ReportsProblemsFromPeerDiagnostics) {
     view.diagnostics->recovery_mode = "too much";
     EXPECT_EQ(only_cluster_finding().kind, Kind::kRecoveryMode);
     view.diagnostics = healthy_diagnostics();
-    view.report.lane = "stopped_with_err";
+    view.report.thread_state = "stopped_with_err";
     EXPECT_EQ(only_cluster_finding().kind, Kind::kConsensusStopped);
 }
 
 TEST_F(FindingsTest, RollingUpgradeIsOnlyInformational) {
-    inputs_.peers.at(kB).report.metadata_level = 1;
+    inputs_.peers.at(kB).report.feature_version = 1;
     inputs_.peers.at(kB).diagnostics.reset();
     const auto finding = only_cluster_finding();
     EXPECT_EQ(finding.kind, Kind::kOlderVersion);

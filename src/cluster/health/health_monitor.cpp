@@ -54,7 +54,7 @@ void HealthMonitor::stop() {
         reply(executor_stopped());
 }
 
-void HealthMonitor::ask(Reply<ClusterHealthPtr> reply) {
+void HealthMonitor::check_now(Reply<ClusterHealthPtr> reply) {
     std::unique_lock lock(mutex_);
     if (stopped_ || waiting_.size() >= kHealthRequestsMax) {
         lock.unlock();
@@ -181,10 +181,10 @@ ClusterHealthPtr HealthMonitor::summarize(const HealthInputs& inputs) {
         ++health->counts[static_cast<std::size_t>(finding.kind)];
         if (const auto& replicas = finding.replicas)
             health->replicas_missing +=
-                replicas->wanted - std::min(replicas->there, replicas->wanted);
+                replicas->desired - std::min(replicas->serving, replicas->desired);
     }
     if (const auto& own = inputs.peers.at(inputs.self).diagnostics) {
-        health->room = {own->disk_bytes, own->disk_free, own->memory_bytes, own->memory_free};
+        health->resources = {own->disk_bytes, own->disk_free, own->memory_bytes, own->memory_free};
     }
     if (!health->findings.empty()) health->verdict = health->findings.front().severity;
     if (health->findings.size() > kFindingsListedMax) health->findings.resize(kFindingsListedMax);

@@ -38,7 +38,8 @@ class HealthMonitorTest : public ::testing::Test {
         return std::make_shared<HealthMonitor>(std::move(deps));
     }
     static Result<ClusterHealthPtr> check(HealthMonitor& monitor) {
-        return sync_wait<ClusterHealthPtr>([&](auto reply) { monitor.ask(std::move(reply)); });
+        return sync_wait<ClusterHealthPtr>(
+            [&](auto reply) { monitor.check_now(std::move(reply)); });
     }
     static bool is_starting(const ClusterHealth& health) {
         return health.counts[static_cast<std::size_t>(FindingKind::kPeerStarting)] == 1;

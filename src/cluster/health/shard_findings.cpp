@@ -21,7 +21,7 @@ struct ReplicaGroups {
     std::vector<PeerId> unavailable;  // in sync, but not serving
     std::vector<PeerId> resyncing;    // out of sync, on reachable peers
     std::vector<PeerId> offline;      // out of sync, on unreachable peers
-    std::size_t wanted = 1;
+    std::size_t desired = 1;
 
     /// Counts the replicas in all four groups.
     [[nodiscard]] std::size_t known() const {
@@ -50,8 +50,8 @@ ReplicaGroups group_replicas(const Availability& availability, const meta::Colle
     const std::size_t factor = record.config.params.replication_factor;
     // A listener's replica cannot take over from the last regular one, so it never counts as the
     // second replica.
-    const auto wanted_min = std::clamp<std::size_t>(factor, 1, 2);
-    replicas.wanted = std::max(factor - std::min(factor, listeners), wanted_min);
+    const auto desired_min = std::clamp<std::size_t>(factor, 1, 2);
+    replicas.desired = std::max(factor - std::min(factor, listeners), desired_min);
     return replicas;
 }
 
@@ -82,7 +82,7 @@ std::string describe_self_repair(const Availability& availability,
     const auto repair_delay = availability.inputs().repair_delay;
     const bool can_repair = repair_delay && availability.has_majority() &&
                             peer_without_replica(availability, placement);
-    if (can_repair && replicas.known() < replicas.wanted) {
+    if (can_repair && replicas.known() < replicas.desired) {
         steps.emplace_back("The autopilot creates another replica.");
     } else if (can_repair && !unavailable.empty()) {
         const auto seconds =
@@ -98,7 +98,7 @@ std::string describe_self_repair(const Availability& availability,
 std::string replication_advice(const Availability& availability,
                                const meta::ShardPlacement& placement,
                                const ReplicaGroups& replicas) {
-    const bool too_few = replicas.known() < replicas.wanted;
+    const bool too_few = replicas.known() < replicas.desired;
     if (!too_few && replicas.unavailable.empty() && replicas.offline.empty()) return {};
     const auto target = peer_without_replica(availability, placement);
     if (!target) {
@@ -185,7 +185,7 @@ std::optional<Finding> evaluate_replica_count(const Availability& availability,
     const auto shard = placement.shard.value;
     const auto make = [&](FindingKind kind, Severity severity) {
         auto finding = shard_finding(kind, severity, name, record, placement.shard);
-        finding.replicas = {replicas.serving.size(), replicas.wanted};
+        finding.replicas = {replicas.serving.size(), replicas.desired};
         return finding;
     };
     if (placement.is_lost()) {
@@ -231,12 +231,12 @@ std::optional<Finding> evaluate_replica_count(const Availability& availability,
         if (evaluate_without_quorum(availability, record, placement, replicas, finding))
             return finding;
     }
-    if (replicas.serving.size() >= replicas.wanted) return std::nullopt;
+    if (replicas.serving.size() >= replicas.desired) return std::nullopt;
     const bool last = replicas.serving.size() == 1;
     auto finding = make(last ? FindingKind::kLastReplica : FindingKind::kReplicasMissing,
                         last ? Severity::kAtRisk : Severity::kDegraded);
     finding.message = fmt::format("Shard {} of `{}` has {} of {} replicas.", shard, name,
-                                  replicas.serving.size(), replicas.wanted);
+                                  replicas.serving.size(), replicas.desired);
     if (last) {
         finding.peer = replicas.serving.front();
         const auto peer = replicas.serving.front().value;

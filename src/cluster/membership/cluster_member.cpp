@@ -26,9 +26,9 @@ std::string with_slash(std::string uri) {
 consensus::ConsensusStatus ClusterMember::status() const {
     auto status = cluster_.consensus->hashed_status();
     using ThreadState = consensus::ConsensusStatus::ThreadState;
-    if (status.lane != ThreadState::kWorking || !cluster_.is_removed()) return status;
-    status.lane = ThreadState::kStoppedWithError;
-    status.lane_error = fmt::format("{}, as its members say; {}", kRemoved, kRemedy);
+    if (status.thread_state != ThreadState::kWorking || !cluster_.is_removed()) return status;
+    status.thread_state = ThreadState::kStoppedWithError;
+    status.thread_error = fmt::format("{}, as its members say; {}", kRemoved, kRemedy);
     status.leader = {};
     status.role.reset();
     status.is_voter = false;
@@ -103,9 +103,9 @@ void ClusterMember::get_key(std::string key, Reply<std::optional<std::string>> r
 Status ClusterMember::check_can_propose() const {
     if (cluster_.is_removed()) return Error{ErrorCode::kInternal, std::string(kRemoved)};
     const auto status = cluster_.consensus->status();
-    if (status.lane == consensus::ConsensusStatus::ThreadState::kWorking) return {};
+    if (status.thread_state == consensus::ConsensusStatus::ThreadState::kWorking) return {};
     return Error{ErrorCode::kInternal,
-                 status.lane_error.empty() ? "consensus has stopped" : status.lane_error};
+                 status.thread_error.empty() ? "consensus has stopped" : status.thread_error};
 }
 
 void ClusterMember::set_key(std::string key, std::optional<std::string> value_json, bool wait,

@@ -35,8 +35,8 @@ class FakeConsensus final : public consensus::Consensus {
         status.identity = {kSelf, 1, "http://self:6335"};
         status.role = raft::Role::kFollower;
         status.leader = leader;
-        status.lane = thread_state;
-        status.lane_error = thread_error;
+        status.thread_state = thread_state;
+        status.thread_error = thread_error;
         status.applied = log_.published()->index;
         return status;
     }

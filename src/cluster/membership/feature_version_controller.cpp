@@ -28,7 +28,7 @@ std::uint32_t FeatureVersionController::common_version(const meta::State& state)
     if (!reports.ok()) return 0;
     auto lowest = meta::kCurrentFeatureVersion;
     for (const auto& [peer, report] : *reports)
-        lowest = std::min(lowest, report.ok() ? report->metadata_level : 0);
+        lowest = std::min(lowest, report.ok() ? report->feature_version : 0);
     return lowest;
 }
 

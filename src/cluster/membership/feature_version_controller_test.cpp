@@ -27,7 +27,7 @@ class OneOtherPeer final : public consensus::Transport {
         ++requests;
         if (unresponsive) return reply(Error{ErrorCode::kUnavailable, "down"});
         consensus::PeerReport report;
-        report.metadata_level = feature_version;
+        report.feature_version = feature_version;
         reply(report);
     }
     void wait_applied(PeerId /*peer*/, std::uint64_t /*index*/, Deadline /*deadline*/,

@@ -83,7 +83,7 @@ Readiness::Outcome Readiness::check_contact(const PeerReports& reports) const {
     const auto status = deps_.cluster.consensus->status();
     // The only member of a cluster is about to elect itself.
     bool has_leader =
-        reports.empty() && status.lane == consensus::ConsensusStatus::ThreadState::kWorking;
+        reports.empty() && status.thread_state == consensus::ConsensusStatus::ThreadState::kWorking;
     bool accepted = false;
     bool rejected = false;
     for (const auto& [peer, report] : reports) {

@@ -70,13 +70,13 @@ ShardClientFactory::Client ShardClientFactory::make_router(const GlobalShardId& 
         return report && (report->divergence || report->appended.seq > report->applied);
     };
     router.majority = [subsystem] { return subsystem->control_loop().majority(); };
-    router.cut_off = [subsystem] { return subsystem->control_loop().is_partitioned(); };
+    router.is_partitioned = [subsystem] { return subsystem->control_loop().is_partitioned(); };
     router.is_corrupt = [health = deps_.health, shard](PeerId peer) {
         const auto problem = health->corruption_of(peer, shard.uid, shard.shard);
         return problem && !problem->serves;
     };
     router.retries = deps_.retries;
-    router.open = in_flight_;
+    router.in_flight = in_flight_;
     return std::make_shared<ReplicaRouter>(std::move(router));
 }
 

@@ -17,7 +17,7 @@ class PlacementLabelsTest : public testing::Test {
         apply(meta::SetClusterKey{"theirs", "1"});
     }
     void apply(meta::Change change) {
-        EXPECT_TRUE(state_.apply({{}, std::move(change)}).answer.ok());
+        EXPECT_TRUE(state_.apply({{}, std::move(change)}).result.ok());
     }
     meta::State state_;
 };

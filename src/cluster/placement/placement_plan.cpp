@@ -31,8 +31,8 @@ struct Shard {
     const std::string* collection = nullptr;
     ShardRef name;
     PeerId primary;
-    std::size_t factor = 1;  // replication_factor
-    std::size_t wanted = 1;  // the same, but at most the number of peers
+    std::size_t factor = 1;   // replication_factor
+    std::size_t desired = 1;  // the same, but at most the number of peers
     std::uint64_t bytes = 0;
     std::vector<ReplicaEntry> replicas;
     /// Peers that hold a replica but have not been members since `--reinit`. Their replicas do not
@@ -138,7 +138,7 @@ class Planner {
                 }
                 shard.primary = placement.set.primary;
                 shard.factor = record->config.params.replication_factor;
-                shard.wanted = std::clamp<std::size_t>(shard.factor, 1, host_count_);
+                shard.desired = std::clamp<std::size_t>(shard.factor, 1, host_count_);
                 for (const auto& replica : placement.set.replicas) {
                     if (replica.state == ReplicaState::kDropped) continue;
                     const auto peer = peers_.find(replica.peer);
@@ -344,7 +344,7 @@ class Planner {
                                ? fmt::format("peer {} is being drained", leaving.value)
                                : fmt::format("peer {} is not responding", leaving.value);
         const auto others = others_serving(shard, leaving);
-        if (replica.is_listener || others >= shard.wanted) {
+        if (replica.is_listener || others >= shard.desired) {
             push(shard, StepKind::kDrop, reason, leaving, {}, wait,
                  replica.is_listener
                      ? cause + ", and a listener's replica does not count"
@@ -353,7 +353,7 @@ class Planner {
         }
         const auto staying =
             count_staying(shard, leaving, [](const ReplicaEntry&) { return true; });
-        if (staying >= shard.wanted) {
+        if (staying >= shard.desired) {
             block(shard, leaving, "waits until the other replicas of this shard are in sync again");
             return;
         }
@@ -373,7 +373,7 @@ class Planner {
         }
         push(shard, StepKind::kReplicate, reason, source, target, wait, cause);
         plan_.steps.back().leaving = leaving;
-        if (others + 1 >= shard.wanted && !is_full()) {
+        if (others + 1 >= shard.desired && !is_full()) {
             push(shard, StepKind::kDrop, reason, leaving, {}, wait,
                  cause + ", and its replica has been replaced");
         }
@@ -395,7 +395,7 @@ class Planner {
             "the collection requires {} {} of each shard, and only {} {} can hold one: add a peer, "
             "or "
             "lower its replication_factor",
-            shard.wanted, shard.wanted == 1 ? "replica" : "replicas", eligible,
+            shard.desired, shard.desired == 1 ? "replica" : "replicas", eligible,
             eligible == 1 ? "peer" : "peers");
     }
 
@@ -403,12 +403,12 @@ class Planner {
         std::vector<std::pair<std::size_t, Shard*>> under_replicated;
         for (auto& shard : shards_) {
             const auto replicas = counted_replicas(shard);
-            if (replicas < shard.wanted) under_replicated.emplace_back(replicas, &shard);
+            if (replicas < shard.desired) under_replicated.emplace_back(replicas, &shard);
         }
         std::stable_sort(under_replicated.begin(), under_replicated.end(),
                          [](const auto& a, const auto& b) { return a.first < b.first; });
         for (const auto& [replicas, shard] : under_replicated) {
-            while (counted_replicas(*shard) < shard->wanted && !needed_by_drains(*shard)) {
+            while (counted_replicas(*shard) < shard->desired && !needed_by_drains(*shard)) {
                 if (is_full()) return;
                 const auto source = source_of(*shard);
                 const auto target = best_target(*shard, {});
@@ -421,7 +421,7 @@ class Planner {
                 push(*shard, StepKind::kReplicate, StepReason::kReplicaMissing, source, target, {},
                      fmt::format(
                          "the collection requires {} replicas of each shard, and this one has {}",
-                         shard->wanted, counted_replicas(*shard)));
+                         shard->desired, counted_replicas(*shard)));
             }
         }
     }

@@ -159,7 +159,7 @@ class Cluster {
   private:
     void apply(meta::Change change) {
         const auto outcome = state.apply({{}, std::move(change)});
-        ASSERT_TRUE(outcome.answer.ok()) << outcome.answer.error().message;
+        ASSERT_TRUE(outcome.result.ok()) << outcome.result.error().message;
     }
     void change(const std::string& name, ShardId shard, ChangeKind kind, PeerId peer,
                 PeerId removed = replication::kNoPeer) {
@@ -178,7 +178,7 @@ class Cluster {
                 set_change.incarnation = replica->incarnation;
             const auto outcome =
                 state.apply({{}, meta::ChangeReplicas{{{name, 1, shard, set_change}}, 0}});
-            EXPECT_TRUE(outcome.answer.ok() && *outcome.answer) << name << " " << shard.value;
+            EXPECT_TRUE(outcome.result.ok() && *outcome.result) << name << " " << shard.value;
         }
     }
 
@@ -438,12 +438,12 @@ TEST(PlacementPlan, TerminatesAndKeepsInvariantsUnderRandomEvents) {
                 }
             }
             for (const auto& [shard, count] : in_sync_counts(cluster.state)) {
-                const auto wanted = [&, uid = shard.first] {
+                const auto desired = [&, uid = shard.first] {
                     for (const auto& [name, record] : cluster.state.collections())
                         if (record->uid == uid) return record->config.params.replication_factor;
                     return 0U;
                 }();
-                EXPECT_GE(count, std::min<std::size_t>(before[shard], wanted));
+                EXPECT_GE(count, std::min<std::size_t>(before[shard], desired));
             }
         }
     }

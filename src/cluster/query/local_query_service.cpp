@@ -122,7 +122,7 @@ void LocalQueryService::prepare(const std::string& name, std::vector<model::Quer
 
 void LocalQueryService::query(const std::string& collection, std::vector<model::Query> queries,
                               ReadContext context, Reply<std::vector<Hits>> reply) {
-    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    reply = offload_if_large(context.reservation, *deps_.workers, std::move(reply));
     if (auto allowed = check_rights(*context.caller, queries); !allowed.ok())
         return reply(std::move(allowed).error());
     auto target = admit(collection, queries, context);
@@ -152,7 +152,7 @@ void LocalQueryService::query(const std::string& collection, std::vector<model::
 
 void LocalQueryService::groups(const std::string& collection, model::GroupsQuery query,
                                ReadContext context, Reply<std::vector<model::PointGroup>> reply) {
-    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    reply = offload_if_large(context.reservation, *deps_.workers, std::move(reply));
     std::vector<model::Query> single{query.query};
     auto allowed = check_rights(*context.caller, single);
     if (allowed.ok() && query.lookup)
@@ -187,7 +187,7 @@ void LocalQueryService::groups(const std::string& collection, model::GroupsQuery
 
 void LocalQueryService::matrix(const std::string& collection, model::MatrixRequest request,
                                ReadContext context, Reply<model::DistanceMatrix> reply) {
-    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    reply = offload_if_large(context.reservation, *deps_.workers, std::move(reply));
     auto target = admit(collection, request, context);
     if (!target.ok()) return reply(std::move(target).error());
     auto valid = model::validate_vector_selector(
@@ -198,7 +198,7 @@ void LocalQueryService::matrix(const std::string& collection, model::MatrixReque
 
 void LocalQueryService::facet(const std::string& collection, model::FacetRequest request,
                               ReadContext context, Reply<std::vector<model::FacetHit>> reply) {
-    reply = offload_if_large(context.room, *deps_.workers, std::move(reply));
+    reply = offload_if_large(context.reservation, *deps_.workers, std::move(reply));
     auto target = admit(collection, request, context);
     if (!target.ok()) return reply(std::move(target).error());
     (*target)->facet(std::move(request), read_options(**target, context, "facet"),

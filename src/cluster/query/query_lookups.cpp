@@ -207,7 +207,7 @@ class LookupRun : public std::enable_shared_from_this<LookupRun> {
                                                  model::VectorInput& input) -> Status {
             if (!std::holds_alternative<model::PointId>(input)) return {};
             QD_TRY(substitute(stage, input));
-            return reserve_example(context_.room.get(), input);
+            return reserve_example(context_.reservation.get(), input);
         };
         QD_TRY(query::for_each_input(request.root, substitute_within_limit));
         if (request.lenient_examples) query::drop_unresolved_ids(request.root);

@@ -243,7 +243,7 @@ void LocalPointService::retrieve(const std::string& collection, model::RetrieveR
     });
     if (!target) return;
     target->retrieve(std::move(request), options_of(*target, context, "points"),
-                     offload_if_large(context.room, workers_, std::move(reply)));
+                     offload_if_large(context.reservation, workers_, std::move(reply)));
 }
 
 void LocalPointService::scroll(const std::string& collection, model::ScrollRequest request,
@@ -254,7 +254,7 @@ void LocalPointService::scroll(const std::string& collection, model::ScrollReque
     });
     if (!target) return;
     target->scroll(std::move(request), options_of(*target, context, "scroll"),
-                   offload_if_large(context.room, workers_, std::move(reply)));
+                   offload_if_large(context.reservation, workers_, std::move(reply)));
 }
 
 void LocalPointService::count(const std::string& collection, model::CountRequest request,

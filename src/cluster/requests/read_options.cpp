@@ -21,7 +21,7 @@ collection::ReadOptions read_options(const collection::Collection& target,
     options.stale_allowed = context.stale_allowed;
     options.shard_key = keys_at(context.keys, 0);
     options.local_replica = context.local_replica;
-    options.reservation = context.room;
+    options.reservation = context.reservation;
     if (context.report && !stage.empty())
         options.report = context.report->stage(std::string(stage));
     const auto config = target.config();

@@ -17,7 +17,7 @@ namespace {
 
 ReplicaRouter::Dependencies with_defaults(ReplicaRouter::Dependencies deps) {
     QD_ASSERT(deps.retries != nullptr);
-    if (!deps.open) deps.open = std::make_shared<InFlightRequests>();
+    if (!deps.in_flight) deps.in_flight = std::make_shared<InFlightRequests>();
     return deps;
 }
 
@@ -92,7 +92,7 @@ void ReplicaRouter::read(collection::SharedRequest request, collection::ReadOpti
 
 void ReplicaRouter::when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                                  Deadline deadline, Reply<OpSeq> reply) {
-    reply = shared_->deps.open->track(std::move(reply));
+    reply = shared_->deps.in_flight->track(std::move(reply));
     const auto pass = shared_->enter();
     if (!pass) return reply(InFlightRequests::stopping());
     std::vector<std::pair<PeerId, std::shared_ptr<collection::ShardClient>>> replicas;

@@ -140,13 +140,13 @@ class ReplicaRouterTest : public ::testing::Test {
             ++uses_;
             return majority_.load();
         };
-        deps.cut_off = [this] { return partitioned_.load(); };
+        deps.is_partitioned = [this] { return partitioned_.load(); };
         deps.on_commit_stalled = [this] { ++commit_stalls_; };
         deps.why_no_degraded_primary = [this] { return *why_no_degraded_primary_.read(); };
         deps.has_uncommitted_tail = [this] { return uncommitted_tail_.load(); };
         deps.is_corrupt = [this](PeerId peer) { return peer == corrupt_; };
         deps.corruption_report_interval = milliseconds(20);
-        deps.open = open_;
+        deps.in_flight = in_flight_;
         deps.retries = &pool_;
         deps.write_check_interval = milliseconds(20);
         deps.read_hedge_delay = milliseconds(30);
@@ -238,7 +238,7 @@ class ReplicaRouterTest : public ::testing::Test {
     Guarded<std::optional<std::string>> why_no_degraded_primary_{std::string()};
     Duration read_retry_timeout_ = seconds(30);
     std::atomic<int> uses_ = 0;  // calls of dependencies that shutdown would destroy
-    const std::shared_ptr<InFlightRequests> open_ = std::make_shared<InFlightRequests>();
+    const std::shared_ptr<InFlightRequests> in_flight_ = std::make_shared<InFlightRequests>();
     PeerId corrupt_;
 };
 
@@ -710,8 +710,8 @@ TEST_F(ReplicaRouterTest, CloseFailsPendingRequestsAndIgnoresLateResponses) {
     router->count({}, {Deadline::after(seconds(30))},
                   [&](Result<std::uint64_t> result) { counted.set_value(std::move(result)); });
     wait_for_writes(kTwo, 1);
-    EXPECT_EQ(open_->size(), 2U);
-    open_->close();
+    EXPECT_EQ(in_flight_->size(), 2U);
+    in_flight_->close();
     EXPECT_EQ(written.get().error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(counted.get_future().get().error().code, ErrorCode::kUnavailable);
     EXPECT_EQ(write(*router).get().error().code, ErrorCode::kUnavailable);
@@ -728,7 +728,7 @@ TEST_F(ReplicaRouterTest, CloseFailsPendingRequestsAndIgnoresLateResponses) {
         replica(peer).pending_reads.clear();
     }
     EXPECT_EQ(uses_, uses);
-    EXPECT_EQ(open_->size(), 0U);
+    EXPECT_EQ(in_flight_->size(), 0U);
 }
 
 TEST_F(ReplicaRouterTest, WaitsForIndexOnAllRunningInSyncReplicas) {

@@ -277,7 +277,7 @@ class RoutedRead : public std::enable_shared_from_this<RoutedRead> {
     }
 
     [[nodiscard]] bool is_partitioned() const {
-        return stale_ == StaleReadPolicy::kWhenPartitioned && shared_->deps.cut_off();
+        return stale_ == StaleReadPolicy::kWhenPartitioned && shared_->deps.is_partitioned();
     }
     [[nodiscard]] bool is_in_flight(PeerId peer) const {
         return std::any_of(in_flight_attempts_.begin(), in_flight_attempts_.end(),
@@ -504,9 +504,9 @@ void route_read(std::shared_ptr<ReplicaRouter::Shared> shared, collection::Share
     const bool is_estimate = std::holds_alternative<collection::InfoRequest>(*request) ||
                              std::holds_alternative<collection::SizesRequest>(*request);
     // A partitioned replica cannot prove that the others have no newer writes.
-    if (!is_estimate && !options.stale_allowed && shared->deps.cut_off())
+    if (!is_estimate && !options.stale_allowed && shared->deps.is_partitioned())
         return reply(Error{ErrorCode::kUnavailable, std::string(kNoQuorumForReadText)});
-    reply = shared->deps.open->track(std::move(reply));
+    reply = shared->deps.in_flight->track(std::move(reply));
     const auto stale =
         is_estimate ? StaleReadPolicy::kAfterFirstRound : StaleReadPolicy::kWhenPartitioned;
     std::make_shared<RoutedRead>(std::move(shared), std::move(options), stale, std::move(request),

@@ -38,7 +38,7 @@ void RoutedWrite::start(std::shared_ptr<ReplicaRouter::Shared> shared, model::Wr
     const auto pass = shared->enter();
     if (!pass) return reply(InFlightRequests::stopping());
     if (options.id.origin == 0) options.id = shared->deps.next_id();
-    reply = shared->deps.open->track(std::move(reply));
+    reply = shared->deps.in_flight->track(std::move(reply));
     const auto write = std::make_shared<RoutedWrite>(std::move(shared), std::move(batch), options,
                                                      std::move(reply));
     write->arm_check_timer();
@@ -169,7 +169,7 @@ std::optional<Error> RoutedWrite::final_error(const Error& error) const {
 
 std::optional<Error> RoutedWrite::partitioned_error() const {
     const auto& deps = shared_->deps;
-    const auto reason = deps.cut_off() ? deps.why_no_degraded_primary() : std::nullopt;
+    const auto reason = deps.is_partitioned() ? deps.why_no_degraded_primary() : std::nullopt;
     if (!reason || reason->empty()) return std::nullopt;
     return Error{ErrorCode::kUnavailable,
                  fmt::format("shard {}: no majority of the cluster's peers is reachable, and {}",

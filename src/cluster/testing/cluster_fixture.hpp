@@ -108,7 +108,7 @@ class FakeLog final : public consensus::MetaLog {
             auto next = std::make_shared<consensus::MetaSnapshot>(*before);
             ++next->index;
             auto outcome = next->state.apply({{}, std::move(*change)});
-            if (next->index == index) result = outcome.answer;
+            if (next->index == index) result = outcome.result;
             publish(next, std::move(outcome.deltas));
         }
         return result;
@@ -120,7 +120,7 @@ class FakeLog final : public consensus::MetaLog {
         {
             const std::lock_guard lock(committed_->mutex);
             for (; next->index < committed_->entries.size(); ++next->index)
-                ignore_result(next->state.apply({{}, committed_->entries[next->index]}).answer,
+                ignore_result(next->state.apply({{}, committed_->entries[next->index]}).result,
                               "the proposer gets the result");
         }
         set(next);

@@ -87,7 +87,7 @@ OpenShardCache::Load OpenShardCache::load() const {
 
 std::size_t OpenShardCache::count() const { return load().shards; }
 
-bool OpenShardCache::has_room() const {
+bool OpenShardCache::has_capacity() const {
     const auto current = load();
     return Load{current.files + kInitialFilesEstimate, current.shards + 1}.within(
         limits_in_eighths(6));

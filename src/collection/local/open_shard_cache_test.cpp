@@ -129,11 +129,11 @@ TEST_F(OpenShardCacheTest, EvictsInBackgroundWhenNearlyFull) {
 TEST_F(OpenShardCacheTest, CountsActualFilesOfLargeShards) {
     limit(16, 20);
     open(4);
-    EXPECT_TRUE(shards_->has_room());
+    EXPECT_TRUE(shards_->has_capacity());
     all_[3]->files = 12 * kFiles;
     shards_->run_eviction();
     EXPECT_EQ(opened(), Numbers{3});  // the others were used less recently
-    EXPECT_FALSE(shards_->has_room());
+    EXPECT_FALSE(shards_->has_capacity());
     EXPECT_TRUE(shards_->could_keep_open(20));
     all_[3]->busy = true;
     EXPECT_TRUE(shards_->could_keep_open(8));

@@ -115,7 +115,7 @@ class PowerLoss {
         }
     }
 
-    TestFolder directory_{"consensus_power_loss"};
+    TestDirectory directory_{"consensus_power_loss"};
     Random random_;
     std::unique_ptr<FaultInjectionDisk> disk_;
     std::unique_ptr<storage::SharedResources> shared_;

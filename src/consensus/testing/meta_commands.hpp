@@ -50,21 +50,21 @@ inline std::uint64_t test_seed() {
 }
 
 /// An empty directory that the destructor removes. It is in /dev/shm if that exists.
-class TestFolder {
+class TestDirectory {
   public:
-    explicit TestFolder(const std::string& name) {
+    explicit TestDirectory(const std::string& name) {
         const std::filesystem::path shm("/dev/shm");
         const auto base =
             std::filesystem::exists(shm) ? shm : std::filesystem::temp_directory_path();
         path_ = base / ("qdrantd_" + name + "_" + std::to_string(Random::entropy()));
         std::filesystem::create_directories(path_);
     }
-    ~TestFolder() {
+    ~TestDirectory() {
         std::error_code error;
         std::filesystem::remove_all(path_, error);
     }
-    TestFolder(const TestFolder&) = delete;
-    TestFolder& operator=(const TestFolder&) = delete;
+    TestDirectory(const TestDirectory&) = delete;
+    TestDirectory& operator=(const TestDirectory&) = delete;
 
     [[nodiscard]] std::string operator/(const std::string& name) const {
         return (path_ / name).string();

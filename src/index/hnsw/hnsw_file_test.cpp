@@ -125,7 +125,7 @@ TEST_F(HnswFile, MatchesTheGoldenFile) {
     for (Slot slot = 0; slot < data.size(); ++slot)
         if (slot != 11) index.insert(slot);
     ASSERT_TRUE(index.save(path("graph")).ok());
-    const fs::path golden = fs::path(QD_GOLDEN_FOLDER) / "hnsw_graph.txt";
+    const fs::path golden = fs::path(QD_GOLDEN_DIR) / "hnsw_graph.txt";
     const std::string written = read_file(path("graph"));
     EXPECT_EQ(hex(written), read_file(golden.string()));
     write_file(path("copy"), written);

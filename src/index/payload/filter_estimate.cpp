@@ -40,11 +40,11 @@ CardinalityEstimate estimate_clause(const PathIndex& index, std::uint64_t total,
     const auto others = [total](std::uint64_t n) { return total - std::min(n, total); };
     if (const auto* empty = std::get_if<model::FieldIsEmpty>(&clause)) {
         const auto count = index.presence.not_empty().cardinality();
-        return exactly(empty->wanted ? others(count) : count);
+        return exactly(empty->expected ? others(count) : count);
     }
     if (const auto* null = std::get_if<model::FieldIsNull>(&clause)) {
         const auto count = index.presence.null_elements().cardinality();
-        return exactly(null->wanted ? count : others(count));
+        return exactly(null->expected ? count : others(count));
     }
     const auto* bounds = std::get_if<model::ValuesCount>(&clause);
     if (bounds == nullptr) return index.values->estimate(clause);

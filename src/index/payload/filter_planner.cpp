@@ -31,11 +31,11 @@ MatchBounds conjunction(const std::vector<MatchBounds>& parts) {
 MatchBounds find_clause(const PathIndex& index, const Roaring& all, const FieldClause& clause) {
     if (const auto* empty = std::get_if<model::FieldIsEmpty>(&clause)) {
         auto not_empty = MatchBounds::exactly(index.presence.not_empty());
-        return empty->wanted ? not_empty.negated(all) : not_empty;
+        return empty->expected ? not_empty.negated(all) : not_empty;
     }
     if (const auto* null = std::get_if<model::FieldIsNull>(&clause)) {
         auto has_null = MatchBounds::exactly(index.presence.null_elements());
-        return null->wanted ? has_null : has_null.negated(all);
+        return null->expected ? has_null : has_null.negated(all);
     }
     return index.values->find(clause);
 }
@@ -59,8 +59,9 @@ const model::FieldCondition* field_condition_of(const model::Condition& conditio
 }
 
 bool needs_value(const model::FieldCondition& field) {
-    if (const auto* empty = std::get_if<model::FieldIsEmpty>(&field.clause)) return !empty->wanted;
-    if (const auto* null = std::get_if<model::FieldIsNull>(&field.clause)) return null->wanted;
+    if (const auto* empty = std::get_if<model::FieldIsEmpty>(&field.clause))
+        return !empty->expected;
+    if (const auto* null = std::get_if<model::FieldIsNull>(&field.clause)) return null->expected;
     if (const auto* count = std::get_if<model::ValuesCount>(&field.clause)) {
         return !allows_zero(*count);
     }

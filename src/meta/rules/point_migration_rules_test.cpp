@@ -31,10 +31,10 @@ class PointMigrationRulesTest : public ::testing::Test {
         apply(CreateShardKey{"c", 7, "one", {target}});
     }
     Outcome apply(Change change) { return state_.apply({{}, std::move(change)}); }
-    bool start() { return apply(StartTransfer{"c", 7, transfer()}).answer.ok(); }
+    bool start() { return apply(StartTransfer{"c", 7, transfer()}).result.ok(); }
     bool step(ShardStage before, ShardStage stage, std::uint64_t min_keys_version = 0) {
         return *apply(SetShardStage{"c", 7, transfer().key, before, stage, min_keys_version})
-                    .answer;
+                    .result;
     }
     static Transfer transfer() {
         return {{kSource, kTarget, kOne, kTwo}, true, TransferMethod::kStreamRecords, "filter"};
@@ -51,7 +51,7 @@ class PointMigrationRulesTest : public ::testing::Test {
         change.version = record()->shards[0].set.version;
         change.peer = kTwo;
         change.removed = kOne;
-        ASSERT_TRUE(*apply(ChangeReplicas{{{"c", 7, kSource, change}}, 0}).answer);
+        ASSERT_TRUE(*apply(ChangeReplicas{{{"c", 7, kSource, change}}, 0}).result);
     }
     State state_;
 };
@@ -76,7 +76,7 @@ TEST_F(PointMigrationRulesTest, MigrationAdvancesThroughStages) {
 
 TEST_F(PointMigrationRulesTest, AbortedMigrationCanBeRestarted) {
     start();
-    EXPECT_TRUE(*apply(AbortTransfer{"c", 7, transfer().key}).answer);
+    EXPECT_TRUE(*apply(AbortTransfer{"c", 7, transfer().key}).result);
     EXPECT_EQ(stage(), ShardStage::kAbandoned);
     EXPECT_TRUE(record()->transfers.empty());
     EXPECT_EQ(record()->shards[0].set.in_sync_count(), 2U) << "the source keeps all its replicas";
@@ -111,10 +111,10 @@ TEST_F(PointMigrationRulesTest, MigrationEndsWhenItsSourceIsRemoved) {
 
 TEST_F(PointMigrationRulesTest, RejectsOtherTransfersOfTargetShard) {
     start();
-    const auto duplicate = apply(StartTransfer{"c", 7, transfer()}).answer;
+    const auto duplicate = apply(StartTransfer{"c", 7, transfer()}).result;
     EXPECT_EQ(duplicate.error().message, "Shard 1 is already involved in transfer 1 -> 2");
     Transfer replicate{{kTarget, std::nullopt, kTwo, kOne}, true, TransferMethod::kSnapshot, ""};
-    EXPECT_EQ(apply(StartTransfer{"c", 7, replicate}).answer.error().message,
+    EXPECT_EQ(apply(StartTransfer{"c", 7, replicate}).result.error().message,
               "Shard 2 is not active on peer 2");
 }
 
@@ -122,10 +122,10 @@ TEST_F(PointMigrationRulesTest, TransferIsMarkedFilledOnce) {
     Transfer replicate{{kTarget, std::nullopt, kTwo, kOne}, true, TransferMethod::kSnapshot, ""};
     start();
     step(ShardStage::kPartial, ShardStage::kActive);
-    ASSERT_TRUE(apply(StartTransfer{"c", 7, replicate}).answer.ok());
-    EXPECT_TRUE(*apply(MarkTransferFilled{"c", 7, replicate.key}).answer);
+    ASSERT_TRUE(apply(StartTransfer{"c", 7, replicate}).result.ok());
+    EXPECT_TRUE(*apply(MarkTransferFilled{"c", 7, replicate.key}).result);
     EXPECT_TRUE(record()->transfers.front().filled);
-    EXPECT_FALSE(*apply(MarkTransferFilled{"c", 7, replicate.key}).answer);
+    EXPECT_FALSE(*apply(MarkTransferFilled{"c", 7, replicate.key}).result);
 }
 
 }  // namespace

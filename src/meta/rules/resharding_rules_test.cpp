@@ -29,7 +29,7 @@ class ReshardingRulesTest : public ::testing::Test {
     Result<bool> start(bool up, std::optional<model::ShardKey> key = {}, const char* name = "c") {
         StartResharding change{name, 0, std::move(key), up ? PeerId(2) : PeerId(), "u", {}};
         if (up) change.placed.emplace(ShardId(0), std::vector{PeerId(2), PeerId(1)});
-        return apply(std::move(change)).answer;
+        return apply(std::move(change)).result;
     }
     std::string rejection(bool up, std::optional<model::ShardKey> key = {},
                           const char* name = "c") {
@@ -38,7 +38,7 @@ class ReshardingRulesTest : public ::testing::Test {
     }
     bool step(Stage stage) { return step(stage, resharding().version); }
     bool step(Stage stage, std::uint64_t expected_version) {
-        return *apply(StepResharding{"c", 7, expected_version, stage}).answer;
+        return *apply(StepResharding{"c", 7, expected_version, stage}).result;
     }
     [[nodiscard]] CollectionPtr record(const char* name = "c") const {
         return state_.collection(name);
@@ -74,7 +74,7 @@ TEST_F(ReshardingRulesTest, UpAddsAShardThatServesOnceReadsUseIt) {
     EXPECT_TRUE(resharding().has_foreign_points());
     EXPECT_TRUE(resharding().blocks_writes());
     EXPECT_EQ(State::decode(state_.encode()).value(), state_);
-    EXPECT_FALSE(apply(AbortResharding{"c", 7}).answer.ok());
+    EXPECT_FALSE(apply(AbortResharding{"c", 7}).result.ok());
     EXPECT_TRUE(step(Stage::kWriteCommitted));
     EXPECT_FALSE(resharding().blocks_writes());
     EXPECT_TRUE(step(Stage::kFinished));
@@ -108,15 +108,15 @@ TEST_F(ReshardingRulesTest, AbortRestoresOriginalShards) {
     const auto before = *record();
     ASSERT_TRUE(start(true).ok());
     EXPECT_TRUE(step(Stage::kClosing));
-    EXPECT_TRUE(*apply(AbortResharding{"c", 7}).answer);
+    EXPECT_TRUE(*apply(AbortResharding{"c", 7}).result);
     EXPECT_EQ(shards(), (Numbers{0, 1}));
     EXPECT_EQ(record()->config, before.config);
     EXPECT_FALSE(record()->resharding);
-    EXPECT_EQ(apply(AbortResharding{"c", 7}).answer.error().message,
+    EXPECT_EQ(apply(AbortResharding{"c", 7}).result.error().message,
               "resharding is not in progress for collection c");
     // When resharding down is aborted, the migrated points still have to be deleted.
     ASSERT_TRUE(start(false).ok());
-    EXPECT_TRUE(*apply(AbortResharding{"c", 7}).answer);
+    EXPECT_TRUE(*apply(AbortResharding{"c", 7}).result);
     EXPECT_EQ(resharding().stage, Stage::kAborting);
     EXPECT_EQ(record()->shards[0].min_keys_version, record()->keys_version);
     EXPECT_TRUE(resharding().has_foreign_points());
@@ -138,14 +138,14 @@ TEST_F(ReshardingRulesTest, ReshardsOneShardKey) {
     EXPECT_EQ(resharding_sources(*record("k")), (std::vector{ShardId(1), ShardId(2)}));
     EXPECT_EQ(record("k")->config.params.shard_number, 2U) << "it counts the shards of new keys";
     EXPECT_FALSE(start(true, model::ShardKey("b"), "k").ok());
-    EXPECT_TRUE(*apply(RemoveShardKey{"k", 8, "a"}).answer);
+    EXPECT_TRUE(*apply(RemoveShardKey{"k", 8, "a"}).result);
     EXPECT_FALSE(record("k")->resharding);
     EXPECT_EQ(shards("k"), Numbers{3});
 }
 
 TEST_F(ReshardingRulesTest, AbortsIfSourceShardIsLost) {
     ASSERT_TRUE(start(true).ok());
-    EXPECT_TRUE(*apply(RemovePeer{PeerId(1)}).answer);
+    EXPECT_TRUE(*apply(RemovePeer{PeerId(1)}).result);
     EXPECT_FALSE(record()->resharding) << "shard 0 has no replica left";
     EXPECT_EQ(shards(), (Numbers{0, 1}));
 }

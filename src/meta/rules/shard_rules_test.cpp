@@ -31,7 +31,7 @@ class ShardRulesTest : public ::testing::Test {
         const auto outcome = apply(std::move(change));
         EXPECT_EQ(state_, before);
         EXPECT_TRUE(outcome.deltas.empty());
-        return outcome.answer.ok() ? "" : outcome.answer.error().message;
+        return outcome.result.ok() ? "" : outcome.result.error().message;
     }
     Outcome key(const model::ShardKey& name, std::vector<PeerId> peers = {kOne}) {
         return apply(CreateShardKey{"custom", 78, name, {{ShardId(0), peers}}});
@@ -57,22 +57,22 @@ class ShardRulesTest : public ::testing::Test {
         set_change.state = state;
         if (const auto* replica = shard().set.find(peer))
             set_change.incarnation = replica->incarnation;
-        return *apply(ChangeReplicas{{{"auto", 77, ShardId(0), set_change}}, 0}).answer;
+        return *apply(ChangeReplicas{{{"auto", 77, ShardId(0), set_change}}, 0}).result;
     }
     State state_;
 };
 
 TEST_F(ShardRulesTest, ShardIdsAreNeverReused) {
     EXPECT_EQ(key("a").deltas, (std::vector<Delta>{PlacementChanged{"custom"}}));
-    EXPECT_TRUE(key(1U, {kTwo}).answer.ok());
-    EXPECT_TRUE(key("1", {kThree}).answer.ok());
+    EXPECT_TRUE(key(1U, {kTwo}).result.ok());
+    EXPECT_TRUE(key("1", {kThree}).result.ok());
     const auto& shards = state_.collection("custom")->shards;
     ASSERT_EQ(shards.size(), 3U);
     EXPECT_EQ(shards[0].shard, ShardId(1));
     EXPECT_EQ(shards[1].key, model::ShardKey(std::uint64_t{1}));
     EXPECT_EQ(shards[2].shard, ShardId(3));
     EXPECT_EQ(shards[2].set.primary, kThree);
-    EXPECT_TRUE(*apply(RemoveShardKey{"custom", 78, "1"}).answer);
+    EXPECT_TRUE(*apply(RemoveShardKey{"custom", 78, "1"}).result);
     key("b");
     EXPECT_EQ(state_.collection("custom")->shards.back().shard, ShardId(4));
 }
@@ -88,11 +88,11 @@ TEST_F(ShardRulesTest, RejectsInvalidKeysWithQdrantMessages) {
     EXPECT_EQ(rejection(RemoveShardKey{"custom", 78, 7U}),
               "Sharding key 7 does not exist for collection custom");
     EXPECT_EQ(rejection(RemoveShardKey{"none", 78, 7U}), "Collection `none` doesn't exist!");
-    EXPECT_FALSE(*apply(RemoveShardKey{"custom", 79, "a"}).answer);
+    EXPECT_FALSE(*apply(RemoveShardKey{"custom", 79, "a"}).result);
 }
 
 TEST_F(ShardRulesTest, AReplicationEndsWhenItsTargetIsActive) {
-    EXPECT_TRUE(*start(kOne, kThree).answer);
+    EXPECT_TRUE(*start(kOne, kThree).result);
     EXPECT_EQ(listed(), std::vector{transfer(kOne, kThree)});
     EXPECT_EQ(shard().set.find(kThree)->state, ReplicaState::kCatchingUp);
     EXPECT_EQ(rejection(StartTransfer{"auto", 77, transfer(kTwo, kThree)}),
@@ -113,7 +113,7 @@ TEST_F(ShardRulesTest, TransferCanBeAbortedUntilTargetIsActive) {
         start(kOne, kThree, keep);
         EXPECT_TRUE(change(ChangeKind::kAdmit, kThree));
         const auto epoch = shard().set.epoch;
-        EXPECT_TRUE(*apply(AbortTransfer{"auto", 77, transfer(kOne, kThree).key}).answer);
+        EXPECT_TRUE(*apply(AbortTransfer{"auto", 77, transfer(kOne, kThree).key}).result);
         EXPECT_EQ(shard().set.in_sync_count(), 2U);
         EXPECT_EQ(shard().set.epoch, epoch);
         EXPECT_EQ(shard().set.find(kThree)->state,
@@ -136,22 +136,22 @@ TEST_F(ShardRulesTest, AMoveEndsWithoutItsSourceAndWithAnotherPrimary) {
 
 TEST_F(ShardRulesTest, ReplicatingToInSyncReplicaChangesNothing) {
     const auto set = shard().set;
-    EXPECT_TRUE(*start(kOne, kTwo).answer);
+    EXPECT_TRUE(*start(kOne, kTwo).result);
     EXPECT_TRUE(listed().empty());
     EXPECT_EQ(shard().set, set);
     // A move to an in-sync replica just drops the source.
-    EXPECT_TRUE(*start(kOne, kTwo, false).answer);
+    EXPECT_TRUE(*start(kOne, kTwo, false).result);
     EXPECT_EQ(shard().peers(), std::vector{kTwo});
 }
 
 TEST_F(ShardRulesTest, AbortedTransferLeavesDeadReplicaOrNone) {
     start(kOne, kThree);
     const AbortTransfer abort{"auto", 77, transfer(kOne, kThree).key};
-    EXPECT_TRUE(*apply(abort).answer);
+    EXPECT_TRUE(*apply(abort).result);
     EXPECT_EQ(shard().set.find(kThree)->state, ReplicaState::kDead);
     EXPECT_EQ(rejection(abort), "Shard transfer 1 -> 3 for collection auto:0 does not exist");
     start(kOne, kThree, false);
-    EXPECT_TRUE(*apply(abort).answer);
+    EXPECT_TRUE(*apply(abort).result);
     EXPECT_FALSE(shard().has(kThree));
     // The transfer also ends if the controller marks its target as dead.
     start(kOne, kThree);
@@ -175,7 +175,7 @@ TEST_F(ShardRulesTest, ATransferRestartsWithAnotherMethodOnly) {
     start(kOne, kThree);
     const auto key = transfer(kOne, kThree).key;
     EXPECT_NE(rejection(RestartTransfer{"auto", 77, key, TransferMethod::kSnapshot}), "");
-    EXPECT_TRUE(*apply(RestartTransfer{"auto", 77, key, TransferMethod::kStreamRecords}).answer);
+    EXPECT_TRUE(*apply(RestartTransfer{"auto", 77, key, TransferMethod::kStreamRecords}).result);
     EXPECT_EQ(listed().front().method, TransferMethod::kStreamRecords);
     apply(RemovePeer{kThree});
     EXPECT_TRUE(listed().empty());
@@ -194,14 +194,14 @@ TEST_F(ShardRulesTest, RejectsInvalidTransfersWithQdrantMessages) {
 TEST_F(ShardRulesTest, DropsReplicaUnlessItIsLastInSync) {
     EXPECT_EQ(rejection(DropReplica{"auto", 77, ShardId(0), kThree}),
               "Peer 3 has no replica of shard 0");
-    EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kOne}).answer);
+    EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kOne}).result);
     EXPECT_EQ(shard().peers(), std::vector{kTwo});
     EXPECT_EQ(shard().set.primary, kTwo);
     start(kTwo, kThree);
     EXPECT_EQ(rejection(DropReplica{"auto", 77, ShardId(0), kTwo}),
               "Shard 0 must have at least one active replica after removing 2");
     // Dropping a replica that is catching up ends its transfer.
-    EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kThree}).answer);
+    EXPECT_TRUE(*apply(DropReplica{"auto", 77, ShardId(0), kThree}).result);
     EXPECT_TRUE(listed().empty());
     EXPECT_EQ(State::decode(state_.encode()).value(), state_);
 }

@@ -200,9 +200,9 @@ FieldClause::FieldClause(const FieldCondition& field, const IndexedFields* index
     : field_(&field) {
     using Predicate = PresenceClause::Predicate;
     if (const auto* empty = std::get_if<FieldIsEmpty>(&field.clause))
-        presence_.emplace(field.key, Predicate::kEmpty, empty->wanted, indexed, outer);
+        presence_.emplace(field.key, Predicate::kEmpty, empty->expected, indexed, outer);
     if (const auto* null = std::get_if<FieldIsNull>(&field.clause))
-        presence_.emplace(field.key, Predicate::kNull, null->wanted, indexed, outer);
+        presence_.emplace(field.key, Predicate::kNull, null->expected, indexed, outer);
     const auto* match = std::get_if<Match>(&field.clause);
     if (match == nullptr) return;
     const auto* index = find_field(indexed, field.key, outer);

@@ -60,8 +60,8 @@ struct ClauseJson {
     Json operator()(const ValuesCount& count) const {
         return {{"values_count", bounds_json(count)}};
     }
-    Json operator()(const FieldIsEmpty& empty) const { return {{"is_empty", empty.wanted}}; }
-    Json operator()(const FieldIsNull& null) const { return {{"is_null", null.wanted}}; }
+    Json operator()(const FieldIsEmpty& empty) const { return {{"is_empty", empty.expected}}; }
+    Json operator()(const FieldIsNull& null) const { return {{"is_null", null.expected}}; }
     Json operator()(const GeoRadius& circle) const {
         return {
             {"geo_radius", {{"center", geo_point_json(circle.center)}, {"radius", circle.radius}}}};

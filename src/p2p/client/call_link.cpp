@@ -22,7 +22,7 @@ std::uint64_t milliseconds_left(Deadline deadline) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(left, 1));
 }
 
-Result<std::string> result_of(internal::CallAnswer& response) {
+Result<std::string> result_of(internal::CallResponse& response) {
     if (response.error() == 0) return std::move(*response.mutable_body());
     auto error = decode_error(error_code_from_wire(response.error()),
                               std::move(*response.mutable_text()), response.reason());
@@ -225,7 +225,7 @@ void CallLink::pump(Lock lock) {
 }
 
 void CallLink::collect_chunks(const internal::CallFrame& frame) {
-    for (const auto& response : frame.answers()) {
+    for (const auto& response : frame.responses()) {
         if (!response.more()) continue;
         const std::lock_guard lock(mutex_);
         const auto found = waiting_.find(response.id());
@@ -250,7 +250,7 @@ void CallLink::on_frame(internal::CallFrame frame) {
         pump(std::move(lock));
         return;
     }
-    for (auto& response : *frame.mutable_answers()) {
+    for (auto& response : *frame.mutable_responses()) {
         if (response.more()) continue;
         PendingCall waiting;
         {

@@ -13,7 +13,7 @@ constexpr PeerId kNew{9};
 
 JoinOptions quick() {
     JoinOptions options;
-    options.timeout = kPatience;
+    options.timeout = kWaitTimeout;
     options.pause = std::chrono::milliseconds(5);
     return options;
 }
@@ -59,7 +59,7 @@ TEST(Join, TriesEveryAddressUntilAdmitted) {
     const auto dead = uri_of(free_port());
     member.inbox.reject_joiners(Error{ErrorCode::kTimeout, "no leader"});
     std::thread later([&] {
-        const auto end = Deadline::after(kPatience);
+        const auto end = Deadline::after(kWaitTimeout);
         while (member.inbox.joiners().size() < 3 && !end.passed())
             std::this_thread::yield();
         member.inbox.reject_joiners(std::nullopt);
@@ -103,7 +103,7 @@ TEST(Join, EndsImmediatelyOnStopRequest) {
         });
         EXPECT_EQ(result.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
         source.request_stop();
-        EXPECT_EQ(result.wait_for(kPatience), std::future_status::ready);
+        EXPECT_EQ(result.wait_for(kWaitTimeout), std::future_status::ready);
         EXPECT_EQ(result.get().error().code, ErrorCode::kCancelled);
     }
 }
@@ -128,11 +128,12 @@ TEST(Locate, FindsMembersAtCandidateAddressesAndAtEachOthers) {
                                                  {PeerId(3), dead},
                                                  {PeerId(4), dead}};
     const auto found =
-        locate(known, {moved.uri()}, {kNew, kCluster, "http://new:1"}, {}, kPatience, {});
+        locate(known, {moved.uri()}, {kNew, kCluster, "http://new:1"}, {}, kWaitTimeout, {});
     const std::map<PeerId, std::string> expected = {
         {PeerId(1), stayed.uri()}, {PeerId(2), moved.uri()}, {PeerId(3), swapped.uri()}};
     EXPECT_EQ(found, expected);
-    EXPECT_TRUE(locate(known, {}, {kNew, kCluster + 1, "http://new:1"}, {}, kPatience, {}).empty());
+    EXPECT_TRUE(
+        locate(known, {}, {kNew, kCluster + 1, "http://new:1"}, {}, kWaitTimeout, {}).empty());
 }
 
 TEST(Announce, EndsImmediatelyOnStopRequest) {
@@ -148,7 +149,7 @@ TEST(Announce, EndsImmediatelyOnStopRequest) {
     });
     EXPECT_EQ(announced.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
     source.request_stop();
-    EXPECT_EQ(announced.wait_for(kPatience), std::future_status::ready);
+    EXPECT_EQ(announced.wait_for(kWaitTimeout), std::future_status::ready);
     EXPECT_EQ(announced.get().error().code, ErrorCode::kCancelled);
 }
 

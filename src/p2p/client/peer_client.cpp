@@ -61,7 +61,7 @@ void fill(const Route& route, internal::Address& out) {
 /// gRPC calls the On... methods on its own threads. Everything else runs on the event loop, in
 /// posting order. A gRPC hold, released at the end, lets the loop start operations at any time.
 class GrpcStream final : public RaftMessageStream,
-                         public grpc::ClientBidiReactor<internal::Frame, internal::FrameAnswer>,
+                         public grpc::ClientBidiReactor<internal::Frame, internal::HelloResponse>,
                          public std::enable_shared_from_this<GrpcStream> {
   public:
     GrpcStream(EventLoop& loop, const std::string& api_key, const Route& route,
@@ -77,7 +77,7 @@ class GrpcStream final : public RaftMessageStream,
         fill(route_, *frame_.mutable_address());
         frame_.mutable_hello()->set_protocol(kProtocolVersion);
         frame_.mutable_hello()->set_uri(own_uri);
-        frame_.mutable_hello()->set_composed(uri_is_inferred);
+        frame_.mutable_hello()->set_is_inferred(uri_is_inferred);
         StartWrite(&frame_);
         StartRead(&hello_response_);
         StartCall();
@@ -161,7 +161,7 @@ class GrpcStream final : public RaftMessageStream,
     const Gate::Pass pass_;
     grpc::ClientContext context_;
     internal::Frame frame_;
-    internal::FrameAnswer hello_response_;
+    internal::HelloResponse hello_response_;
     std::optional<SnapshotSplitter> snapshot_;
     std::optional<Error> reason_;
     bool writing_ = true;  // the hello
@@ -206,7 +206,7 @@ class GrpcClient final : public PeerClient {
         request.set_uri(joiner.uri);
         request.set_port(joiner.port);
         request.set_tls(tls);
-        request.set_metadata_level(meta::kCurrentFeatureVersion);
+        request.set_feature_version(meta::kCurrentFeatureVersion);
         call<internal::JoinRequest, internal::JoinResponse, consensus::JoinResult>(
             std::move(request), deadline, std::move(reply),
             [](auto* async, auto&&... rest) { async->Join(rest...); },
@@ -248,9 +248,9 @@ class GrpcClient final : public PeerClient {
                 report.role = response.role();
                 report.is_voter = response.is_voter();
                 report.state_hash = response.state_hash();
-                report.metadata_level = response.metadata_level();
-                report.lane = response.lane();
-                report.lane_error = response.lane_error();
+                report.feature_version = response.feature_version();
+                report.thread_state = response.thread_state();
+                report.thread_error = response.thread_error();
                 report.last_update_unix_ms = response.last_update_unix_ms();
                 return report;
             });

@@ -65,10 +65,10 @@ class ResponseQueue : public std::enable_shared_from_this<ResponseQueue> {
     std::mutex mutex_;
     CallReactor* reactor_;  // null once it is finished
     struct Outgoing {
-        internal::CallAnswer response;
+        internal::CallResponse response;
         std::size_t sent = 0;  // bytes of the body sent so far
     };
-    const internal::CallAnswer& next_response();
+    const internal::CallResponse& next_response();
     /// Moves the next response, or a chunk of it, into the frame.
     void take_next(internal::CallFrame& frame);
     /// Also drops the queued responses, which can no longer be delivered.
@@ -220,7 +220,7 @@ void ResponseQueue::respond(std::uint64_t id, Result<std::string> result) {
                               "send each other; request less data at a time",
                               self_.value, result->size(), kResponseBytesMax)};
     }
-    internal::CallAnswer response;
+    internal::CallResponse response;
     response.set_id(id);
     if (result.ok()) {
         response.set_body(std::move(*result));
@@ -255,7 +255,7 @@ void ResponseQueue::greet() {
 
 /// Small responses are interleaved with the chunks of a large one. Other large responses wait, so
 /// that the caller buffers only one incomplete response at a time.
-const internal::CallAnswer& ResponseQueue::next_response() {
+const internal::CallResponse& ResponseQueue::next_response() {
     while (chunking_ && waiting_.front().sent == 0 &&
            waiting_.front().response.body().size() > kResponseChunkBytes) {
         waiting_.push_back(std::move(waiting_.front()));
@@ -271,10 +271,10 @@ void ResponseQueue::take_next(internal::CallFrame& frame) {
     const auto bytes = std::min(body.size() - next.sent, kResponseChunkBytes);
     if (next.sent + bytes == body.size()) waiting_bytes_ -= body.size();
     if (bytes == body.size()) {
-        frame.mutable_answers()->Add(std::move(next.response));
+        frame.mutable_responses()->Add(std::move(next.response));
         return;
     }
-    auto& part = *frame.add_answers();
+    auto& part = *frame.add_responses();
     part.set_id(next.response.id());
     part.set_body(body.data() + next.sent, bytes);
     next.sent += bytes;
@@ -290,7 +290,7 @@ void ResponseQueue::pump(std::unique_lock<std::mutex> lock) {
     if (writing_ || reactor == nullptr) return;
     internal::CallFrame* frame = nullptr;
     std::size_t bytes = 0;
-    while (!waiting_.empty() && (frame == nullptr || frame->answers_size() < kFrameItemsMax)) {
+    while (!waiting_.empty() && (frame == nullptr || frame->responses_size() < kFrameItemsMax)) {
         const auto next = next_response().body().size();
         if (frame != nullptr && bytes + next > kFrameBytes) break;
         if (frame == nullptr) begin(*(frame = &reactor->out()));

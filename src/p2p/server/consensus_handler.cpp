@@ -41,7 +41,7 @@ class ConsensusHandler final : public PeerHandler {
                                      peer.value)};
         };
         if (peer == consensus_.status().identity.peer) return reply(in_use());
-        if (request.metadata_level < consensus_.published()->state.feature_version()) {
+        if (request.feature_version < consensus_.published()->state.feature_version()) {
             return reply(Error{ErrorCode::kPreconditionFailed,
                                "this cluster is of a newer version than the joining peer, which "
                                "could not read its metadata: start the peer with that version"});

@@ -28,7 +28,7 @@ namespace {
 /// The Raft messages of one sender. gRPC may read and write concurrently, so shared state is
 /// locked.
 class IncomingStream final
-    : public grpc::ServerBidiReactor<internal::Frame, internal::FrameAnswer> {
+    : public grpc::ServerBidiReactor<internal::Frame, internal::HelloResponse> {
   public:
     IncomingStream(InboundContext& incoming, grpc::CallbackServerContext* context)
         : incoming_(incoming), context_(context), snapshots_(incoming.options.snapshot_bytes) {
@@ -131,7 +131,7 @@ class IncomingStream final
     /// The URI in the hello. An inferred host may be outdated, so the caller's host replaces it.
     [[nodiscard]] Result<PeerUri> sender_uri() const {
         QD_ASSIGN(auto uri, PeerUri::parse(frame_.hello().uri()));
-        if (frame_.hello().composed()) {
+        if (frame_.hello().is_inferred()) {
             QD_ASSIGN(uri.host, caller_host(context_->peer()));
         }
         return uri;
@@ -160,7 +160,7 @@ class IncomingStream final
     InboundContext& incoming_;
     grpc::CallbackServerContext* const context_;
     internal::Frame frame_;
-    internal::FrameAnswer hello_response_;
+    internal::HelloResponse hello_response_;
     SnapshotAssembler snapshots_;
     PeerId sender_;
     std::string uri_;  // the URI of a removed sender, held until it acts as the leader
@@ -179,7 +179,7 @@ class PeersService final : public internal::Peers::CallbackService {
         serve(4, &PeersService::wait_applied);
     }
 
-    grpc::ServerBidiReactor<internal::Frame, internal::FrameAnswer>* Messages(
+    grpc::ServerBidiReactor<internal::Frame, internal::HelloResponse>* Messages(
         grpc::CallbackServerContext* context) override {
         return new IncomingStream(incoming_, context);
     }
@@ -246,11 +246,11 @@ class PeersService final : public internal::Peers::CallbackService {
                     response.set_applied(report.applied);
                     response.set_role(report.role);
                     response.set_is_voter(report.is_voter);
-                    response.set_lane(report.lane);
-                    response.set_lane_error(report.lane_error);
+                    response.set_thread_state(report.thread_state);
+                    response.set_thread_error(report.thread_error);
                     response.set_last_update_unix_ms(report.last_update_unix_ms);
                     response.set_state_hash(report.state_hash);
-                    response.set_metadata_level(report.metadata_level);
+                    response.set_feature_version(report.feature_version);
                 }));
     }
 
@@ -285,7 +285,7 @@ class PeersService final : public internal::Peers::CallbackService {
         if (!request.uri().empty()) {
             QD_ASSIGN(const auto uri, PeerUri::parse(request.uri()));
             return consensus::JoinRequest{PeerId(request.peer()), uri.text(), false,
-                                          request.metadata_level()};
+                                          request.feature_version()};
         }
         if (request.port() == 0 || request.port() > UINT16_MAX) {
             return bad_input_error("URI or port should be supplied");
@@ -293,7 +293,7 @@ class PeersService final : public internal::Peers::CallbackService {
         QD_ASSIGN(const auto host, caller_host(context.peer()));
         const PeerUri uri{request.tls(), host, static_cast<std::uint16_t>(request.port())};
         return consensus::JoinRequest{PeerId(request.peer()), uri.text(), false,
-                                      request.metadata_level()};
+                                      request.feature_version()};
     }
 
     InboundContext& incoming_;

@@ -21,7 +21,7 @@
 namespace qdrantd::p2p {
 
 inline constexpr std::uint64_t kCluster = 4711;
-inline constexpr auto kPatience = std::chrono::seconds(20);
+inline constexpr auto kWaitTimeout = std::chrono::seconds(20);
 
 /// A reply that a test waits for.
 template <typename T>
@@ -37,7 +37,8 @@ class ReplyWaiter {
     }
     Result<T> wait() {
         std::unique_lock lock(state_->mutex);
-        if (!state_->arrived.wait_for(lock, kPatience, [&] { return state_->reply_count > 0; })) {
+        if (!state_->arrived.wait_for(lock, kWaitTimeout,
+                                      [&] { return state_->reply_count > 0; })) {
             return Error{ErrorCode::kInternal, "no reply"};
         }
         return *state_->result;
@@ -106,8 +107,8 @@ class Inbox final : public PeerHandler {
         report.applied = 7;
         report.role = "Leader";
         report.is_voter = true;
-        report.lane = "stopped_with_err";
-        report.lane_error = "the disk is full";
+        report.thread_state = "stopped_with_err";
+        report.thread_error = "the disk is full";
         report.last_update_unix_ms = 12345;
         report.state_hash = UINT64_MAX;
         reply(std::move(report));
@@ -172,7 +173,7 @@ class Inbox final : public PeerHandler {
     template <typename F>
     bool wait(F f) {
         std::unique_lock lock(mutex_);
-        return changed_.wait_for(lock, kPatience, f);
+        return changed_.wait_for(lock, kWaitTimeout, f);
     }
 
     mutable std::mutex mutex_;
@@ -197,7 +198,7 @@ class Reports {
     }
     bool wait(int count) {
         std::unique_lock lock(mutex_);
-        return changed_.wait_for(lock, kPatience, [&] { return count_ >= count; });
+        return changed_.wait_for(lock, kWaitTimeout, [&] { return count_ >= count; });
     }
 
   private:
@@ -290,7 +291,7 @@ struct Peer {
     /// Polls until the send failures satisfy `wanted`.
     template <typename F>
     bool wait_failures(F wanted) const {
-        const auto end = Deadline::after(kPatience);
+        const auto end = Deadline::after(kWaitTimeout);
         while (!wanted(channels->send_failures())) {
             if (end.passed()) return false;
             std::this_thread::yield();

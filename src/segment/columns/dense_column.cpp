@@ -182,7 +182,7 @@ void DenseColumn::configure(const model::CollectionConfig& config) {
 std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
                                        const std::function<bool(Slot)>& reachable) {
     return graphs_.index_pending(
-        limit, end, [&](Slot slot) { return has(slot) && reachable(slot); }, index_wanted());
+        limit, end, [&](Slot slot) { return has(slot) && reachable(slot); }, needs_index());
 }
 
 Slot DenseColumn::indexed_until() const {

@@ -44,7 +44,7 @@ class DenseColumn final : public VectorColumn {
     std::size_t index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& reachable) override;
     [[nodiscard]] std::size_t pending(Slot end) const override {
-        return graphs_.pending(end, index_wanted());
+        return graphs_.pending(end, needs_index());
     }
     [[nodiscard]] Slot indexed_until() const override;
     [[nodiscard]] std::uint64_t indexed() const override { return graphs_.indexed_count(); }
@@ -62,7 +62,7 @@ class DenseColumn final : public VectorColumn {
     /// Whether searches read quantized vectors and need the originals only for rescoring. Full
     /// chunks are then left to the page cache.
     [[nodiscard]] bool offloads_to_disk() const;
-    [[nodiscard]] bool index_wanted() const { return graphs_.tuning().wants_index(vector_bytes()); }
+    [[nodiscard]] bool needs_index() const { return graphs_.tuning().wants_index(vector_bytes()); }
     [[nodiscard]] std::size_t first_chunk() const {
         return manifest_entry().first / vectors_per_chunk_;
     }

@@ -154,7 +154,7 @@ void GraphManager::start_rebuild() {
 }
 
 std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
-                                        const std::function<bool(Slot)>& wanted, bool grows) {
+                                        const std::function<bool(Slot)>& is_indexable, bool grows) {
     // Requantizing indexed vectors comes first, because it speeds up every search.
     const auto serving_graph = serving();
     if (serving_graph != nullptr && serving_graph->quantize_some(limit) > 0) return limit;
@@ -163,7 +163,7 @@ std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
     const auto graph = graphs_.read()->newest();
     if (graph == nullptr) return 0;
     if (graph != serving_graph && graph->quantize_some(limit) > 0) return limit;
-    const auto done = graph->index_pending(limit, end, wanted);
+    const auto done = graph->index_pending(limit, end, is_indexable);
     auto graphs = graphs_.lock();
     if (graphs->building == graph && graph->indexed_end() >= graphs->serving->indexed_end()) {
         graphs->serving = std::move(graphs->building);

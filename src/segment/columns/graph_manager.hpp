@@ -72,10 +72,10 @@ class GraphManager {
     /// Adds the memory of the edges and the quantized vectors.
     void add_memory(model::VectorMemory& use) const;
 
-    /// Requantizes outdated vectors and, if `grows`, indexes the vectors below `end` that `wanted`
-    /// accepts. Returns the number of vectors processed, at most `limit`.
-    std::size_t index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted,
-                              bool grows);
+    /// Requantizes outdated vectors and, if `grows`, indexes the vectors below `end` that
+    /// `is_indexable` accepts. Returns the number of vectors processed, at most `limit`.
+    std::size_t index_pending(std::size_t limit, Slot end,
+                              const std::function<bool(Slot)>& is_indexable, bool grows);
     /// The first vector that index_pending() has not processed yet.
     [[nodiscard]] Slot next() const;
     /// The number of vectors that index_pending() still has to process.

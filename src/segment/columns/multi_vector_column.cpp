@@ -59,18 +59,18 @@ void MultiVectorColumn::configure(const model::CollectionConfig& config) {
 
 std::size_t MultiVectorColumn::index_pending(std::size_t limit, Slot end,
                                              const std::function<bool(Slot)>& reachable) {
-    const bool wanted = index_wanted();
-    if (wanted && limit > 0) inner_.number(end, graphs_.next() + limit);
+    const bool should_index = needs_index();
+    if (should_index && limit > 0) inner_.number(end, graphs_.next() + limit);
     const auto is_indexable = [&](Slot row) {
         const auto slot = inner_.slot_of(row);
         return has(slot) && reachable(slot);
     };
-    return graphs_.index_pending(limit, inner_.count(), is_indexable, wanted);
+    return graphs_.index_pending(limit, inner_.count(), is_indexable, should_index);
 }
 
 std::size_t MultiVectorColumn::pending(Slot end) const {
-    const bool wanted = index_wanted();
-    return graphs_.pending(inner_.count(), wanted) + (wanted ? inner_.left(end) : 0);
+    const bool should_index = needs_index();
+    return graphs_.pending(inner_.count(), should_index) + (should_index ? inner_.left(end) : 0);
 }
 
 Slot MultiVectorColumn::indexed_until() const {

@@ -61,7 +61,7 @@ class MultiVectorColumn final : public VariableLengthColumn {
     }
 
   private:
-    [[nodiscard]] bool index_wanted() const { return graphs_.tuning().wants_index(float_bytes()); }
+    [[nodiscard]] bool needs_index() const { return graphs_.tuning().wants_index(float_bytes()); }
 
     const vec::VectorCodec codec_;
     InnerVectors inner_;

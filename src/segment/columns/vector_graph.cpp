@@ -63,8 +63,8 @@ bool BulkBuildPolicy::is_due(std::size_t indexed, Slot next, Slot end) {
                indexed;
 }
 
-std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(Slot end,
-                                                       const std::function<bool(Slot)>& wanted) {
+std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(
+    Slot end, const std::function<bool(Slot)>& is_indexable) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [&] { return !changing_batch_; });
     if (batch_ != nullptr || bulk_build_disabled_) return batch_;
@@ -78,7 +78,7 @@ std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(Slot end,
     try {
         std::vector<Slot> slots;
         for (Slot slot = claim.begin; slot < claim.end; ++slot) {
-            if (wanted(slot)) slots.push_back(slot);
+            if (is_indexable(slot)) slots.push_back(slot);
         }
         build = index_->begin_bulk_build(std::move(slots));
     } catch (const std::bad_alloc&) {
@@ -126,8 +126,8 @@ void VectorGraph::commit_batch(const std::shared_ptr<Batch>& batch) {
 }
 
 std::size_t VectorGraph::index_pending(std::size_t limit, Slot end,
-                                       const std::function<bool(Slot)>& wanted) {
-    if (const auto bulk_build = batch(end, wanted)) return work_on(bulk_build, limit);
+                                       const std::function<bool(Slot)>& is_indexable) {
+    if (const auto bulk_build = batch(end, is_indexable)) return work_on(bulk_build, limit);
     std::size_t done = 0;
     while (done < limit) {
         const auto claimed = claim(limit - done, end);
@@ -135,7 +135,7 @@ std::size_t VectorGraph::index_pending(std::size_t limit, Slot end,
         for (auto slot = claimed.begin; slot < claimed.end; ++slot) {
             // A partially inserted node cannot be detected later, so a failed allocation ends the
             // process. The graph is rebuilt from the vectors after the restart.
-            if (wanted(slot)) [&]() noexcept { index_->insert(slot); }();
+            if (is_indexable(slot)) [&]() noexcept { index_->insert(slot); }();
         }
         finish(claimed);
         done += claimed.end - claimed.begin;

@@ -47,9 +47,11 @@ class VectorGraph {
     std::size_t quantize_some(std::size_t limit) const { return index_->quantize_some(limit); }
     /// All slots below the result are indexed or need no indexing.
     [[nodiscard]] Slot indexed_end() const;
-    /// Indexes up to `limit` of the slots below `end` that `wanted` accepts. Returns the number of
-    /// slots processed or, in a bulk build, the equivalent work. Blocks while the graph is paused.
-    std::size_t index_pending(std::size_t limit, Slot end, const std::function<bool(Slot)>& wanted);
+    /// Indexes up to `limit` of the slots below `end` that `is_indexable` accepts. Returns the
+    /// number of slots processed or, in a bulk build, the equivalent work. Blocks while the graph
+    /// is paused.
+    std::size_t index_pending(std::size_t limit, Slot end,
+                              const std::function<bool(Slot)>& is_indexable);
 
     /// Prevents index_pending() from changing the graph during the object's lifetime.
     class Pause {
@@ -75,7 +77,7 @@ class VectorGraph {
     Claim claim(std::size_t limit, Slot end);
     void finish(Claim claim);
     /// Returns the current bulk build, starting one if it is due, or null.
-    std::shared_ptr<Batch> batch(Slot end, const std::function<bool(Slot)>& wanted);
+    std::shared_ptr<Batch> batch(Slot end, const std::function<bool(Slot)>& is_indexable);
     std::size_t work_on(const std::shared_ptr<Batch>& batch, std::size_t limit);
     void commit_batch(const std::shared_ptr<Batch>& batch);
 

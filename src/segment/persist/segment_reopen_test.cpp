@@ -290,7 +290,7 @@ TEST_P(ReopenTest, UsesPointsFileOnlyIfTheLogReachesIt) {
     ASSERT_TRUE(s.reopen().ok());
     EXPECT_EQ(s->points_file_seq(), saved);
     EXPECT_EQ(content(s.segment()), before);
-    s.cut_log_before(OpSeq(saved->value + 2));
+    s.trim_log_before(OpSeq(saved->value + 2));
     ASSERT_TRUE(s.reopen().ok());
     EXPECT_EQ(s->points_file_seq(), std::nullopt);
     EXPECT_EQ(content(s.segment()), before);

@@ -22,7 +22,7 @@ inline std::string hex_of(std::string_view name, std::string_view bytes) {
 }
 
 inline void expect_golden(const std::string& file, const std::string& text) {
-    const auto path = std::string(QD_GOLDEN_FOLDER) + "/" + file;
+    const auto path = std::string(QD_GOLDEN_DIR) + "/" + file;
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
         ASSERT_TRUE(storage::write_file_durably(path, text).ok());
     }

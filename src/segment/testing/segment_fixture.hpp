@@ -88,7 +88,7 @@ class SegmentFixture {
     [[nodiscard]] OpSeq applied() const { return applied_; }
     std::map<model::JsonPath, model::FieldSchema>& schema() { return schema_; }
     SegmentManifest& manifest() { return manifest_; }
-    void cut_log_before(OpSeq first) { log_first_ = first; }
+    void trim_log_before(OpSeq first) { log_first_ = first; }
     /// Sets whether reopen() leaves the payloads to payload_index_load().
     void set_defer_payload_load(bool defer) { defer_payload_load_ = defer; }
     model::CollectionConfig& config() { return config_; }

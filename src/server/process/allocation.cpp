@@ -143,7 +143,7 @@ int open_unlinked_file(const std::string& directory) {
 }
 
 void* allocate(std::size_t size) noexcept {
-    if (FileBackedHeap::wanted()) {
+    if (FileBackedHeap::is_enabled()) {
         const int flags = arena_flags.load(std::memory_order_relaxed);
         // If the disk is full, fall back to RAM.
         if (void* const block = flags != 0 ? ::mallocx(size, flags) : nullptr; block != nullptr)

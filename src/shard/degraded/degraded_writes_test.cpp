@@ -418,7 +418,8 @@ TEST_F(DegradedWritesTest, QuarantinedReplicaYieldsItsUnappliedWrites) {
     {
         const auto replica =
             DetachedReplica::open(quarantined.string(), test_config(), shared).value();
-        const auto page = replica->read({replica->mark().value().applied, 0}, 1 << 20).value();
+        const auto page =
+            replica->read({replica->divergence().value().applied, 0}, 1 << 20).value();
         EXPECT_EQ(page.next.after, replica->last());
         const auto mutation = segment::decode_mutation(*page.entries.back().mutation).value();
         const auto& point = std::get<segment::PutPoints>(mutation).points.at(0);

@@ -75,8 +75,8 @@ class MergeResolver {
         return order > 0 ? Verdict::kWins : Verdict::kLoses;
     }
 
-    Result<Verdict> judge(const Point& point, WriteTime time, WriteKind kind,
-                          const model::Point* incoming) {
+    Result<Verdict> resolve_conflict(const Point& point, WriteTime time, WriteKind kind,
+                                     const model::Point* incoming) {
         const auto& last = point.last;
         const bool exists = last && !last->removed;
         if (last && last->time == time) {
@@ -97,7 +97,7 @@ class MergeResolver {
             entry_it = points_.emplace(id, Point{last}).first;
         }
         auto& point = entry_it->second;
-        QD_ASSIGN(const auto verdict, judge(point, time, kind, incoming));
+        QD_ASSIGN(const auto verdict, resolve_conflict(point, time, kind, incoming));
         if (verdict == Verdict::kLoses) point.lost_conflicts = true;
         if (verdict != Verdict::kWins) return false;
         point.last = LastWrite{time, kind == WriteKind::kRemoved};

@@ -25,7 +25,7 @@ std::string unmerged_marker_path(const std::string& shard_directory) {
 }
 
 void unmerged_marker_fields(WireCodec& codec, UnmergedMarker& marker) {
-    codec.u64(marker.mark.applied, marker.mark.forced_promotions);
+    codec.u64(marker.divergence.applied, marker.divergence.forced_promotions);
     codec.list(marker.ring, [&](ShardId& shard) { codec.u32(shard); });
 }
 
@@ -84,7 +84,7 @@ Result<std::unique_ptr<DetachedReplica>> DetachedReplica::open(
     QD_ASSIGN(replica->data_, ShardData::open(std::move(options)));
     QD_ASSIGN(const auto bytes, required_row(replica->data_->store(), kReplicaKey));
     QD_ASSIGN(const auto row, decode_replica_row(bytes));
-    replica->mark_ = row.hard.divergence;
+    replica->divergence_ = row.hard.divergence;
     return replica;
 }
 

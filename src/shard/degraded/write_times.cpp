@@ -169,7 +169,7 @@ Status WriteTimes::downsample(OpSeq seq, storage::WriteBatch& batch) const {
     return {};
 }
 
-bool WriteTimes::settled(OpSeq applied) const { return row().known >= applied; }
+bool WriteTimes::is_up_to_date(OpSeq applied) const { return row().known >= applied; }
 
 Status WriteTimes::change(const Row& row, storage::WriteBatch& batch) {
     const auto rows = store_.iterate(kMetaFamily, block_key(OpSeq(0)), block_key(next(row.known)));

@@ -44,7 +44,7 @@ class WriteTimes {
     /// Forgets everything up to `applied`, because all earlier divergent writes were discarded.
     Status forget(OpSeq applied);
     /// Returns whether rotate() would change nothing.
-    [[nodiscard]] bool settled(OpSeq applied) const;
+    [[nodiscard]] bool is_up_to_date(OpSeq applied) const;
 
   private:
     struct Row {

@@ -37,9 +37,9 @@ struct WriteTimesTest : testing::Test {
         times->record_removal({PointId(id)}, WriteTime(time), batch);
         ASSERT_TRUE(store.write(batch, storage::Sync::kNoSync).ok());
     }
-    void cut_before(std::uint64_t seq) {
+    void trim_before(std::uint64_t seq) {
         ASSERT_TRUE(times->preserve_before(OpSeq(seq)).ok());
-        ASSERT_TRUE(log->cut_before(OpSeq(seq)).ok());
+        ASSERT_TRUE(log->trim_before(OpSeq(seq)).ok());
     }
     std::uint64_t of(std::uint64_t seq) { return times->of(OpSeq(seq)).value().value; }
     std::uint64_t of_removal(std::uint64_t id) {
@@ -55,8 +55,8 @@ TEST_F(WriteTimesTest, PreservesTimesOfCompactedRecords) {
     for (std::uint64_t i = 1; i <= 5000; ++i)
         append(kStart + i * 7 - (i == 40 ? 1000U : 0U));
     EXPECT_EQ(of(40), kStart + 280 - 1000);
-    cut_before(30);
-    cut_before(4900);
+    trim_before(30);
+    trim_before(4900);
     EXPECT_EQ(log->first(), OpSeq(4900));
     open(5000);
     EXPECT_EQ(log->latest(), WriteTime(kStart + 35000));
@@ -69,7 +69,7 @@ TEST_F(WriteTimesTest, ForgetsReplicatedTimesOneRotationLater) {
     append(kStart);
     append(kStart + 1);
     remove(7, kStart + 1);
-    EXPECT_FALSE(times->settled(OpSeq(2)));
+    EXPECT_FALSE(times->is_up_to_date(OpSeq(2)));
     ASSERT_TRUE(times->rotate(OpSeq(2)).ok());
     EXPECT_EQ(of(2), kStart + 1);
     EXPECT_EQ(of_removal(7), kStart + 1);
@@ -84,7 +84,7 @@ TEST_F(WriteTimesTest, ForgetsReplicatedTimesOneRotationLater) {
     EXPECT_EQ(of_removal(7), kStart + 2);
     EXPECT_EQ(of_removal(8), kStart + 2);
     ASSERT_TRUE(times->rotate(OpSeq(3)).ok());
-    EXPECT_TRUE(times->settled(OpSeq(3)));
+    EXPECT_TRUE(times->is_up_to_date(OpSeq(3)));
     EXPECT_EQ(of(3), 0U);
     EXPECT_EQ(of_removal(8), 0U);
 }
@@ -92,7 +92,7 @@ TEST_F(WriteTimesTest, ForgetsReplicatedTimesOneRotationLater) {
 TEST_F(WriteTimesTest, ForgetDropsAllTimesImmediately) {
     append(kStart);
     remove(7, kStart);
-    cut_before(1);
+    trim_before(1);
     ASSERT_TRUE(times->forget(OpSeq(1)).ok());
     EXPECT_EQ(of(1), 0U);
     EXPECT_EQ(of_removal(7), 0U);
@@ -104,7 +104,7 @@ TEST_F(WriteTimesTest, StoresNothingForOperationsWithoutTimes) {
     for (int i = 0; i < 10; ++i)
         append(0);
     remove(7, 0);
-    cut_before(9);
+    trim_before(9);
     EXPECT_EQ(of(3), 0U);
     EXPECT_FALSE(store.iterate(segment::kMetaFamily, "gone/", "gone0")->valid());
     EXPECT_FALSE(store.iterate(segment::kMetaFamily, "time", "timf")->valid());
@@ -142,7 +142,7 @@ TEST_F(WriteTimesTest, RowsMatchTheGoldenFile) {
         line(fmt::format("{}.key", name), rows->key());
         line(fmt::format("{}.value", name), rows->value());
     }
-    const std::string golden = std::string(QD_GOLDEN_FOLDER) + "/shard_times.txt";
+    const std::string golden = std::string(QD_GOLDEN_DIR) + "/shard_times.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
         ASSERT_TRUE(storage::write_file_durably(golden, text).ok());
     }

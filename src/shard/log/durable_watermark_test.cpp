@@ -74,7 +74,7 @@ TEST_F(DurableWatermarkTest, BytesMatchTheGoldenFile) {
         text += "\n";
         EXPECT_EQ(bytes.find_first_not_of('\0', half + 44), half == 0 ? 4096U : std::string::npos);
     }
-    const std::string golden = std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt";
+    const std::string golden = std::string(QD_GOLDEN_DIR) + "/durable_mark.txt";
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
         ASSERT_TRUE(storage::write_file_durably(golden, text).ok());
     }
@@ -82,8 +82,7 @@ TEST_F(DurableWatermarkTest, BytesMatchTheGoldenFile) {
 }
 
 TEST_F(DurableWatermarkTest, OpensTheGoldenFile) {
-    const auto text =
-        storage::read_file(std::string(QD_GOLDEN_FOLDER) + "/durable_mark.txt").value();
+    const auto text = storage::read_file(std::string(QD_GOLDEN_DIR) + "/durable_mark.txt").value();
     std::string bytes;
     std::string half;
     for (std::size_t i = 0; i < text.size(); ++i) {

@@ -87,7 +87,7 @@ Status OperationLog::load_summary(OpSeq first, OpSeq covered) {
         if (sample.seq >= known) break;
         state_.bytes = sample.bytes_until;
         if (sample.seq < first) {
-            state_.bytes_cut = sample.bytes_until;
+            state_.bytes_trimmed = sample.bytes_until;
         } else {
             state_.sizes.push_back(sample);
         }
@@ -132,16 +132,16 @@ Status OperationLog::load(const Replay& replay) {
 
 void OperationLog::append(LogPosition position, OperationId id, std::string_view mutation,
                           storage::WriteBatch& batch, WriteTime time) {
-    const auto before = !staged_.empty() ? staged_.back().position
-                        : staged_cut_    ? staged_cut_->kept
-                                         : state_.last;
+    const auto before = !staged_.empty()     ? staged_.back().position
+                        : staged_truncation_ ? staged_truncation_->kept
+                                             : state_.last;
     QD_ASSERT(position.seq == next(before.seq));
     QD_ASSERT(position.epoch >= before.epoch);
     encode_log_record(identity_, position, id, mutation, scratch_, time);
     batch.put(segment::kLogFamily, log_key(position.seq), scratch_);
     staged_.push_back({position, id, scratch_.size(), time});
     if (position.epoch != before.epoch) {
-        auto epochs = staged_cut_ ? staged_cut_->epochs : epoch_history();
+        auto epochs = staged_truncation_ ? staged_truncation_->epochs : epoch_history();
         for (const auto& staged : staged_) {
             if (epochs.empty() || epochs.back().epoch < staged.position.epoch) {
                 epochs.push_back({staged.position.epoch, staged.position.seq});
@@ -153,14 +153,14 @@ void OperationLog::append(LogPosition position, OperationId id, std::string_view
 
 void OperationLog::publish() {
     const std::lock_guard lock(mutex_);
-    if (staged_cut_) state_.cut(*std::exchange(staged_cut_, std::nullopt));
+    if (staged_truncation_) state_.truncate(*std::exchange(staged_truncation_, std::nullopt));
     for (const auto& staged : staged_)
         state_.count(staged);
     staged_.clear();
 }
 
 void OperationLog::discard() {
-    staged_cut_.reset();
+    staged_truncation_.reset();
     staged_.clear();
 }
 
@@ -183,30 +183,30 @@ Status OperationLog::truncate_after(OpSeq seq) {
 }
 
 void OperationLog::truncate_after(OpSeq seq, storage::WriteBatch& batch) {
-    QD_ASSERT(staged_.empty() && !staged_cut_);
-    Cut cut;
+    QD_ASSERT(staged_.empty() && !staged_truncation_);
+    Truncation truncation;
     {
         const std::lock_guard lock(mutex_);
         QD_ASSERT(seq >= state_.applied);
         QD_ASSERT(seq <= state_.last.seq);
-        cut.epochs = state_.epochs;
+        truncation.epochs = state_.epochs;
     }
-    while (!cut.epochs.empty() && cut.epochs.back().first > seq)
-        cut.epochs.pop_back();
-    if (!cut.epochs.empty()) cut.kept = {cut.epochs.back().epoch, seq};
+    while (!truncation.epochs.empty() && truncation.epochs.back().first > seq)
+        truncation.epochs.pop_back();
+    if (!truncation.epochs.empty()) truncation.kept = {truncation.epochs.back().epoch, seq};
     batch.erase_range(segment::kLogFamily, log_key(next(seq)), end_of_log());
-    batch.put(segment::kMetaFamily, kEpochsKey, encode_epochs(cut.epochs));
-    staged_cut_ = std::move(cut);
+    batch.put(segment::kMetaFamily, kEpochsKey, encode_epochs(truncation.epochs));
+    staged_truncation_ = std::move(truncation);
 }
 
-void OperationLog::State::cut(Cut cut) {
-    const auto seq = cut.kept.seq;
-    epochs = std::move(cut.epochs);
-    last = cut.kept;
+void OperationLog::State::truncate(Truncation truncation) {
+    const auto seq = truncation.kept.seq;
+    epochs = std::move(truncation.epochs);
+    last = truncation.kept;
     recent.truncate_after(seq);
     while (!sizes.empty() && sizes.back().seq > seq)
         sizes.pop_back();
-    bytes = sizes.empty() ? bytes_cut : sizes.back().bytes_until;
+    bytes = sizes.empty() ? bytes_trimmed : sizes.back().bytes_until;
 }
 
 /// REQUIRES: `mutex_` is held.
@@ -232,7 +232,7 @@ void OperationLog::summarize(OpSeq covered, storage::WriteBatch& batch) const {
         .identity = identity_, .through = covered, .sizes = {}, .latest = state_.latest};
     for (const auto& sample : state_.sizes) {
         if (sample.seq > covered) break;
-        summary.sizes.push_back({sample.seq, sample.bytes_until - state_.bytes_cut});
+        summary.sizes.push_back({sample.seq, sample.bytes_until - state_.bytes_trimmed});
     }
     batch.put(segment::kMetaFamily, kSummaryKey, encode_summary(summary));
 }
@@ -242,7 +242,7 @@ void OperationLog::summarized(OpSeq covered) {
     state_.ids_persisted_until = std::max(state_.ids_persisted_until, covered);
 }
 
-Status OperationLog::cut_before(OpSeq seq) {
+Status OperationLog::trim_before(OpSeq seq) {
     storage::WriteBatch batch;
     OpSeq first;
     {
@@ -259,7 +259,7 @@ Status OperationLog::cut_before(OpSeq seq) {
         const std::lock_guard lock(mutex_);
         state_.first = seq;
         while (!state_.sizes.empty() && state_.sizes.front().seq < seq) {
-            state_.bytes_cut = state_.sizes.front().bytes_until;
+            state_.bytes_trimmed = state_.sizes.front().bytes_until;
             state_.sizes.pop_front();
         }
     }
@@ -341,13 +341,13 @@ std::uint64_t OperationLog::bytes_after(OpSeq seq) const {
     // Find the last sample at or before `seq`.
     auto sample = std::upper_bound(sizes.begin(), sizes.end(), seq,
                                    [](OpSeq at, const SizeSample& m) { return at < m.seq; });
-    if (sample == sizes.begin()) return state_.bytes - state_.bytes_cut;
+    if (sample == sizes.begin()) return state_.bytes - state_.bytes_trimmed;
     return state_.bytes - std::prev(sample)->bytes_until;
 }
 
 OpSeq OperationLog::start_of_tail(std::uint64_t bytes) const {
     const std::lock_guard lock(mutex_);
-    if (state_.bytes - state_.bytes_cut <= bytes) return state_.first;
+    if (state_.bytes - state_.bytes_trimmed <= bytes) return state_.first;
     for (const auto& sample : state_.sizes) {
         if (state_.bytes - sample.bytes_until <= bytes) return next(sample.seq);
     }

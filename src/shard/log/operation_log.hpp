@@ -78,7 +78,7 @@ class OperationLog {
     void summarized(OpSeq covered);
     /// Durably compacts the records before `seq`, except the last applied one. Their ids and epochs
     /// are preserved.
-    Status cut_before(OpSeq seq);
+    Status trim_before(OpSeq seq);
 
     // Methods for any thread.
     /// Reads records from `first` on, until they reach `bytes_max`, but at least one if any exists.
@@ -109,7 +109,7 @@ class OperationLog {
         std::size_t bytes = 0;
         WriteTime time;
     };
-    struct Cut {
+    struct Truncation {
         LogPosition kept;
         std::vector<EpochStart> epochs;
     };
@@ -119,14 +119,14 @@ class OperationLog {
         OpSeq applied;
         OpSeq ids_persisted_until;  // records up to here have rows for their ids
         std::vector<EpochStart> epochs;
-        std::uint64_t bytes = 0;      // counted since opening
-        std::uint64_t bytes_cut = 0;  // the part of `bytes` before `first`
+        std::uint64_t bytes = 0;          // counted since opening
+        std::uint64_t bytes_trimmed = 0;  // the part of `bytes` before `first`
         std::deque<SizeSample> sizes;
         WriteTime latest;
         RecentOperations recent;
         explicit State(const Clock& clock) : recent(clock) {}
         void count(const Staged& logged);
-        void cut(Cut cut);
+        void truncate(Truncation truncation);
     };
 
     OperationLog(storage::KvStore& store, std::uint64_t identity, const Clock& clock);
@@ -140,7 +140,7 @@ class OperationLog {
     mutable std::mutex mutex_;
     State state_;
     // Only the writer uses these members.
-    std::optional<Cut> staged_cut_;
+    std::optional<Truncation> staged_truncation_;
     std::vector<Staged> staged_;
     std::string scratch_;
 };

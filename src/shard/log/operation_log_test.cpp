@@ -170,10 +170,10 @@ TEST_F(OperationLogTest, CompactionKeepsAppliedRecordEpochsAndIds) {
     fill(3);
     ASSERT_TRUE(append(2, 4).ok());
     log_->set_applied(OpSeq(4));
-    ASSERT_TRUE(log_->cut_before(OpSeq(3)).ok());
+    ASSERT_TRUE(log_->trim_before(OpSeq(3)).ok());
     EXPECT_EQ(log_->first(), OpSeq(3));
     EXPECT_EQ(log_->read_from(OpSeq(2), 100).error().code, ErrorCode::kNotFound);
-    ASSERT_TRUE(log_->cut_before(OpSeq(100)).ok());
+    ASSERT_TRUE(log_->trim_before(OpSeq(100)).ok());
     EXPECT_EQ(log_->first(), OpSeq(4));
     open(4);
     EXPECT_EQ(log_->first(), OpSeq(4));
@@ -209,7 +209,7 @@ TEST_F(OperationLogTest, MeasuresTheTail) {
     EXPECT_LE(start.value, 27U);
     EXPECT_EQ(log_->start_of_tail(1 << 30), OpSeq(1));
     log_->set_applied(OpSeq(30));
-    ASSERT_TRUE(log_->cut_before(start).ok());
+    ASSERT_TRUE(log_->trim_before(start).ok());
     EXPECT_NEAR(static_cast<double>(log_->bytes_after(OpSeq(0))), 1e6, slack);
     EXPECT_EQ(log_->start_of_tail(1 << 30), start);
 }
@@ -223,7 +223,7 @@ TEST_F(OperationLogTest, SkipsSummarizedRecordsOnOpen) {
     log_->summarize(OpSeq(25), batch);
     ASSERT_TRUE(store_.write(batch, storage::Sync::kNoSync).ok());
     log_->summarized(OpSeq(25));
-    ASSERT_TRUE(log_->cut_before(OpSeq(10)).ok());
+    ASSERT_TRUE(log_->trim_before(OpSeq(10)).ok());
     const auto bytes_before = log_->bytes_after(OpSeq(0));
     storage::WriteBatch corruption;
     corruption.put(segment::kLogFamily, log_key(OpSeq(15)), "not a record");
@@ -291,7 +291,7 @@ std::string hex_line(std::string_view name, std::string_view bytes) {
 
 /// Guards the on-disk format against accidental changes. QDRANTD_REWRITE=1 regenerates the file.
 void expect_golden(const std::string& name, const std::string& hex) {
-    const std::string path = std::string(QD_GOLDEN_FOLDER) + "/" + name;
+    const std::string path = std::string(QD_GOLDEN_DIR) + "/" + name;
     if (std::getenv("QDRANTD_REWRITE") != nullptr) {
         ASSERT_TRUE(storage::write_file_durably(path, hex).ok());
     }

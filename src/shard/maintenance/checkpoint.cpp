@@ -57,9 +57,9 @@ Status make_checkpoint(ShardData& data, std::uint64_t log_tail_bytes, bool stopp
     // Recovery replays the log from here.
     const auto needed = OpSeq(segment->points_file_seq().value_or(manifest.covered).value + 1);
     const auto tail = std::max(data.log().start_of_tail(log_tail_bytes), tail_first);
-    const auto cut = std::min({needed, tail, data.log_pin(), data.log_retained_from()});
-    QD_TRY(data.times().preserve_before(cut));
-    QD_TRY(data.log().cut_before(cut));
+    const auto trim_point = std::min({needed, tail, data.log_pin(), data.log_retained_from()});
+    QD_TRY(data.times().preserve_before(trim_point));
+    QD_TRY(data.log().trim_before(trim_point));
     return data.fault_point_step("shard.checkpoint.end");
 }
 

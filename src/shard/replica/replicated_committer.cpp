@@ -185,7 +185,8 @@ void ReplicatedCommitter::deliver_set() {
 }
 
 bool ReplicatedCommitter::has_write_times() const {
-    return data().log().latest() != WriteTime() && !data().times().settled(data().applied().seq);
+    return data().log().latest() != WriteTime() &&
+           !data().times().is_up_to_date(data().applied().seq);
 }
 
 /// Forgets write times once no replica can have a divergent log that lacks those writes.
@@ -277,7 +278,7 @@ Status ReplicatedCommitter::process_ready(replication::Ready ready) {
         updates_.respond(response);
     for (const auto& done : ready.reads) {
         if (auto node = reads_.extract(done.ticket); !node.empty())
-            node.mapped().complete(done.settled);
+            node.mapped().complete(done.caught_up);
     }
     return ready.resolve ? updates_.resolve(*ready.resolve, *replica_, data()) : Status();
 }

@@ -88,7 +88,7 @@ Status ReplicatedStore::record_clean_stop(ShardData& closing) {
 Status ReplicatedStore::load_marker() {
     marker_.reset();
     const auto found = read_unmerged_marker(data().directory());
-    if (found.ok()) marker_ = found->mark;
+    if (found.ok()) marker_ = found->divergence;
     // The store decides: older versions write no marker, and a corrupt one is replaced.
     if (divergence()) return write_marker(*divergence());
     if (found.ok() || found.error().code == ErrorCode::kNotFound) return {};

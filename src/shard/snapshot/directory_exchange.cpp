@@ -25,7 +25,7 @@ namespace {
 constexpr std::string_view kExchangePrefix = "exchange-";
 constexpr const char* kRecordFile = "record";
 /// Each staged directory gets this file with the token, which distinguishes it from the old one.
-constexpr const char* kMarkFile = "exchange-mark";
+constexpr const char* kMarkerFile = "exchange-mark";
 constexpr std::uint32_t kExchangeVersion = 1;
 constexpr std::size_t kExchangeChecksumBytes = 8;
 
@@ -74,7 +74,7 @@ class Exchange {
     Status stage(const StagedDirectories& staged) {
         QD_TRY(storage::create_directories_durably(directory_));
         for (const auto& [name, from] : staged) {
-            QD_TRY(storage::write_file_durably(join_path(from, kMarkFile), token_));
+            QD_TRY(storage::write_file_durably(join_path(from, kMarkerFile), token_));
             QD_TRY(storage::rename_durably(from, join_path(directory_, name)));
             names_.insert(name);
         }
@@ -166,7 +166,7 @@ class Exchange {
     }
 
     [[nodiscard]] Result<bool> is_marked(const std::string& target) const {
-        const auto token = storage::read_file(join_path(target, kMarkFile));
+        const auto token = storage::read_file(join_path(target, kMarkerFile));
         if (token.ok()) return *token == token_;
         if (token.error().code == ErrorCode::kNotFound) return false;
         return token.error();

@@ -19,8 +19,8 @@ class FileBackedHeap {
   public:
     class Scope {
       public:
-        explicit Scope(bool wanted) : previous_(file_backed) {
-            file_backed = file_backed || wanted;
+        explicit Scope(bool enable) : previous_(file_backed) {
+            file_backed = file_backed || enable;
         }
         ~Scope() { file_backed = previous_; }
         Scope(const Scope&) = delete;
@@ -31,7 +31,7 @@ class FileBackedHeap {
     };
 
     /// Returns whether the calling thread is inside an active Scope.
-    [[nodiscard]] static bool wanted() { return file_backed; }
+    [[nodiscard]] static bool is_enabled() { return file_backed; }
     [[nodiscard]] static bool is_open();
     /// Called by the program's allocator.
     static void set_open(bool open);

@@ -35,7 +35,7 @@ class HealthMonitor final : public HealthService {
     void start() { loop_.run_within(); }
     void stop();
 
-    void ask(Reply<ClusterHealthPtr> reply) override;
+    void check_now(Reply<ClusterHealthPtr> reply) override;
     [[nodiscard]] ClusterHealthPtr last() const override;
     /// The findings about a collection, from the latest metadata and the last check of the peers.
     [[nodiscard]] std::vector<Finding> collection_findings(const std::string& name) const;

@@ -5,7 +5,7 @@
 // otherwise to a replica that can, the primary first; during a failover they wait. Only a peer that
 // is partitioned from the majority serves stale reads, and only if its log has no uncommitted tail.
 // Thread safety: all methods.
-// Ownership: in-flight requests share the Dependencies, until Dependencies::open is closed.
+// Ownership: in-flight requests share the Dependencies, until Dependencies::in_flight is closed.
 // Errors: those of the replicas; kUnavailable if no primary accepts a write, if no replica is
 // provably current and the caller forbids stale reads, or on shutdown.
 #pragma once
@@ -42,7 +42,7 @@ class ReplicaRouter final : public collection::ShardClient {
         std::function<bool()> majority;
         /// Whether this peer has been without a serving lease for so long that it serves stale
         /// reads.
-        std::function<bool()> cut_off;
+        std::function<bool()> is_partitioned;
         /// Called when a write has stayed uncommitted for a while, or when a read waits for the
         /// local uncommitted tail. Without quorum, a replica may then become degraded primary, and
         /// `set` names it from then on.
@@ -60,7 +60,7 @@ class ReplicaRouter final : public collection::ShardClient {
         Executor* retries = nullptr;  // runs the retries
         /// Everything above is used only under a pass from this object, which must be closed before
         /// the rest is destroyed. If it is null, the router creates one.
-        std::shared_ptr<InFlightRequests> open;
+        std::shared_ptr<InFlightRequests> in_flight;
         Duration write_check_interval = std::chrono::milliseconds(250);
         /// A remote read that is outstanding for this long is also sent to another replica.
         Duration read_hedge_delay = std::chrono::seconds(1);
@@ -95,7 +95,7 @@ class ReplicaRouter final : public collection::ShardClient {
     struct Shared {
         explicit Shared(Dependencies dependencies) : deps(std::move(dependencies)) {}
         const Dependencies deps;
-        [[nodiscard]] Gate::Pass enter() const { return deps.open->enter(); }
+        [[nodiscard]] Gate::Pass enter() const { return deps.in_flight->enter(); }
         // Peers that are tried last until the given time.
         Guarded<std::map<PeerId, TimePoint>> suspects;
         std::atomic<std::uint32_t> redirected_reads{0};  // in flight; see redirect_to_primary()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The health of the cluster as one peer sees it: a verdict and the findings behind it
 // (docs/operations/monitoring.md#cluster-health).
-// How to use: call HealthService::ask(), or last() if the caller cannot wait.
+// How to use: call HealthService::check_now(), or last() if the caller cannot wait.
 // Thread safety: the structs are values; all methods of the service are thread-safe.
 // Errors: kUnavailable during shutdown; kTimeout if the check produced no result in time.
 // Units: times are microseconds since the Unix epoch.
@@ -77,7 +77,7 @@ struct Finding {
     std::optional<ShardId> shard;
     std::optional<PeerId> peer;
     struct ReplicaCounts {
-        std::size_t there = 0, wanted = 0;
+        std::size_t serving = 0, desired = 0;
     };
     std::optional<ReplicaCounts> replicas;  // of the shard
     std::int64_t since = 0;                 // when this process first observed it
@@ -98,7 +98,7 @@ struct ClusterHealth {
         std::uint64_t disk_bytes = 0, disk_free = 0;
         std::uint64_t memory_bytes = 0, memory_free = 0;
     };
-    Resources room;
+    Resources resources;
 
     [[nodiscard]] std::size_t found() const;  // the sum of `counts`
 };
@@ -108,7 +108,7 @@ class HealthService {
   public:
     virtual ~HealthService() = default;
     /// Runs a check now. Replies within two seconds, even if other peers are unresponsive.
-    virtual void ask(Reply<ClusterHealthPtr> reply) = 0;
+    virtual void check_now(Reply<ClusterHealthPtr> reply) = 0;
     /// Returns the result of the last check, a few seconds old, or null before the first check.
     [[nodiscard]] virtual ClusterHealthPtr last() const = 0;
 };

@@ -49,7 +49,7 @@ struct ReadContext {
     /// Reads only the local replica of this shard, whatever its state. query() does not support it.
     std::optional<ShardId> local_replica = std::nullopt;
     /// Accounts for the memory of the response. If null, it is not counted.
-    std::shared_ptr<ResponseReservation> room = {};
+    std::shared_ptr<ResponseReservation> reservation = {};
     std::shared_ptr<InferenceContext> models = {};
     /// Receives the cost of the request, and is complete at the reply. May be null.
     std::shared_ptr<model::RequestReport> report = {};

@@ -49,10 +49,10 @@ struct ValuesCount {
 };
 /// The field forms `"is_empty": bool` and `"is_null": bool`.
 struct FieldIsEmpty {
-    bool wanted = true;
+    bool expected = true;
 };
 struct FieldIsNull {
-    bool wanted = true;
+    bool expected = true;
 };
 
 /// A bound as it was written. Integers are compared exactly with integers.

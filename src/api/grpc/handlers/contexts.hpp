@@ -66,8 +66,8 @@ Result<cluster::ReadContext> read_context(const Services& services, const CallCo
             context.keys.push_back(std::move(keys));
         }
     }
-    context.room = services.response_budget.make();
-    responder.attach(context.room);
+    context.reservation = services.response_budget.make();
+    responder.attach(context.reservation);
     context.models = make_inference_context(call, responder);
     context.report = report_of(services, false, responder);
     return context;

@@ -103,8 +103,8 @@ Result<std::optional<cluster::Severity>> parse_fail_on(const QueryParams& params
 Status cluster_health(const Services& services, Request& request, Responder& responder) {
     QD_ASSIGN(const auto params, QueryParams::parse(request.query));
     QD_ASSIGN(const auto limit, parse_fail_on(params));
-    services.health->ask([limit, responder = std::move(responder)](
-                             const Result<cluster::ClusterHealthPtr>& health) mutable {
+    services.health->check_now([limit, responder = std::move(responder)](
+                                   const Result<cluster::ClusterHealthPtr>& health) mutable {
         if (!health.ok()) return responder.error(health.error());
         const auto& report = **health;
         responder.ok([&](JsonWriter& out) { append_health(out, report); },

@@ -39,7 +39,7 @@ class ClusterHandlerTest : public testing::Test {
         status.leader = PeerId(9);
         status.role = raft::Role::kFollower;
         status.is_voter = true;
-        status.lane = consensus::ConsensusStatus::ThreadState::kWorking;
+        status.thread_state = consensus::ConsensusStatus::ThreadState::kWorking;
         status.last_update_unix_ms = kInstant;
     }
 
@@ -98,8 +98,8 @@ TEST_F(ClusterHandlerTest, ReportsConsensusErrorsAndSendFailures) {
     enable();
     auto& status = cluster_.status.consensus;
     status.role.reset();
-    status.lane = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
-    status.lane_error = "attempt 2: disk \"full\"";
+    status.thread_state = consensus::ConsensusStatus::ThreadState::kStoppedWithError;
+    status.thread_error = "attempt 2: disk \"full\"";
     cluster_.status.send_failures["http://b:6335/"] = {4, "refused", kInstant};
     const auto body_json = result("GET", "/cluster");
     EXPECT_NE(body_json.find(R"("leader":null,"role":null)"), std::string::npos) << body_json;
@@ -113,7 +113,7 @@ TEST_F(ClusterHandlerTest, ReportsConsensusErrorsAndSendFailures) {
                        R"("refused","latest_error_timestamp":"2023-11-14T22:13:20.123Z"}})"),
         std::string::npos)
         << body_json;
-    status.lane = consensus::ConsensusStatus::ThreadState::kStopped;
+    status.thread_state = consensus::ConsensusStatus::ThreadState::kStopped;
     EXPECT_NE(result("GET", "/cluster").find(R"({"consensus_thread_status":"stopped"})"),
               std::string::npos);
 }
@@ -311,7 +311,7 @@ TEST_F(ClusterHandlerTest, MetricsShowTheCluster) {
           "\ncluster_working_state{state=\"stopped\"} 0\n"}) {
         EXPECT_NE(text.find(line), std::string::npos) << line << text;
     }
-    cluster_.status.consensus.lane = consensus::ConsensusStatus::ThreadState::kStopped;
+    cluster_.status.consensus.thread_state = consensus::ConsensusStatus::ThreadState::kStopped;
     text = request("GET", "/metrics").body;
     EXPECT_NE(text.find("\ncluster_working_state{state=\"stopped\"} 1\n"), std::string::npos);
     EXPECT_EQ(text.find("cluster_last_update"), std::string::npos);

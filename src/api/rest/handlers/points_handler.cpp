@@ -24,8 +24,8 @@ Result<cluster::ReadContext> read_context(const Services& services, const Reques
     context.deadline = context.deadline.cancelled_by(request.disconnected);
     context.affinity = request.route_affinity;
     context.caller = request.caller;
-    context.room = services.response_budget.make();
-    responder.attach(context.room);
+    context.reservation = services.response_budget.make();
+    responder.attach(context.reservation);
     context.models = make_inference_context(request, responder);
     context.report = report_of(services, false, responder);
     return context;

@@ -87,7 +87,7 @@ class FakePoints final : public cluster::PointService {
         scrolled = std::move(request);
         if (failure) return reply(*failure);
         for (const auto& point : page.points) {
-            auto taken = context.room->take(point.payload_json.value_or("").size());
+            auto taken = context.reservation->take(point.payload_json.value_or("").size());
             if (!taken.ok()) return reply(std::move(taken).error());
         }
         reply(page);
@@ -304,7 +304,7 @@ class FakeCollections final : public cluster::CollectionService {
 
 class FakeHealth final : public cluster::HealthService {
   public:
-    void ask(Reply<cluster::ClusterHealthPtr> reply) override { reply(last()); }
+    void check_now(Reply<cluster::ClusterHealthPtr> reply) override { reply(last()); }
     [[nodiscard]] cluster::ClusterHealthPtr last() const override {
         return std::make_shared<const cluster::ClusterHealth>(health);
     }

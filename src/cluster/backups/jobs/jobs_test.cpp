@@ -73,8 +73,8 @@ class ChooseShardsTest : public ::testing::Test {
         create.name = "c";
         create.shards.emplace_back(ShardId(0), std::vector{primary_, follower_});
         for (const auto peer : {primary_, follower_})
-            EXPECT_TRUE(state_.apply({{}, meta::PutPeer{peer, "uri"}}).answer.ok());
-        EXPECT_TRUE(state_.apply({{}, create}).answer.ok());
+            EXPECT_TRUE(state_.apply({{}, meta::PutPeer{peer, "uri"}}).result.ok());
+        EXPECT_TRUE(state_.apply({{}, create}).result.ok());
         scope_.reachable = {primary_, follower_};
     }
     /// 0 if there is none.

@@ -187,21 +187,21 @@ Result<std::optional<replication::DivergentRange>> DivergentLogMerger::open_sour
         QD_ASSIGN(run.detached,
                   shard::DetachedReplica::open(source.directory, record.config, *deps_.shared));
     }
-    auto mark = run.detached->mark();
-    const bool unmerged = mark.has_value();
+    auto divergence_marker = run.detached->divergence();
+    const bool unmerged = divergence_marker.has_value();
     if (!unmerged) {
         // Either the merge ended just before the replica was closed, or its writes were superseded.
         QD_ASSIGN(const auto marker, shard::read_unmerged_marker(source.directory));
-        mark = marker.mark;
+        divergence_marker = marker.divergence;
     }
-    if (is_superseded(record, source.shard.shard, *mark) ||
+    if (is_superseded(record, source.shard.shard, *divergence_marker) ||
         (!unmerged && find_placement(record, source.shard.shard) == nullptr)) {
         return Error{ErrorCode::kPreconditionFailed,
                      "a forced promotion or a snapshot recovery superseded the writes"};
     }
     if (!unmerged) return MaybeRange();
-    return MaybeRange(
-        replication::DivergentRange{mark->applied, run.detached->last(), replication::kNoPeer});
+    return MaybeRange(replication::DivergentRange{divergence_marker->applied, run.detached->last(),
+                                                  replication::kNoPeer});
 }
 
 /// Reads the next page and turns it into one call for each shard that owns some of its points.

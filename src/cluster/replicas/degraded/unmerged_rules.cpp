@@ -48,9 +48,9 @@ bool allows_writes_without_quorum(const meta::CollectionRecord& record, std::siz
 }
 
 bool is_superseded(const meta::CollectionRecord& record, ShardId shard,
-                   const replication::DivergenceMarker& mark) {
+                   const replication::DivergenceMarker& divergence) {
     const auto* placement = find_placement(record, shard);
-    return placement != nullptr && placement->set.forced_promotions > mark.forced_promotions;
+    return placement != nullptr && placement->set.forced_promotions > divergence.forced_promotions;
 }
 
 Result<shard::PointRouter> route_unmerged(const meta::CollectionRecord& record, ShardId shard,

@@ -93,7 +93,7 @@ Result<std::vector<UnmergedShard>> UnmergedTracker::scan() const {
         const auto marker = shard::read_unmerged_marker(directory);
         const bool superseded =
             record && (storage::file_exists(superseded_file(directory)) ||
-                       (marker.ok() && is_superseded(*record, name.shard, marker->mark)));
+                       (marker.ok() && is_superseded(*record, name.shard, marker->divergence)));
         unmerged_shards.push_back({name, std::move(directory), quarantined, superseded, {}});
     };
     // Placed shards come first, so that one that moves to the quarantine meanwhile is not missed.
@@ -135,10 +135,10 @@ Status UnmergedTracker::remove(const std::string& directory) {
     // renamed directory counts as obsolete, and a removal that a crash interrupted is resumed.
     const std::filesystem::path path(directory);
     const auto name = path.filename().string();
-    const auto doomed =
+    const auto obsolete_path =
         name.starts_with("0-") ? directory : (path.parent_path() / ("0-0-0-" + name)).string();
-    if (doomed != directory) QD_TRY(storage::rename_durably(directory, doomed));
-    return storage::remove_tree(doomed);
+    if (obsolete_path != directory) QD_TRY(storage::rename_durably(directory, obsolete_path));
+    return storage::remove_tree(obsolete_path);
 }
 
 bool UnmergedTracker::set_failure(const std::string& directory, const std::string& failure) {

@@ -218,7 +218,9 @@ std::vector<ShardChange> FailoverController::next(const ReplicaSetTable& table,
     update_recovery_progress(table, now);
     count_transfers(table, now);
     const auto refusing = record_refused_connections(table, connection_refused, now);
-    const IsConnectionRefused cached_refusal = [&](PeerId peer) { return refusing.at(peer); };
+    const IsConnectionRefused cached_connection_refused = [&](PeerId peer) {
+        return refusing.at(peer);
+    };
     expire_degraded_primaries(refusing, now);
     awaiting_reports_ = awaiting_reports_ && !all_members_reported(table, refusing, now);
     if (awaiting_reports_) return {};
@@ -231,7 +233,7 @@ std::vector<ShardChange> FailoverController::next(const ReplicaSetTable& table,
             if (!it->second.unknown) mark_hold_unknown(shard, it->second.change);
             pending_changes_.erase(it);
         }
-        auto change = choose_change(shard, set, cached_refusal, now);
+        auto change = choose_change(shard, set, cached_connection_refused, now);
         if (!change) continue;
         begin_change(shard, set, *change, now);
         changes.push_back({shard, *change});
@@ -402,7 +404,7 @@ void FailoverController::update_recovery_progress(const ReplicaSetTable& table, 
             const auto report = peer_state->second.reports.find(shard);
             if (report == peer_state->second.reports.end()) continue;
             const auto appended = report->second.appended.seq;
-            if (starts || appended > progress.appended || report->second.filling)
+            if (starts || appended > progress.appended || report->second.resyncing)
                 progress.last_progress = now;
             progress.appended = starts ? appended : std::max(progress.appended, appended);
         }

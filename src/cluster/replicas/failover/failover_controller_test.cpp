@@ -434,13 +434,13 @@ TEST_F(FailoverControllerTest, KeepsCatchUpThatMakesProgress) {
     auto& set = table_.sets.at(shard_at(0)) = set_of(kOne, {kOne, kThree});
     set.find(kThree)->in_sync = false;
     set.find(kThree)->state = ReplicaState::kCatchingUp;
-    const auto send_heartbeat = [&](std::uint64_t appended, bool filling) {
+    const auto send_heartbeat = [&](std::uint64_t appended, bool resyncing) {
         PeerHeartbeat heartbeat;
         heartbeat.start = start_of(kThree);
         ShardReport shard_report{shard_at(0), {}};
         shard_report.report.start = heartbeat.start;
         shard_report.report.appended = {Epoch(1), OpSeq(appended)};
-        shard_report.report.filling = filling;
+        shard_report.report.resyncing = resyncing;
         heartbeat.shards.push_back(shard_report);
         controller_.on_report(kThree, heartbeat, table_, now_);
     };

@@ -24,12 +24,12 @@ InSyncShardCounts count_in_sync_shards(
     InSyncShardCounts counts;
     for (const auto& [shard, set] : shards) {
         if (!set->in_sync(self)) continue;
-        const bool shared =
+        const bool replicated =
             std::any_of(set->replicas.begin(), set->replicas.end(), [&](const auto& replica) {
                 return replica.in_sync && replica.peer != self &&
                        !is_unreachable_peer(replica.peer);
             });
-        ++(shared ? counts.shared : counts.alone);
+        ++(replicated ? counts.replicated : counts.unreplicated);
     }
     return counts;
 }
@@ -45,8 +45,8 @@ void leave_replica_sets(const ShutdownDependencies& deps, Duration timeout) {
     auto transfer_at = now() + kOlderLeaderFallbackDelay;
     auto counts = count_shards();
     log_info("cluster", "graceful_shutdown_started", "peer={} shards={} sole_replicas={}",
-             deps.self.value, counts.shared, counts.alone);
-    while (counts.shared > 0 && !deadline.passed()) {
+             deps.self.value, counts.replicated, counts.unreplicated);
+    while (counts.replicated > 0 && !deadline.passed()) {
         deps.control_loop->begin_shutdown();
         if (now() >= transfer_at) {
             deps.directory->transfer_leadership();
@@ -55,17 +55,17 @@ void leave_replica_sets(const ShutdownDependencies& deps, Duration timeout) {
         std::this_thread::sleep_for(kShutdownPollInterval);
         counts = count_shards();
     }
-    if (counts.shared > 0) {
+    if (counts.replicated > 0) {
         log_warn("cluster", "not_handed_over",
                  "peer={} shards={} reason=\"the leadership transfers did not finish in time\"",
-                 deps.self.value, counts.shared);
+                 deps.self.value, counts.replicated);
     }
-    if (counts.alone > 0) {
+    if (counts.unreplicated > 0) {
         log_info(
             "cluster", "only_copies_leave",
             "peer={} shards={} reason=\"no other in-sync replica is reachable, so these shards are "
             "unavailable until this peer is back\"",
-            deps.self.value, counts.alone);
+            deps.self.value, counts.unreplicated);
     }
 }
 

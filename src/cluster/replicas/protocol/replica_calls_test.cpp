@@ -88,7 +88,7 @@ TEST(ReplicaCalls, KeepsBytesOfHeartbeats) {
     expect_report([](auto& report) { report.fenced = true; }, "01");
     expect_report([](auto& report) { report.resigning = true; }, "02");
     expect_report([](auto& report) { report.start.value = 10; }, "04 0a00000000000000");
-    expect_report([](auto& report) { report.filling = true; }, "08");
+    expect_report([](auto& report) { report.resyncing = true; }, "08");
     expect_report([](auto& report) { report.is_listener = true; }, "10");
     expect_report([](auto& report) { report.full = true; }, "20");
     expect_report([](auto& report) { report.unindexed_vectors = 11; }, "40 0b");

@@ -371,7 +371,7 @@ std::vector<ShardReport> ReplicaDirectory::reports() const {
         // The replica's files are being swapped.
         if (!report && resyncing) report.emplace().start = deps_.start;
         if (!report) continue;
-        report->filling = resyncing;
+        report->resyncing = resyncing;
         report->is_listener = deps_.is_listener;
         // The controller compares the index backlogs while an in-sync replica is still indexing.
         const bool indexing =

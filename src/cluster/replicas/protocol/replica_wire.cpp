@@ -56,9 +56,9 @@ void serialize_replica_report(WireCodec& codec, replication::ReplicaReport& repo
     bool has_start = report.start != peer_start;
     auto& unindexed = report.unindexed_vectors;
     bool has_unindexed = unindexed.has_value();
-    serialize_flag_bits(
-        codec, {&report.fenced, &report.resigning, &has_start, &report.filling, &report.is_listener,
-                &report.full, &has_unindexed, &report.divergence});
+    serialize_flag_bits(codec,
+                        {&report.fenced, &report.resigning, &has_start, &report.resyncing,
+                         &report.is_listener, &report.full, &has_unindexed, &report.divergence});
     if (has_start) codec.u64(report.start);
     if (has_unindexed) codec.varint(unindexed ? *unindexed : unindexed.emplace());
 }

@@ -50,7 +50,7 @@ PeerHeartbeat full_report() {
         shard.report.applied = OpSeq(90 + i);
         shard.report.fenced = i == 1;
         shard.report.resigning = i == 2;
-        shard.report.filling = i == 0;
+        shard.report.resyncing = i == 0;
         report.shards.push_back(shard);
     }
     return report;

@@ -33,9 +33,9 @@ namespace qdrantd::cluster {
 [[nodiscard]] bool allows_writes_without_quorum(const meta::CollectionRecord& record,
                                                 std::size_t members);
 
-/// Whether a forced promotion or a snapshot recovery replaced the shard's state after `mark`.
+/// Whether a forced promotion or a snapshot recovery replaced the shard's state after `divergence`.
 [[nodiscard]] bool is_superseded(const meta::CollectionRecord& record, ShardId shard,
-                                 const replication::DivergenceMarker& mark);
+                                 const replication::DivergenceMarker& divergence);
 
 /// Routes each unmerged write of `shard` to the shard that owns its id now. `written_ring` is the
 /// ring at the time of the writes: a point that `shard` did not own then was a temporary duplicate

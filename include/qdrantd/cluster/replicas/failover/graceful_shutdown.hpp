@@ -19,8 +19,8 @@ namespace qdrantd::cluster {
 
 /// Counts the shards that have an in-sync replica on a peer.
 struct InSyncShardCounts {
-    std::size_t shared = 0;  // another in-sync replica is reachable
-    std::size_t alone = 0;   // no other in-sync replica is reachable
+    std::size_t replicated = 0;    // another in-sync replica is reachable
+    std::size_t unreplicated = 0;  // no other in-sync replica is reachable
     bool operator==(const InSyncShardCounts&) const = default;
 };
 [[nodiscard]] InSyncShardCounts count_in_sync_shards(

@@ -34,8 +34,8 @@ void append_thread_status(JsonWriter& out, std::string_view thread_state,
 }
 
 void append_thread_status(JsonWriter& out, const ConsensusStatus& status) {
-    append_thread_status(out, consensus::thread_state_name(status.lane), status.last_update_unix_ms,
-                         status.lane_error);
+    append_thread_status(out, consensus::thread_state_name(status.thread_state),
+                         status.last_update_unix_ms, status.thread_error);
 }
 
 /// The role is null until the first one is known.
@@ -79,7 +79,7 @@ void append_peer_details(JsonWriter& out, const consensus::PeerReport& report) {
          {"term", report.term},
          {"commit", report.commit},
          {"num_pending_operations", report.commit - std::min(report.commit, report.applied)}});
-    append_thread_status(out, report.lane, report.last_update_unix_ms, report.lane_error);
+    append_thread_status(out, report.thread_state, report.last_update_unix_ms, report.thread_error);
     append_metadata_state(out, report.applied, report.state_hash);
     out.end_object();
 }

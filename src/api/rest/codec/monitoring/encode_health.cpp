@@ -16,7 +16,7 @@ void append_finding(JsonWriter& out, const cluster::Finding& finding) {
                       {"shard_id", finding.shard},
                       {"peer_id", finding.peer}});
     if (const auto& replicas = finding.replicas)
-        out.members({{"copies", replicas->there}, {"copies_wanted", replicas->wanted}});
+        out.members({{"copies", replicas->serving}, {"copies_wanted", replicas->desired}});
     out.end_object();
 }
 

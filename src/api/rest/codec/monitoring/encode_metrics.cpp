@@ -227,7 +227,7 @@ void append_cluster_metrics(MetricText& out, const cluster::ClusterInfo& info) {
     out.gauge("cluster_enabled", "is cluster support enabled", info.enabled ? 1 : 0);
     if (!info.enabled) return;
     const auto& status = info.consensus;
-    const bool working = status.lane == ConsensusStatus::ThreadState::kWorking;
+    const bool working = status.thread_state == ConsensusStatus::ThreadState::kWorking;
     out.gauge("cluster_peers_total", "number of known peers", info.peers.size());
     out.counter("cluster_term", "current Raft term", status.term);
     out.begin("cluster_commit", "counter", "Raft commit index of this peer");
@@ -262,7 +262,7 @@ void append_health_metrics(MetricText& out, const cluster::ClusterHealth& health
               health.unresponsive.size());
     out.gauge("qdrantd_cluster_copies_missing", "replicas missing from the replication factor",
               health.replicas_missing);
-    const auto& resources = health.room;
+    const auto& resources = health.resources;
     if (resources.disk_bytes > 0) {
         out.gauge("qdrantd_disk_size_bytes", "size of the disk that holds the storage directory",
                   resources.disk_bytes);

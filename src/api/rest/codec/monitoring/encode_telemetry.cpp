@@ -383,7 +383,7 @@ void anonymize_telemetry(TelemetryData& data) {
     data.keys.clear();
     for (auto& [peer, uri] : data.cluster.peers)
         uri = anonymized(uri);
-    data.cluster.consensus.lane_error.clear();
+    data.cluster.consensus.thread_error.clear();
     for (auto* statistics : {&data.rest, &data.grpc}) {
         for (auto& entry : *statistics)
             entry.latency.count = rounded(entry.latency.count);

@@ -11,7 +11,7 @@
 
 namespace qdrantd::segment {
 
-QD_FUZZ_TARGET(effect_fuzz) {
+QD_FUZZ_TARGET(mutation_fuzz) {
     if (const auto mutation = decode_mutation(input); mutation.ok()) {
         std::string bytes;
         encode_mutation(*mutation, bytes);
