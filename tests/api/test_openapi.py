@@ -162,11 +162,16 @@ def test_operations_equal_the_route_table(document: Json) -> None:
 
 def test_every_field_that_a_decoder_reads_is_documented(document: Json) -> None:
     """Compares only names, which also covers the fields that no scenario sends."""
-    sources = [path for path in REST_SOURCES.rglob("*.cpp") if not path.stem.endswith(("_test", "_fuzz", "_bench"))]
-    lists = [found for path in sources for found in re.findall(r"array<Field, \w+>[^;]*;", path.read_text(encoding="utf-8"))]
-    decoded = {name for found in lists for name in re.findall(r'\{"(\w+)"[,}]', found)}
-    assert len(decoded) > 200, "the decoders list their fields in an unexpected form"
-    assert decoded - {name for schema in objects_in(document) for name in schema.get("properties", ())} == set()
+    config = REPOSITORY / "src" / "model" / "config"
+    decoders = [*REST_SOURCES.rglob("decode_*.cpp"), *config.glob("*_json.cpp"), config / "strict_mode.cpp", config / "quota.cpp"]
+    tables = [path.read_text(encoding="utf-8") for path in decoders if not path.stem.endswith("_test")]
+    for handler in REST_SOURCES.rglob("*_handler.cpp"):
+        tables += re.findall(r"read_object\([^;]*;", handler.read_text(encoding="utf-8"))
+    # A field is its name and the variable that receives it. The names of enum values are followed by a constant instead.
+    decoded = {name for table in tables for name in re.findall(r'\{+"(\w+)"(?:, "\w+"\})?,\s+(?!k[A-Z]|true|false)[a-z][\w.]*[,}]', table)}
+    assert len(decoded) > 280, "the decoders list their fields in an unexpected form"
+    only_stored = {"born", "changes"}
+    assert decoded - {name for schema in objects_in(document) for name in schema.get("properties", ())} == only_stored
 
 
 def test_the_manual_lists_the_routes_that_qdrant_lacks(document: Json) -> None:

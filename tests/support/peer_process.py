@@ -2,10 +2,14 @@
 """A cluster peer as a process. It keeps its ports across restarts and exposes its view of the cluster."""
 
 import contextlib
+import fcntl
+import functools
 import json
+import os
 import random
 import signal
 import socket
+import tempfile
 from pathlib import Path
 
 from support.rest_client import NoResponse
@@ -19,6 +23,12 @@ _allocated_ports: set[int] = set()
 TICK_MS = 50
 
 
+@functools.cache
+def _port_locks():
+    """A file in which a process locks one byte for each of its ports, so that concurrent test runs never choose the same one."""
+    return os.open(os.path.join(tempfile.gettempdir(), f"qdrantd-test-ports-{os.geteuid()}"), os.O_RDWR | os.O_CREAT, 0o600)
+
+
 def reserve_port():
     """A free port that stays free while its owner is down."""
     while True:
@@ -27,6 +37,7 @@ def reserve_port():
             continue
         with socket.socket() as probe:
             try:
+                fcntl.lockf(_port_locks(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
                 probe.bind(("127.0.0.1", port))
             except OSError:
                 continue
