@@ -349,11 +349,11 @@ TEST_F(ResolverTest, PayloadOperations) {
     EXPECT_EQ(patch.kind, Kind::kOverwrite);
     patch = only<segment::PatchPayload>(run(model::ClearPayload{ids({2})}));
     EXPECT_EQ(patch.kind, Kind::kClear);
-    patch = only<segment::PatchPayload>(run(model::DeletePayload{{model::JsonPath{}}, ids({2})}));
+    const auto key = model::JsonPath::parse("k").value();
+    patch = only<segment::PatchPayload>(run(model::DeletePayload{{key}, ids({2})}));
     EXPECT_EQ(patch.kind, Kind::kRemoveKeys);
     EXPECT_EQ(patch.keys.size(), 1U);
-    patch =
-        only<segment::PatchPayload>(run(model::SetPayload{payload, ids({1}), model::JsonPath{}}));
+    patch = only<segment::PatchPayload>(run(model::SetPayload{payload, ids({1}), key}));
     EXPECT_EQ(patch.kind, Kind::kMergeAt);
     EXPECT_EQ(patch.keys.size(), 1U);
     only<segment::NoOp>(run(model::ClearPayload{model::Filter{}}));
