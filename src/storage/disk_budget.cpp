@@ -126,6 +126,15 @@ bool DiskBudget::release(std::uint64_t release_count) {
     return true;
 }
 
+bool DiskBudget::release_for(const std::string& path, std::uint64_t release_count) {
+    if (release(release_count)) return true;
+    const std::lock_guard lock(mutex_);
+    if (!path.starts_with(directory_ + "/meta/") || !release_metadata_reserve()) return false;
+    next_commit_ = {};
+    commit_deletions();
+    return true;
+}
+
 /// Btrfs frees the space of deleted files only at the next commit, which older kernels do not
 /// trigger by themselves.
 bool DiskBudget::commit_deletions() {

@@ -124,6 +124,17 @@ TEST_F(DiskBudgetTest, AcquiresMetadataReserveWithAmpleSpaceAndReleasesOneFileAt
     EXPECT_EQ(directory_bytes(directory_), 0U);
 }
 
+/// A quota rejects writes although the file system reports free space.
+TEST_F(DiskBudgetTest, OnlyAFailedMetadataWriteReleasesTheMetadataReserve) {
+    free_ = 128 * kMebibyte;
+    const auto budget = started(1ULL << 60U);
+    EXPECT_FALSE(budget->release_for(directory_ + "/collections/1/0/store/000004.log", 0));
+    EXPECT_EQ(directory_bytes(directory_), 16 * kMebibyte);
+    for (const bool released : {true, true, false})
+        EXPECT_EQ(budget->release_for(directory_ + "/meta/000004.log", 0), released);
+    EXPECT_EQ(directory_bytes(directory_), 0U);
+}
+
 TEST_F(DiskBudgetTest, RequiresFreeSpaceForFilesAndHeadroom) {
     EXPECT_TRUE(require_free_space(directory_, 1, 1).ok());
     EXPECT_EQ(require_free_space(directory_, UINT64_MAX).error().code,

@@ -58,6 +58,9 @@ class DiskBudget {
     [[nodiscard]] std::uint64_t release_count() const { return release_count_.load(); }
     /// Returns true if space has been freed since `release_count` was read, so a retry may succeed.
     [[nodiscard]] bool release(std::uint64_t release_count);
+    /// Like release(), but a file of the metadata store may also use the metadata reserve. Under a
+    /// quota, only a failed write reveals that it is needed.
+    [[nodiscard]] bool release_for(const std::string& path, std::uint64_t release_count);
 
     /// Acquires or releases according to the free space. Call it before each metadata write.
     void maintain_metadata_reserve();

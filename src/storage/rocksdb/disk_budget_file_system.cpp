@@ -47,7 +47,7 @@ class DiskBudgetFile final : public rocksdb::FSWritableFileOwnerWrapper {
         if (!status.IsNoSpace()) return status;
         // The failed append may have written a prefix, which the wrapped file does not report.
         const auto begin = target()->GetFileSize(options, debug);
-        while (status.IsNoSpace() && budget_.release(releases)) {
+        while (status.IsNoSpace() && budget_.release_for(path_, releases)) {
             struct stat info {};
             if (::stat(path_.c_str(), &info) != 0) return status;
             const auto end = static_cast<std::uint64_t>(info.st_size);
