@@ -38,6 +38,7 @@ qd_module(index
     payload/payload_index.cpp
     payload/payload_index_values.cpp
     payload/payload_loader.cpp
+    postings/slot_bits.cpp
     postings/slot_list.cpp
     payload/match_bounds.cpp
     text/posting_list.cpp
@@ -63,6 +64,7 @@ qd_module(index
     payload/payload_index_property_test.cpp
     payload/payload_index_test.cpp
     payload/payload_index_values_test.cpp
+    postings/slot_bits_test.cpp
     postings/slot_list_test.cpp
     payload/match_bounds_test.cpp
     postings/sorted_postings_test.cpp

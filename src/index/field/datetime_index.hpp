@@ -16,14 +16,15 @@ class DatetimeIndex final : public FieldIndex {
 
     [[nodiscard]] MatchBounds find(const FieldClause& clause) const override {
         const auto* range = std::get_if<model::DatetimeRange>(&clause);
-        if (range == nullptr) return find_by_original_text(clause);
-        SlotUnionBuilder builder;
-        times_.gather(*range, builder);
-        return MatchBounds::exactly(builder.build());
+        return range ? find_range(*range, times_) : find_by_original_text(clause);
     }
     [[nodiscard]] CardinalityEstimate estimate(const FieldClause& clause) const override {
         const auto* range = std::get_if<model::DatetimeRange>(&clause);
         return range ? estimate_range(times_.count(*range)) : FieldIndex::estimate(clause);
+    }
+    [[nodiscard]] std::uint64_t range_entries(const FieldClause& clause) const override {
+        const auto* range = std::get_if<model::DatetimeRange>(&clause);
+        return range ? entries_to_read(times_.count(*range)) : 0;
     }
     [[nodiscard]] bool each_in_order(const ValueOrder& order,
                                      const ValueSink& sink) const override {

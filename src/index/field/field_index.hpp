@@ -88,6 +88,10 @@ class FieldIndex {
     [[nodiscard]] virtual MatchBounds find(const FieldClause& clause) const = 0;
     /// Cheaper than find() if the sizes of the posting lists suffice.
     [[nodiscard]] virtual CardinalityEstimate estimate(const FieldClause& clause) const;
+    /// The number of entries that find() reads for a range of sorted values, or else 0.
+    [[nodiscard]] virtual std::uint64_t range_entries(const FieldClause& /*clause*/) const {
+        return 0;
+    }
 
     /// Visits the values in any order. Returns false if the index cannot enumerate them.
     [[nodiscard]] virtual bool each_value(const ValueSink& /*sink*/) const { return false; }
@@ -139,6 +143,23 @@ class FieldIndex {
         }
         return list.is_except ? except_values(builder.build())
                               : MatchBounds::exactly(builder.build());
+    }
+    /// The cost of a range with `pairs` pairs of value and slot. If each slot has one value, a
+    /// range that covers most of them is found from the values outside it.
+    [[nodiscard]] std::uint64_t entries_to_read(std::uint64_t pairs) const {
+        return has_multi_valued() ? pairs : std::min(pairs, own_type_.cardinality() - pairs);
+    }
+    /// Finds the slots with a value in the range. `lists` are SortedPostings that together hold all
+    /// values of the own type.
+    template <typename Bounds, typename... Lists>
+    [[nodiscard]] MatchBounds find_range(const Bounds& range, const Lists&... lists) const {
+        SlotUnionBuilder builder;
+        if (const auto pairs = (lists.count(range) + ...); entries_to_read(pairs) == pairs) {
+            (lists.gather(range, builder), ...);
+            return MatchBounds::exactly(builder.build());
+        }
+        (lists.gather_outside(range, builder), ...);
+        return MatchBounds::exactly(own_type_ - builder.build());
     }
     /// Estimates the slots that have one of the values, assuming that few have several.
     template <typename Values, typename PostingsOf>

@@ -84,16 +84,10 @@ void NumberIndex::begin_bulk_load() {
     reals_.buffer_changes();
 }
 
-template <typename Bounds>
-MatchBounds NumberIndex::in_range(const Bounds& range) const {
-    SlotUnionBuilder builder;
-    integers_.gather(range, builder);
-    large_.gather(range, builder);
-    reals_.gather(range, builder);
-    return MatchBounds::exactly(builder.build());
-}
-
 MatchBounds NumberIndex::find(const FieldClause& clause) const {
+    const auto in_range = [this](const auto& range) {
+        return find_range(range, integers_, large_, reals_);
+    };
     if (const auto* range = std::get_if<model::Range>(&clause)) return in_range(*range);
     if (const auto* range = std::get_if<model::ExactRange>(&clause)) return in_range(*range);
     const auto list = ValueList<std::int64_t>::of(clause);
@@ -101,12 +95,21 @@ MatchBounds NumberIndex::find(const FieldClause& clause) const {
     return find_listed(*list, [this](std::int64_t value) { return integers_.find(value); });
 }
 
-CardinalityEstimate NumberIndex::estimate(const FieldClause& clause) const {
-    const auto of_range = [this](const auto& range) {
-        return estimate_range(integers_.count(range) + large_.count(range) + reals_.count(range));
+std::optional<std::uint64_t> NumberIndex::pairs_in(const FieldClause& clause) const {
+    const auto count = [this](const auto& range) {
+        return integers_.count(range) + large_.count(range) + reals_.count(range);
     };
-    if (const auto* range = std::get_if<model::Range>(&clause)) return of_range(*range);
-    if (const auto* range = std::get_if<model::ExactRange>(&clause)) return of_range(*range);
+    if (const auto* range = std::get_if<model::Range>(&clause)) return count(*range);
+    if (const auto* range = std::get_if<model::ExactRange>(&clause)) return count(*range);
+    return std::nullopt;
+}
+
+std::uint64_t NumberIndex::range_entries(const FieldClause& clause) const {
+    return entries_to_read(pairs_in(clause).value_or(0));
+}
+
+CardinalityEstimate NumberIndex::estimate(const FieldClause& clause) const {
+    if (const auto pairs = pairs_in(clause)) return estimate_range(*pairs);
     const auto list = ValueList<std::int64_t>::of(clause);
     if (!list || list->is_except) return FieldIndex::estimate(clause);
     return estimate_any(list->values, [this](std::int64_t value) { return integers_.find(value); });

@@ -22,6 +22,7 @@ class NumberIndex final : public FieldIndex {
 
     [[nodiscard]] MatchBounds find(const FieldClause& clause) const override;
     [[nodiscard]] CardinalityEstimate estimate(const FieldClause& clause) const override;
+    [[nodiscard]] std::uint64_t range_entries(const FieldClause& clause) const override;
     [[nodiscard]] bool each_value(const ValueSink& sink) const override;
     [[nodiscard]] bool each_in_order(const ValueOrder& order, const ValueSink& sink) const override;
     [[nodiscard]] std::size_t bytes() const override;
@@ -32,8 +33,8 @@ class NumberIndex final : public FieldIndex {
     void add(Slot slot, const model::ValueView& value) override;
     void erase(Slot slot, const model::ValueView& value) override;
 
-    template <typename Bounds>
-    [[nodiscard]] MatchBounds in_range(const Bounds& range) const;
+    /// Counts the pairs of value and slot in a range. Returns nullopt for other clauses.
+    [[nodiscard]] std::optional<std::uint64_t> pairs_in(const FieldClause& clause) const;
 
     const Counted counted_;
     SortedPostings<std::int64_t> integers_;

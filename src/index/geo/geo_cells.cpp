@@ -5,6 +5,8 @@
 #include <cmath>
 #include <utility>
 
+#include <qdrantd/index/slot_bits.hpp>
+
 namespace qdrantd::index {
 
 namespace {
@@ -184,9 +186,9 @@ MatchBounds GeoCells::find(const GeoArea& area) const {
                 }
             });
         });
-    Roaring inside(certain.size(), certain.data());
+    auto inside = bitmap_of_slots(std::move(certain));
     if (untested.empty()) return MatchBounds::exactly(std::move(inside));
-    auto possible = inside | Roaring(untested.size(), untested.data());
+    auto possible = inside | bitmap_of_slots(std::move(untested));
     return MatchBounds::between(std::move(inside), std::move(possible));
 }
 

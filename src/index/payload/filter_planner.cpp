@@ -10,11 +10,43 @@
 // about a condition that holds for missing values.
 #include "index/payload/filter_planner.hpp"
 
+#include <algorithm>
+
 #include <qdrantd/model/filter/match.hpp>
 
 namespace qdrantd::index {
 
 namespace {
+
+/// A range that takes fewer entries than this to evaluate is always read from its index.
+constexpr std::uint64_t kWideRangeEntriesMin = 32'768;
+/// Reading and checking one payload costs as much as reading this many entries of a range.
+constexpr std::uint64_t kEntriesPerPayloadRead = 2'000;
+
+/// The intersection of the parts of a filter so far.
+class Conjunction {
+  public:
+    explicit Conjunction(const Roaring& universe) : universe_(universe) {}
+
+    void add(MatchBounds part, bool is_negated = false) {
+        if (!all_) {
+            all_ = is_negated ? part.negated(universe_) : std::move(part);
+        } else {
+            all_ = is_negated ? MatchBounds::subtract(*all_, part, universe_)
+                              : MatchBounds::intersect(*all_, part);
+        }
+    }
+    [[nodiscard]] bool has_fewer_than(std::uint64_t slots) const {
+        return all_ && !all_->is_open() && all_->possible().cardinality() < slots;
+    }
+    [[nodiscard]] MatchBounds take() {
+        return all_ ? *std::move(all_) : MatchBounds::exactly(universe_);
+    }
+
+  private:
+    const Roaring& universe_;
+    std::optional<MatchBounds> all_;
+};
 
 bool allows_zero(const model::ValuesCount& bounds) {
     return model::within(bounds, std::uint64_t{0});
@@ -74,20 +106,44 @@ const PathIndex* FilterPlanner::ready(const model::JsonPath& path) const {
     return index && elements_ && index->rows.get() != elements_->rows ? nullptr : index;
 }
 
+std::uint64_t FilterPlanner::range_entries(const model::Condition& condition) const {
+    const auto* on = std::get_if<model::FieldCondition>(&condition);
+    const auto* index = on && !elements_ ? ready(on->key) : nullptr;
+    return index ? index->values->range_entries(on->clause) : 0;
+}
+
 MatchBounds FilterPlanner::evaluate(const model::Filter& filter) const {
-    std::vector<MatchBounds> parts;
-    for (const auto& condition : filter.must)
-        parts.push_back(evaluate(condition));
-    for (const auto& condition : filter.must_not)
-        parts.push_back(evaluate(condition).negated(universe_));
-    if (!filter.should.empty()) parts.push_back(any_of(filter.should));
+    struct WideRange {
+        std::uint64_t entries;
+        const model::Condition* condition;
+        bool is_negated;
+    };
+    std::vector<WideRange> wide;
+    Conjunction all(universe_);
+    for (const bool is_negated : {false, true}) {
+        for (const auto& condition : is_negated ? filter.must_not : filter.must) {
+            if (const auto entries = range_entries(condition); entries >= kWideRangeEntriesMin) {
+                wide.push_back({entries, &condition, is_negated});
+            } else {
+                all.add(evaluate(condition), is_negated);
+            }
+        }
+    }
+    if (!filter.should.empty()) all.add(any_of(filter.should));
     if (filter.min_should) {
         std::vector<MatchBounds> options;
         for (const auto& condition : filter.min_should->conditions)
             options.push_back(evaluate(condition));
-        parts.push_back(MatchBounds::at_least(options, filter.min_should->min_count, universe_));
+        all.add(MatchBounds::at_least(options, filter.min_should->min_count, universe_));
     }
-    return parts.empty() ? MatchBounds::exactly(universe_) : conjunction(parts);
+    // Wide ranges come last, because checking the payloads of a few candidates is cheaper.
+    std::sort(wide.begin(), wide.end(),
+              [](const WideRange& a, const WideRange& b) { return a.entries < b.entries; });
+    for (const auto& range : wide) {
+        const bool is_skipped = all.has_fewer_than(range.entries / kEntriesPerPayloadRead);
+        all.add(is_skipped ? MatchBounds::open() : evaluate(*range.condition), range.is_negated);
+    }
+    return all.take();
 }
 
 MatchBounds FilterPlanner::any_of(const std::vector<model::Condition>& conditions) const {

@@ -47,6 +47,8 @@ class FilterPlanner {
     void collect_field(const model::Condition& condition, const model::JsonPath* array,
                        FilterFields& fields) const;
     [[nodiscard]] MatchBounds evaluate(const model::Condition& condition) const;
+    /// See FieldIndex::range_entries(). Returns 0 for a condition that is not on an indexed field.
+    [[nodiscard]] std::uint64_t range_entries(const model::Condition& condition) const;
     [[nodiscard]] MatchBounds any_of(const std::vector<model::Condition>& conditions) const;
     /// Here and below, `path` is the full path from the payload root.
     [[nodiscard]] MatchBounds field(const model::JsonPath& path,

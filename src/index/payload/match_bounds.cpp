@@ -57,6 +57,13 @@ MatchBounds MatchBounds::intersect(const MatchBounds& a, const MatchBounds& b) {
     return between(a.certain_ & b.certain_, a.possible() & b.possible());
 }
 
+MatchBounds MatchBounds::subtract(const MatchBounds& a, const MatchBounds& b,
+                                  const Roaring& universe) {
+    if (a.is_open()) return intersect(a, b.negated(universe));
+    if (a.is_exact() && b.is_exact()) return exactly(a.certain_ - b.certain_);
+    return between(b.is_open() ? Roaring() : a.certain_ - b.possible(), a.possible() - b.certain_);
+}
+
 MatchBounds MatchBounds::unite(const MatchBounds& a, const MatchBounds& b) {
     if (a.is_exact() && b.is_exact()) return exactly(a.certain_ | b.certain_);
     if (a.is_open() || b.is_open()) return open(a.certain_ | b.certain_);

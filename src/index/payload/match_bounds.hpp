@@ -34,6 +34,9 @@ class MatchBounds {
     }
 
     static MatchBounds intersect(const MatchBounds& a, const MatchBounds& b);
+    /// Equals intersect(a, b.negated(universe)), but avoids the complement unless `a` is open.
+    static MatchBounds subtract(const MatchBounds& a, const MatchBounds& b,
+                                const Roaring& universe);
     static MatchBounds unite(const MatchBounds& a, const MatchBounds& b);
     /// Combines two sets of bounds on the same condition.
     static MatchBounds tighten(const MatchBounds& a, const MatchBounds& b);

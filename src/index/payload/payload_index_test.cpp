@@ -47,6 +47,24 @@ class PayloadIndexTest : public testing::Test {
     PayloadIndex payload_index;
 };
 
+TEST_F(PayloadIndexTest, SkipsAWideRangeOnlyForFewCandidates) {
+    constexpr Slot kSlots = 70'000;
+    index_field("n", FieldType::kInteger);
+    for (Slot slot = 0; slot < kSlots; ++slot)
+        payload_index.put(slot, R"({"n":)" + std::to_string(kSlots - 1 - slot) + "}");
+    const auto below = [](double bound) { return on("n", model::Range{.lt = bound}); };
+    const auto few = find({.must = {below(5)}, .must_not = {below(35'000)}});
+    EXPECT_FALSE(few->exact);
+    EXPECT_EQ(slots(few), (Slots{69'995, 69'996, 69'997, 69'998, 69'999}));
+    const auto many = find({.must = {below(60'000)}, .must_not = {below(35'000)}});
+    EXPECT_TRUE(many->exact);
+    EXPECT_EQ(many->slots.cardinality(), 25'000U);
+    EXPECT_EQ(many->slots.minimum(), 10'000U);
+    EXPECT_EQ(many->slots.maximum(), 34'999U);
+    const auto none = find({.must = {below(35'000), below(0)}});
+    EXPECT_TRUE(none->exact && none->slots.isEmpty());
+}
+
 TEST_F(PayloadIndexTest, MatchesValuesOfMixedTypes) {
     index_field("a", FieldType::kInteger);
     index_field("a[].b", FieldType::kInteger);

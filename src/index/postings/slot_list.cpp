@@ -2,8 +2,9 @@
 #include "index/postings/slot_list.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
+
+#include <qdrantd/index/slot_bits.hpp>
 
 namespace qdrantd::index {
 
@@ -11,25 +12,6 @@ namespace {
 
 constexpr std::size_t kArraySizeMax = 64;
 constexpr std::uint32_t kMeasureAfter = 256;
-constexpr std::size_t kRadixFrom = 4096;  // Below this size, std::sort is as fast.
-
-/// An LSD radix sort with three digits of 11 bits.
-void radix_sort(std::vector<Slot>& slots) {
-    constexpr unsigned kBits = 11;
-    constexpr std::uint32_t kMask = (1U << kBits) - 1;
-    std::vector<Slot> other(slots.size());
-    for (unsigned shift = 0; shift < 32; shift += kBits) {
-        std::array<std::size_t, kMask + 1> start{};
-        for (const auto slot : slots)
-            ++start[(slot >> shift) & kMask];
-        std::size_t sum = 0;
-        for (auto& offset : start)
-            sum += std::exchange(offset, sum);
-        for (const auto slot : slots)
-            other[start[(slot >> shift) & kMask]++] = slot;
-        slots.swap(other);
-    }
-}
 
 }  // namespace
 
@@ -128,25 +110,17 @@ void SlotList::Many::changed() {
     set_bytes = set->getSizeInBytes(false);
 }
 
-void SlotUnionBuilder::add(const SlotList& list) {
-    if (list.size_ == 0) return;
-    if (!list.many_) {
-        loose_.push_back(list.only_);
-    } else if (list.many_->set) {
-        sets_.push_back(&*list.many_->set);
+void SlotUnionBuilder::add_many(const SlotList::Many& many) {
+    if (many.set) {
+        sets_.push_back(&*many.set);
     } else {
-        loose_.insert(loose_.end(), list.many_->few.begin(), list.many_->few.end());
+        loose_.insert(loose_.end(), many.few.begin(), many.few.end());
     }
 }
 
 Roaring SlotUnionBuilder::build() {
     if (loose_.empty() && sets_.size() == 1) return *sets_.front();
-    if (loose_.size() >= kRadixFrom) {
-        radix_sort(loose_);
-    } else {
-        std::sort(loose_.begin(), loose_.end());
-    }
-    Roaring all(loose_.size(), loose_.data());
+    auto all = bitmap_of_slots(std::move(loose_));
     if (sets_.empty()) return all;
     sets_.push_back(&all);
     return Roaring::fastunion(sets_.size(), sets_.data());

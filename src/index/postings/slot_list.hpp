@@ -51,10 +51,16 @@ class SlotList {
 /// Builds the union of many slot lists as a bitmap. Borrows the lists until build().
 class SlotUnionBuilder {
   public:
-    void add(const SlotList& list);
+    void add(const SlotList& list) {
+        if (list.many_) return add_many(*list.many_);
+        if (list.size_ != 0) loose_.push_back(list.only_);
+    }
+    /// Call once.
     [[nodiscard]] Roaring build();
 
   private:
+    void add_many(const SlotList::Many& many);
+
     std::vector<Slot> loose_;
     std::vector<const Roaring*> sets_;
 };

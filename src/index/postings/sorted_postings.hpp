@@ -10,11 +10,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include <qdrantd/model/filter/match.hpp>
 
+#include "index/postings/radix_sort.hpp"
 #include "index/postings/slot_list.hpp"
 
 namespace qdrantd::index {
@@ -66,8 +68,7 @@ class SortedPostings {
     [[nodiscard]] Changes take_buffered() { return std::exchange(*buffered_, {}); }
     /// Builds the postings that result from applying `changes` to empty ones.
     [[nodiscard]] static SortedPostings from_changes(Changes changes) {
-        std::stable_sort(changes.begin(), changes.end(),
-                         [](const Change& a, const Change& b) { return a.value < b.value; });
+        radix_sort(changes, [](const Change& change) { return radix_key(change.value); });
         SortedPostings sorted;
         for (auto change = changes.begin(); change != changes.end();) {
             Entry entry{change->value, {}};
@@ -106,21 +107,30 @@ class SortedPostings {
 
     template <typename Bounds = model::Range>
     void gather(const Bounds& range, SlotUnionBuilder& out) const {
-        scan(
-            range, [&](const Entry& entry) { out.add(entry.slots); },
-            [](const Block&) { return false; });
+        const auto [begin, end] = positions_of(range);
+        gather_between(begin, end, out);
+    }
+    /// Gathers the values that are not in the range.
+    template <typename Bounds = model::Range>
+    void gather_outside(const Bounds& range, SlotUnionBuilder& out) const {
+        const auto [begin, end] = positions_of(range);
+        gather_between({}, begin, out);
+        gather_between(end, {blocks_.size(), 0}, out);
     }
 
     /// Counts the (value, slot) pairs in the range, without reading blocks that it fully covers.
     template <typename Bounds = model::Range>
     [[nodiscard]] std::uint64_t count(const Bounds& range) const {
         std::uint64_t sum = 0;
-        scan(
-            range, [&](const Entry& entry) { sum += entry.slots.size(); },
-            [&](const Block& block) {
+        const auto [begin, end] = positions_of(range);
+        each_block(begin, end, [&](const Block& block, std::span<const Entry> entries) {
+            if (entries.size() == block.entries.size()) {
                 sum += block.members;
-                return true;
-            });
+                return;
+            }
+            for (const auto& entry : entries)
+                sum += entry.slots.size();
+        });
         return sum;
     }
 
@@ -150,6 +160,10 @@ class SortedPostings {
     struct Block {
         std::vector<Entry> entries;
         std::uint64_t members = 0;
+    };
+    struct Position {
+        std::size_t block = 0, entry = 0;
+        auto operator<=>(const Position&) const = default;
     };
 
     /// Returns the block in which the value belongs. REQUIRES: there is at least one block.
@@ -202,25 +216,39 @@ class SortedPostings {
                (range.lte && !(model::compare_numbers(value, *range.lte) <= 0));
     }
 
-    /// Passes each block that lies entirely inside the range to `on_block`. Passes the entries of
-    /// the other blocks, and of those for which `on_block` returns false, to `on_entry`.
-    template <typename Bounds, typename OnEntry, typename OnBlock>
-    void scan(const Bounds& range, OnEntry on_entry, OnBlock on_block) const {
-        const auto inside = [&](const Entry& e) { return model::within(range, e.value); };
-        auto block = std::partition_point(blocks_.begin(), blocks_.end(), [&](const Block& b) {
-            return is_below(range, b.entries.back().value);
-        });
-        for (; block != blocks_.end(); ++block) {
-            const auto& entries = block->entries;
-            const bool to_the_end = inside(entries.back());
-            if (to_the_end && inside(entries.front()) && on_block(*block)) continue;
-            auto entry = std::partition_point(entries.begin(), entries.end(), [&](const Entry& e) {
-                return is_below(range, e.value);
-            });
-            for (; entry != entries.end() && inside(*entry); ++entry)
-                on_entry(*entry);
-            if (!to_the_end) break;
+    /// Returns the first entry for which `is_before` is false, or {blocks_.size(), 0}.
+    template <typename IsBefore>
+    [[nodiscard]] Position first_not(IsBefore is_before) const {
+        const auto block = std::partition_point(
+            blocks_.begin(), blocks_.end(),
+            [&](const Block& candidate) { return is_before(candidate.entries.back()); });
+        if (block == blocks_.end()) return {blocks_.size(), 0};
+        const auto entry =
+            std::partition_point(block->entries.begin(), block->entries.end(), is_before);
+        return {static_cast<std::size_t>(block - blocks_.begin()),
+                static_cast<std::size_t>(entry - block->entries.begin())};
+    }
+    /// Returns the first entry of the range and the first one after it.
+    template <typename Bounds>
+    [[nodiscard]] std::pair<Position, Position> positions_of(const Bounds& range) const {
+        const auto begin = first_not([&](const Entry& e) { return is_below(range, e.value); });
+        const auto end = first_not([&](const Entry& e) { return !is_above(range, e.value); });
+        return {begin, std::max(begin, end)};
+    }
+    /// Visits each block with those of its entries that lie in [begin, end).
+    template <typename Visit>
+    void each_block(Position begin, Position end, Visit visit) const {
+        for (auto at = begin; at < end; at = {at.block + 1, 0}) {
+            const auto& block = blocks_[at.block];
+            const auto stop = at.block == end.block ? end.entry : block.entries.size();
+            visit(block, std::span(block.entries).subspan(at.entry, stop - at.entry));
         }
+    }
+    void gather_between(Position begin, Position end, SlotUnionBuilder& out) const {
+        each_block(begin, end, [&](const Block& /*block*/, std::span<const Entry> entries) {
+            for (const auto& entry : entries)
+                out.add(entry.slots);
+        });
     }
 
     std::vector<Block> blocks_;
@@ -267,28 +295,14 @@ template <typename Value>
 template <typename Bounds>
 typename SortedPostings<Value>::Cursor SortedPostings<Value>::from(const Bounds& range,
                                                                    bool descending) const {
-    const auto below = [&](const Entry& entry) { return is_below(range, entry.value); };
-    const auto fits = [&](const Entry& entry) { return !is_above(range, entry.value); };
-    const auto position = [](const auto& list, const auto& at) {
-        return static_cast<std::size_t>(at - list.begin());
-    };
     if (!descending) {
-        const auto block = std::partition_point(
-            blocks_.begin(), blocks_.end(),
-            [&](const Block& candidate) { return below(candidate.entries.back()); });
-        if (block == blocks_.end()) return {*this, blocks_.size(), 0, descending};
-        const auto& entries = block->entries;
-        const auto entry = std::partition_point(entries.begin(), entries.end(), below);
-        return {*this, position(blocks_, block), position(entries, entry), descending};
+        const auto first = first_not([&](const Entry& e) { return is_below(range, e.value); });
+        return {*this, first.block, first.entry, descending};
     }
-    const auto after = std::partition_point(
-        blocks_.begin(), blocks_.end(),
-        [&](const Block& candidate) { return fits(candidate.entries.front()); });
-    if (after == blocks_.begin()) return {*this, blocks_.size(), 0, descending};
-    const auto block = after - 1;
-    const auto& entries = block->entries;
-    const auto entry = std::partition_point(entries.begin(), entries.end(), fits) - 1;
-    return {*this, position(blocks_, block), position(entries, entry), descending};
+    const auto end = first_not([&](const Entry& e) { return !is_above(range, e.value); });
+    Cursor cursor(*this, end.block, end.entry, descending);
+    cursor.next();  // Steps back to the last entry before `end`, if there is one.
+    return cursor;
 }
 
 }  // namespace qdrantd::index

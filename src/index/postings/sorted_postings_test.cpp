@@ -65,13 +65,17 @@ TEST(SortedPostings, BehavesLikeASetOfPairs) {
         SlotUnionBuilder builder;
         postings.gather(range, builder);
         const auto found = builder.build();
-        std::set<Slot> expected;
+        SlotUnionBuilder others;
+        postings.gather_outside(range, others);
+        const auto outside = others.build();
+        std::set<Slot> expected, expected_outside;
         std::uint64_t count = 0;
         for (const auto& [v, s] : pairs) {
-            if (!model::within(range, static_cast<double>(v))) continue;
-            expected.insert(s);
-            ++count;
+            const bool is_inside = model::within(range, static_cast<double>(v));
+            (is_inside ? expected : expected_outside).insert(s);
+            if (is_inside) ++count;
         }
+        ASSERT_EQ(std::set<Slot>(outside.begin(), outside.end()), expected_outside) << step;
         ASSERT_EQ(std::set<Slot>(found.begin(), found.end()), expected) << step;
         ASSERT_EQ(postings.count(range), count) << step;
         const auto* slots = postings.find(value);

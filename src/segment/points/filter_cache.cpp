@@ -2,9 +2,9 @@
 #include "segment/points/filter_cache.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
+#include <qdrantd/index/slot_bits.hpp>
 #include <qdrantd/model/wire.hpp>
 
 namespace qdrantd::segment {
@@ -36,18 +36,7 @@ bool is_cacheable(const model::Filter& filter) {
 }  // namespace
 
 const std::vector<std::uint64_t>& FilterCandidates::bits() const {
-    std::call_once(bits_once_, [this] {
-        constexpr std::uint32_t kReadBatch = 1024;
-        std::vector<std::uint64_t> words(end_ / 64 + 1, 0);
-        std::array<Slot, kReadBatch> batch;
-        auto at = slots.begin();
-        while (const auto count = roaring_read_uint32_iterator(&at.i, batch.data(), kReadBatch)) {
-            for (std::uint32_t i = 0; i < count && batch[i] < end_; ++i)
-                words[batch[i] / 64] |= std::uint64_t{1} << (batch[i] % 64);
-            if (batch[count - 1] >= end_) break;
-        }
-        bits_ = std::move(words);
-    });
+    std::call_once(bits_once_, [this] { bits_ = index::bits_of(slots, end_); });
     return bits_;
 }
 

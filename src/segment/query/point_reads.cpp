@@ -58,6 +58,19 @@ Status append_matching(ReadContext& read, PointFilter& filter, std::span<const S
     return {};
 }
 
+/// REQUIRES: `tombstoned` has every slot of `slots` that was tombstoned before the read's view.
+Result<std::uint64_t> count_visible(ReadContext& read, const Roaring& slots,
+                                    const Roaring& tombstoned) {
+    QD_TRY(read.check_now());
+    const auto end = read.view().slots();
+    std::uint64_t count = end == 0 ? 0 : slots.rank(end - 1);
+    for (const auto suspects = slots & tombstoned; const auto slot : suspects) {
+        if (slot < end && !read.is_visible(slot)) --count;
+    }
+    read.report().matched_all = true;
+    return count;
+}
+
 struct FacetOrder {
     bool operator()(const model::FacetHit& a, const model::FacetHit& b) const {
         return a.count != b.count ? a.count > b.count : a.value < b.value;
@@ -195,9 +208,13 @@ Result<std::uint64_t> run_count(ReadContext& read, const model::CountRequest& re
         QD_TRY(read.check_now());
         return *report.estimated;
     }
+    // A slot that is purged after this call is still in the set, and one that was purged before it
+    // is not among the candidates.
+    const auto tombstoned = read.points().tombstoned();
     PointFilter filter(read, request.filter);
     report.strategy = filter.needs_payload() ? model::ReadStrategy::kPayloadScan
                                              : model::ReadStrategy::kPayloadIndex;
+    if (filter.is_exact()) return count_visible(read, filter.candidates()->slots, tombstoned);
     std::uint64_t count = 0;
     QD_TRY(filter.each_match([&](Slot) { ++count; }));
     return count;
