@@ -38,6 +38,8 @@ qd_module(index
     payload/payload_index.cpp
     payload/payload_index_values.cpp
     payload/payload_loader.cpp
+    payload/value_codec.cpp
+    payload/value_records.cpp
     postings/slot_bits.cpp
     postings/slot_list.cpp
     payload/match_bounds.cpp

@@ -18,6 +18,7 @@ qd_module(segment
     persist/checkpointer.cpp
     persist/chunk_files.cpp
     persist/closed_segment.cpp
+    persist/index_values_file.cpp
     persist/mapped_chunks.cpp
     persist/points_file.cpp
     persist/quantized_files.cpp

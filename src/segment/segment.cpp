@@ -34,7 +34,7 @@ struct Segment::Components {
     PointTable points{vectors};
     IndexedPayloads payloads{options, points};
     SegmentWriter writer{options.number, points, vectors, payloads};
-    Checkpointer checkpointer{options, points, vectors};
+    Checkpointer checkpointer{options, points, vectors, payloads};
     /// Exists until finish_replay().
     std::optional<SegmentLoader> loader{std::in_place, options, points, vectors, payloads};
 };

@@ -15,6 +15,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -87,6 +88,20 @@ struct TextHit {
     float score = 0;
 };
 
+/// Determines which values an index receives from a payload.
+struct SavedField {
+    model::JsonPath path;
+    std::optional<model::JsonPath> nested;
+    bool operator<(const SavedField& other) const {
+        return std::tie(path, nested) < std::tie(other.path, other.nested);
+    }
+};
+using SlotsByField = std::map<SavedField, Roaring>;
+
+/// The values of all index types except text are saved (value_records.hpp). A text index spends its
+/// loading time on tokens and posting lists, so saving the texts would gain little.
+enum class LoadedFields { kSaved, kAll };
+
 class PayloadIndex {
   public:
     PayloadIndex();
@@ -110,14 +125,24 @@ class PayloadIndex {
     /// Like put(), but for a single field that is being built. Idempotent.
     void put_field(const model::JsonPath& path, Slot slot, std::string_view payload_json);
 
-    // When a segment is opened, each thread that reads its payloads adds them through its own
-    // PayloadLoader, concurrently with all other changes.
+    // When a segment is opened, the saved records are loaded first. Each thread that reads the
+    // remaining payloads adds them through its own PayloadLoader. Both run concurrently with all
+    // other changes.
 
     /// Declares the existing `slots`, in ascending order. The fields added so far are not queryable
     /// until end_loading(). REQUIRES: nothing has been put yet.
     void begin_loading(std::span<const Slot> slots);
-    /// Call once. REQUIRES: every payload has been loaded, or its slot has changed since.
-    void end_loading();
+    /// Loads the entries of a record whose slots have not been written since, according to
+    /// `last_write`. Returns the number of all its entries, or kFormat.
+    Result<std::size_t> load_record(std::string_view record,
+                                    const std::function<OpSeq(Slot)>& last_write);
+    /// Returns the slots that at least one of the fields still lacks, in ascending order.
+    [[nodiscard]] std::vector<Slot> unloaded_slots(LoadedFields fields) const;
+    /// REQUIRES: the payload of each of those slots has been loaded, or has changed since.
+    void end_loading(LoadedFields fields = LoadedFields::kAll);
+    /// Returns all ready fields whose values are saved, each with the slots that it has indexed
+    /// from payloads since the previous call.
+    [[nodiscard]] SlotsByField take_unsaved();
     [[nodiscard]] bool is_loading(const model::JsonPath& path) const;
     /// Whether the filter refers to a field that is still loading.
     [[nodiscard]] bool is_loading(const model::Filter& filter) const;

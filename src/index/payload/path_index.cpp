@@ -25,7 +25,7 @@ void FieldExtractor::read(const model::PayloadReader& payload, ExtractedPath& ou
         payload.values_at(path, out.all.front().values);
         out.count = 1;
     }
-    for (std::size_t i = 0; i < out.count; ++i)
+    for (std::size_t i = 0; index && i < out.count; ++i)
         index->read(out.all[i]);
 }
 
@@ -42,7 +42,15 @@ bool PathIndex::in_files() const {
     return schema.on_disk.value_or(false);
 }
 
-void PathIndex::put(Slot slot, const ExtractedPath& extracted) {
+void PathIndex::load(Slot slot, const ExtractedPath& extracted, Source source) {
+    // If the rows differ, another index on the array has already seen a newer payload, which the
+    // writer will index here too.
+    if (is_unloaded(slot) && reassign_rows(slot, extracted)) put(slot, extracted, source);
+}
+
+void PathIndex::put(Slot slot, const ExtractedPath& extracted, Source source) {
+    mark_loaded(slot);
+    if (source == Source::kPayload && is_saved()) unsaved.add(slot);
     const FileBackedHeap::Scope scope(in_files());
     const auto range = rows ? rows->of(slot) : ElementRows::Range{slot, 1};
     for (std::uint32_t i = 0; i < range.count; ++i) {
@@ -52,6 +60,7 @@ void PathIndex::put(Slot slot, const ExtractedPath& extracted) {
 }
 
 void PathIndex::remove(Slot slot, const ExtractedPath& extracted) {
+    if (is_unloaded(slot)) return mark_loaded(slot);
     const FileBackedHeap::Scope scope(in_files());
     const auto range = rows ? rows->of(slot) : ElementRows::Range{slot, 1};
     for (std::uint32_t i = 0; i < range.count; ++i) {

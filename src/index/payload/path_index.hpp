@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include <qdrantd/index/slot_bits.hpp>
 #include <qdrantd/model/point/payload_reader.hpp>
 
 #include "index/field/field_index.hpp"
@@ -30,7 +31,7 @@ struct ExtractedPath {
 /// Extracts the values of one path from payloads.
 struct FieldExtractor {
     model::JsonPath path;
-    std::shared_ptr<const FieldIndex> index;
+    std::shared_ptr<const FieldIndex> index;  // If null, texts are not tokenized.
     /// The array whose objects are indexed individually, and the path within each object.
     std::optional<model::JsonPath> array, inner;
 
@@ -39,10 +40,13 @@ struct FieldExtractor {
 using FieldExtractors = std::vector<FieldExtractor>;
 
 struct PathIndex {
+    enum class Source { kPayload, kRecord };
+
     model::FieldSchema schema;
     bool ready = false;
-    // The slots in PayloadIndex::Impl::unloaded are still missing.
     bool is_loading_payloads = false;
+    SlotBits unloaded;  // The slots that are still missing while the index loads.
+    Roaring unsaved;    // See PayloadIndex::take_unsaved().
     std::shared_ptr<FieldIndex> values;
     PresenceIndex presence;
     std::shared_ptr<ElementRows> rows;  // Null if whole points are indexed.
@@ -51,9 +55,22 @@ struct PathIndex {
     /// which means that its payload has changed and the writer is about to index it.
     bool reassign_rows(Slot slot, const ExtractedPath& extracted) const;
     /// REQUIRES: the slot's rows have been assigned for `extracted`.
-    void put(Slot slot, const ExtractedPath& extracted);
-    /// REQUIRES: `extracted` equals what was put.
+    void put(Slot slot, const ExtractedPath& extracted, Source source = Source::kPayload);
+    /// REQUIRES: `extracted` equals what was put, unless the slot is unloaded.
     void remove(Slot slot, const ExtractedPath& extracted);
+    /// Puts a slot that is unloaded, and ignores any other.
+    void load(Slot slot, const ExtractedPath& extracted, Source source);
+    [[nodiscard]] bool is_unloaded(Slot slot) const {
+        return slot / 64 < unloaded.size() && ((unloaded[slot / 64] >> (slot % 64)) & 1) != 0;
+    }
+    void mark_loaded(Slot slot) {
+        if (is_unloaded(slot)) unloaded[slot / 64] ^= std::uint64_t{1} << (slot % 64);
+    }
+    /// See LoadedFields.
+    [[nodiscard]] bool is_saved() const { return schema.type != model::FieldType::kText; }
+    [[nodiscard]] bool is_loading(LoadedFields fields) const {
+        return is_loading_payloads && (fields == LoadedFields::kAll || is_saved());
+    }
     /// Whether the index, apart from its bitmaps, is backed by files rather than anonymous memory.
     [[nodiscard]] bool in_files() const;
     [[nodiscard]] bool is_queryable() const { return ready && (!rows || rows->complete()); }

@@ -108,13 +108,9 @@ void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old_p
             for (auto& [path, index] : paths)
                 work(index, number++);
         };
-        const bool was_unloaded = is_unloaded(slot);
-        if (old_payload) {
-            for_each_index([&](auto& index, auto i) {
-                if (!(was_unloaded && index.is_loading_payloads))
-                    index.remove(slot, buffers.old_payload.paths[i]);
-            });
-        }
+        if (old_payload)
+            for_each_index(
+                [&](auto& index, auto i) { index.remove(slot, buffers.old_payload.paths[i]); });
         for_each_index([&](auto& index, auto i) {
             if (!index.rows) return;
             index.rows->place(
@@ -124,7 +120,6 @@ void PayloadIndex::Impl::change(Slot slot, std::optional<std::string_view> old_p
         if (new_payload)
             for_each_index(
                 [&](auto& index, auto i) { index.put(slot, buffers.new_payload.paths[i]); });
-        if (was_unloaded) unloaded[slot] = false;
     }
     buffers.trim(std::max(old_payload.value_or("").size(), new_payload.value_or("").size()));
 }

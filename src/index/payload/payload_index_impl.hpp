@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The internal state of PayloadIndex. It is shared by payload_index.cpp (updates and filters),
-// payload_index_values.cpp (facets, ordering and BM25) and payload_loader.cpp.
+// payload_index_values.cpp (facets, ordering and BM25), payload_loader.cpp and value_records.cpp.
 #pragma once
 
 #include <memory>
@@ -60,11 +60,8 @@ struct PayloadIndex::Impl {
                 std::optional<std::string_view> new_payload);
     /// Call after changing `paths`. REQUIRES: the write lock is held.
     void refresh_paths();
-    /// Returns the extractors of the loading fields. REQUIRES: a lock is held, as for the next.
+    /// Returns the extractors of the loading fields. REQUIRES: a lock is held.
     [[nodiscard]] FieldExtractors fields_to_load() const;
-    [[nodiscard]] bool is_unloaded(Slot slot) const {
-        return slot < unloaded.size() && unloaded[slot];
-    }
 
     std::mutex turnstile;
     std::shared_mutex mutex;
@@ -73,8 +70,7 @@ struct PayloadIndex::Impl {
     // In the order of `paths`; null if there are none.
     std::shared_ptr<const FieldExtractors> extractors;
     std::shared_ptr<const model::IndexedFields> indexed_fields;  // Only ready fields.
-    Roaring universe;            // Slots that were put and not removed.
-    std::vector<bool> unloaded;  // Slots that the loading fields still lack.
+    Roaring universe;  // Slots that were put and not removed.
 };
 
 }  // namespace qdrantd::index

@@ -7,6 +7,7 @@
 
 #include <qdrantd/base/random.hpp>
 #include <qdrantd/index/payload_index.hpp>
+#include <qdrantd/index/value_records.hpp>
 #include <qdrantd/model/filter/filter_eval.hpp>
 #include <qdrantd/model/point/payload.hpp>
 
@@ -264,6 +265,7 @@ struct World {
         }
         index.begin_loading(slots);
         const auto opened = payloads;
+        if (g.random.chance(0.7)) load_records(g, opened);
         PayloadLoader loaders[2] = {PayloadLoader(index), PayloadLoader(index)};
         for (const auto slot : slots) {
             if (g.random.chance(0.3)) change(g);
@@ -277,6 +279,29 @@ struct World {
         for (auto& loader : loaders)
             loader.flush();
         index.end_loading();
+    }
+    /// Loads records in which some slots are missing, and some have been written since.
+    void load_records(Generator& g, const std::map<Slot, std::string>& opened) {
+        SlotsByField fields;
+        for (const auto* path : kPaths) {
+            const auto parsed = *JsonPath::parse(path);
+            fields[{parsed, g.schema(parsed).nested}].addRange(g.random.below(5), 40);
+        }
+        std::string bytes;
+        ValueRecordWriter writer(fields, OpSeq(7), bytes);
+        Roaring stale;
+        for (const auto& [slot, json] : opened) {
+            if (g.random.chance(0.2)) stale.add(slot);
+            writer.add(slot, stale.contains(slot) ? g.payload() : json);
+        }
+        writer.finish();
+        const auto last_write = [&](Slot slot) { return OpSeq(stale.contains(slot) ? 8 : 7); };
+        std::string_view rest = bytes;
+        while (const auto record = take_value_record(rest)) {
+            change(g);
+            EXPECT_TRUE(index.load_record(*record, last_write).ok());
+        }
+        EXPECT_TRUE(rest.empty());
     }
     void build(Generator& g) {
         const auto path = *JsonPath::parse(kPaths[g.random.below(std::size(kPaths))]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Loads the payload indexes of a newly opened segment. A slot stays unloaded until its payload
-// arrives from a loader or from a writer. Whichever comes first indexes it, and a later loader
+// Loads the payload indexes of a newly opened segment. A slot stays unloaded until its values
+// arrive from a record, a loader or a writer. Whichever comes first indexes it, and a later loader
 // skips it.
 #include <algorithm>
 
@@ -37,18 +37,27 @@ void PayloadIndex::begin_loading(std::span<const Slot> slots) {
             index.ready = true;
         return impl_->refresh_paths();
     }
-    impl_->unloaded.resize(slots.back() + std::size_t{1});
-    for (const auto slot : slots)
-        impl_->unloaded[slot] = true;
+    const auto unloaded = bits_of(impl_->universe, slots.back() + 1);
     for (auto& [path, index] : impl_->paths) {
         index.is_loading_payloads = true;
+        index.unloaded = unloaded;
         index.ready = false;
         index.values->begin_bulk_load();
     }
     impl_->refresh_paths();
 }
 
-void PayloadIndex::end_loading() {
+std::vector<Slot> PayloadIndex::unloaded_slots(LoadedFields fields) const {
+    Roaring missing;
+    for (const auto lock = impl_->read(); const auto& [path, index] : impl_->paths) {
+        if (index.is_loading(fields)) missing |= bitmap_of_bits(index.unloaded);
+    }
+    std::vector<Slot> slots(missing.cardinality());
+    missing.toUint32Array(slots.data());
+    return slots;
+}
+
+void PayloadIndex::end_loading(LoadedFields fields) {
     struct LoadedField {
         std::shared_ptr<FieldIndex> index;
         bool in_files;
@@ -58,7 +67,7 @@ void PayloadIndex::end_loading() {
     {
         const auto lock = impl_->write();
         for (auto& [path, index] : impl_->paths) {
-            if (index.is_loading_payloads)
+            if (index.is_loading(fields))
                 loaded.push_back({index.values, index.in_files(), index.values->take_bulk_loads()});
         }
     }
@@ -67,7 +76,6 @@ void PayloadIndex::end_loading() {
         for (const auto& load : field.loads)
             load->sort();
     }
-    std::vector<bool> unloaded;  // Freed after the lock is released.
     const auto lock = impl_->write();
     for (const auto& field : loaded) {
         const FileBackedHeap::Scope scope(field.in_files);
@@ -75,9 +83,11 @@ void PayloadIndex::end_loading() {
             load->apply_sorted();
     }
     for (auto& [path, index] : impl_->paths) {
-        if (std::exchange(index.is_loading_payloads, false)) index.ready = true;
+        if (!index.is_loading(fields)) continue;
+        index.is_loading_payloads = false;
+        index.unloaded = SlotBits();
+        index.ready = true;
     }
-    unloaded.swap(impl_->unloaded);
     impl_->refresh_paths();
 }
 
@@ -126,27 +136,13 @@ void PayloadLoader::flush() {
     auto& batch = *batch_;
     {
         const auto lock = index_.write();
-        std::vector<PathIndex*> targets(batch.fields.size());
-        for (std::size_t i = 0; i < targets.size(); ++i) {
+        for (std::size_t i = 0; i < batch.fields.size(); ++i) {
             const auto found = index_.paths.find(batch.fields[i].path);
             // The field may have been removed or recreated.
-            if (found != index_.paths.end() && found->second.values == batch.fields[i].index)
-                targets[i] = &found->second;
-        }
-        for (std::size_t n = 0; n < batch.count; ++n) {
-            const auto& [slot, payload] = batch.entries[n];
-            if (!index_.is_unloaded(slot)) continue;
-            bool placed = true;
-            for (std::size_t i = 0; i < targets.size(); ++i)
-                placed =
-                    placed && (!targets[i] || targets[i]->reassign_rows(slot, payload.paths[i]));
-            // Another index on the array has already seen a newer payload, which the writer will
-            // index here too.
-            if (!placed) continue;
-            for (std::size_t i = 0; i < targets.size(); ++i) {
-                if (targets[i] != nullptr) targets[i]->put(slot, payload.paths[i]);
-            }
-            index_.unloaded[slot] = false;
+            if (found == index_.paths.end() || found->second.values != batch.fields[i].index)
+                continue;
+            for (const auto& [slot, payload] : std::span(batch.entries).first(batch.count))
+                found->second.load(slot, payload.paths[i], PathIndex::Source::kPayload);
         }
     }
     batch.count = 0;

@@ -30,6 +30,7 @@ bool is_derived_file(std::string_view name) {
 Result<SegmentManifest> Checkpointer::checkpoint(bool stopping, std::uint64_t logged) {
     const std::lock_guard lock(mutex_);
     QD_TRY(save_graphs(stopping));
+    QD_TRY(save_index_values());
     auto changes = vectors_.lock_changes();
     const auto set = vectors_.snapshot();
     const auto view = points_.views().take_latest();
@@ -43,6 +44,7 @@ Result<SegmentManifest> Checkpointer::checkpoint(bool stopping, std::uint64_t lo
                  describe(saved.error()));
     }
     if (points_file_) manifest.files.push_back(points_file_->file);
+    payloads_.saved().list(manifest);
     QD_TRY(storage::sync_directory(options_.directory));
     QD_TRY(check_mapped_pages(options_.directory));
     return manifest;
@@ -58,6 +60,14 @@ Status Checkpointer::save_graphs(bool stopping) const {
         log_warn("engine", "hnsw_graph_not_saved", "directory={:?} vector={:?} error={:?}",
                  options_.directory, column->name(), describe(saved.error()));
     }
+    return {};
+}
+
+Status Checkpointer::save_index_values() {
+    auto saved = payloads_.save();
+    if (saved.ok() || saved.error().code != ErrorCode::kInsufficientStorage) return saved;
+    log_warn("engine", "payload_index_file_not_saved", "directory={:?} error={:?}",
+             options_.directory, describe(saved.error()));
     return {};
 }
 

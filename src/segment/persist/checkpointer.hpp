@@ -10,17 +10,18 @@
 #include <qdrantd/segment/segment.hpp>
 
 #include "segment/persist/points_file.hpp"
+#include "segment/points/indexed_payloads.hpp"
 
 namespace qdrantd::segment {
 
-/// Whether a file is immutable and can be rebuilt: a graph, quantized vectors or the points file.
+/// Whether a file can be rebuilt: a graph, quantized vectors, index values or the points file.
 bool is_derived_file(std::string_view name);
 
 class Checkpointer {
   public:
     Checkpointer(const SegmentOptions& options, const PointTable& points,
-                 const VectorColumns& vectors)
-        : options_(options), points_(points), vectors_(vectors) {}
+                 const VectorColumns& vectors, IndexedPayloads& payloads)
+        : options_(options), points_(points), vectors_(vectors), payloads_(payloads) {}
 
     /// Adopts the points file from which the segment was opened.
     void set_points_file(std::optional<PointsFile> file) { points_file_ = std::move(file); }
@@ -32,6 +33,7 @@ class Checkpointer {
 
   private:
     Status save_graphs(bool stopping) const;
+    Status save_index_values();
     /// Replaces the points file if a new one is due.
     Status save_points(const ReadView& view, const VectorColumnSet& set, bool stopping,
                        std::uint64_t logged);
@@ -41,6 +43,7 @@ class Checkpointer {
     const SegmentOptions& options_;
     const PointTable& points_;
     const VectorColumns& vectors_;
+    IndexedPayloads& payloads_;
     std::mutex mutex_;
     std::optional<PointsFile> points_file_;
     std::uint64_t points_file_number_ = 0;

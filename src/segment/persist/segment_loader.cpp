@@ -23,6 +23,7 @@ Error inconsistent_points_file(const std::string& problem) {
 
 Result<std::optional<PointsFile>> SegmentLoader::load(const SegmentManifest& manifest) {
     QD_TRY(vectors_.open(manifest));
+    payloads_.saved().open(manifest);
     covered_ = manifest.covered;
     replayed_slots_ = saved_slots_ = manifest.slots;
     QD_TRY(extend(manifest.slots));
@@ -188,10 +189,10 @@ Status SegmentLoader::finish(OpSeq applied) {
     if (applied < covered_) return inconsistent_store("the files are ahead of the store");
     if (loaded_slots_ > replayed_slots_)
         return inconsistent_store("the log does not reach the last slot");
-    auto live = points_.columns().live_slots(replayed_slots_);
+    const auto live = points_.columns().live_slots(replayed_slots_);
     vectors_.count_points(live, {});
     points_.publish_restored({applied, replayed_slots_, live.size()});
-    QD_TRY(payloads_.open(std::move(live)));
+    QD_TRY(payloads_.open(live));
     return erase_leftovers();
 }
 

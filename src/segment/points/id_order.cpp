@@ -33,7 +33,7 @@ void IdOrder::put(Slot slot) {
         blocks_.push_back({slot});
         return;
     }
-    // Fast path: ids often arrive in order, for example when a segment is opened.
+    // Fast path: ids often arrive in order.
     const bool is_last = columns_.id[blocks_.back().back()] < id;
     const auto block_index = is_last ? blocks_.size() - 1 : block_of(id);
     auto* block = &blocks_[block_index];
@@ -59,6 +59,13 @@ void IdOrder::put(Slot slot) {
         }
     }
     block->insert(block->begin() + static_cast<Offset>(at), slot);
+}
+
+void IdOrder::append(std::span<const Slot> slots) {
+    for (std::size_t first = 0; first < slots.size(); first += kBlockMax) {
+        const auto block = slots.subspan(first, std::min(kBlockMax, slots.size() - first));
+        blocks_.emplace_back(block.begin(), block.end());
+    }
 }
 
 void IdOrder::erase(const model::PointId& id) {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "segment/points/slot_columns.hpp"
@@ -21,6 +22,8 @@ class IdOrder {
 
     /// Inserts the id of `slot`, or points an existing id at `slot`.
     void put(Slot slot);
+    /// Appends `slots`, which are in id order. REQUIRES: their ids are larger than all others.
+    void append(std::span<const Slot> slots);
     void erase(const model::PointId& id);
     /// Appends up to `max` slots to `out` in id order, starting at `from` or, if `exclusive`, after
     /// it.

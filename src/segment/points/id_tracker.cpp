@@ -9,8 +9,7 @@ void IdTracker::load(std::span<const Slot> slots) {
     const std::unique_lock lock(mutex_);
     table_.reserve(slots.size());
     table_.put_new(slots);
-    for (const auto slot : slots)
-        order_.put(slot);
+    order_.append(slots);
 }
 
 void IdTracker::change(std::span<const Slot> added, std::span<const Slot> dropped) {

@@ -24,7 +24,7 @@ class IdTracker {
     explicit IdTracker(const SlotColumns& columns)
         : columns_(columns), table_(columns), order_(columns) {}
 
-    /// Adds the points of `slots`, which are in id order. REQUIRES: none of them is tracked yet.
+    /// Adds the points of `slots`, which are in id order. REQUIRES: no point is tracked yet.
     void load(std::span<const Slot> slots);
     /// Adds the points of `added`, and removes each point whose latest slot is in `dropped`.
     void change(std::span<const Slot> added, std::span<const Slot> dropped);

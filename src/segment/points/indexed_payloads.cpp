@@ -19,7 +19,7 @@ FilterCache::Found IndexedPayloads::candidates(const model::Filter& filter, cons
     return cache_.of(filter, view, [&] { return index_.candidates(filter, slot_of, deadline); });
 }
 
-Status IndexedPayloads::open(std::vector<Slot> live) {
+Status IndexedPayloads::open(std::span<const Slot> live) {
     for (const auto& [path, schema] : options_.schema) {
         const auto added = index_.add_field(path, schema);
         if (added.ok()) continue;
@@ -28,8 +28,18 @@ Status IndexedPayloads::open(std::vector<Slot> live) {
                   options_.directory, path.to_string(), describe(added.error()));
     }
     const bool is_deferred = options_.defer_payload_load && live.size() > kPayloadsLoadedOnOpen;
-    load_.begin(std::move(live), !options_.schema.empty());
+    load_.begin(live, !options_.schema.empty());
     return is_deferred ? Status() : load_.finish();
+}
+
+Status IndexedPayloads::save() {
+    if (!load_.is_done()) return {};
+    // The lock makes the view include exactly the changes that the indexes report.
+    std::unique_lock lock(build_mutex_);
+    const auto view = points_.views().take_latest();
+    auto changed = index_.take_unsaved();
+    lock.unlock();
+    return saved_.save(std::move(changed), view);
 }
 
 std::unique_lock<std::mutex> IndexedPayloads::publish(const Staging& staged) {

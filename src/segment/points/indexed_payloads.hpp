@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The payloads of a segment together with their indexes and the cache of recent filters. It keeps
 // the three consistent while the writer publishes and while indexes are built.
-// Thread safety: all methods except open() are thread-safe.
+// Thread safety: all methods except open() and saved().open() are thread-safe.
 #pragma once
 
 #include <qdrantd/segment/payload_index_load.hpp>
 #include <qdrantd/segment/segment.hpp>
 
+#include "segment/persist/index_values_file.hpp"
 #include "segment/points/filter_cache.hpp"
 #include "segment/points/payload_storage.hpp"
 #include "segment/points/point_table.hpp"
@@ -24,8 +25,11 @@ class IndexedPayloads {
     [[nodiscard]] FilterCache::Found candidates(const model::Filter& filter, const ReadView& view,
                                                 const Deadline& deadline) const;
 
-    /// Creates the indexes of the schema and starts to load the payloads of the `live` slots.
-    Status open(std::vector<Slot> live);
+    /// Creates the indexes of the schema and starts to load the values of the `live` slots.
+    Status open(std::span<const Slot> live);
+    [[nodiscard]] IndexValuesFile& saved() { return saved_; }
+    /// Brings saved() up to date, unless the indexes are still loading. Calls must not overlap.
+    Status save();
     [[nodiscard]] PayloadIndexLoad& load() { return load_; }
     /// Applies staged changes to the indexes. Hold the lock until the points are published, so that
     /// a concurrent index build either receives the new slots from here or sees them in its view.
@@ -44,7 +48,8 @@ class IndexedPayloads {
     PayloadStorage storage_;
     index::PayloadIndex index_;
     mutable FilterCache cache_;
-    PayloadIndexLoad load_{storage_, index_, [this] { cache_.invalidate(); }};
+    IndexValuesFile saved_{options_.directory, points_.columns(), storage_};
+    PayloadIndexLoad load_{storage_, saved_, index_, [this] { cache_.invalidate(); }};
     /// Held while an index build reads payloads, and while publish() changes them.
     std::mutex build_mutex_;
 };

@@ -6,7 +6,7 @@
 
 #include <qdrantd/base/memory/out_of_memory.hpp>
 
-#include "segment/points/payload_storage.hpp"
+#include "segment/persist/index_values_file.hpp"
 
 namespace qdrantd::segment {
 
@@ -20,81 +20,98 @@ std::size_t threads_for(std::size_t payloads) {
     return std::min({cpus, kThreadsMax, 1 + payloads / kPayloadsPerPart});
 }
 
-}  // namespace
-
-/// The range of slots that one thread is loading.
-struct PayloadIndexLoad::Part {
-    std::unique_ptr<PayloadCursor> cursor;
-    std::size_t begin, end;  // indexes into slots_
-};
-
-PayloadIndexLoad::PayloadIndexLoad(const PayloadStorage& payloads, index::PayloadIndex& index,
-                                   std::function<void()> on_done)
-    : payloads_(payloads), index_(index), on_done_(std::move(on_done)) {}
-PayloadIndexLoad::~PayloadIndexLoad() = default;
-
-void PayloadIndexLoad::begin(std::vector<Slot> slots, bool has_fields) {
-    index_.begin_loading(slots);
-    if (!has_fields || slots.empty()) return;
-    const std::lock_guard lock(mutex_);
-    slots_ = std::move(slots);
-    for (auto left = threads_for(slots_.size()); left > 0; --left)
-        cursors_.push_back(std::make_unique<PayloadCursor>(payloads_.scan(slots_.front())));
-    done_.store(false);
-}
-
-std::optional<PayloadIndexLoad::Part> PayloadIndexLoad::claim_part() {
-    if (failure_ || cursors_.empty() || next_ == slots_.size()) return std::nullopt;
-    const auto end = std::min(next_ + kPayloadsPerPart, slots_.size());
-    Part part{std::move(cursors_.back()), std::exchange(next_, end), end};
-    cursors_.pop_back();
-    ++active_workers_;
-    return part;
-}
-
-Status PayloadIndexLoad::load(Part& part) {
-    index::PayloadLoader loader(index_);
-    for (auto i = part.begin; i < part.end; ++i) {
-        QD_ASSIGN(const auto json, part.cursor->at(slots_[i]));
-        loader.put(slots_[i], json);
+Status load_slots(std::span<const Slot> slots, PayloadCursor& cursor, index::PayloadIndex& index) {
+    index::PayloadLoader loader(index);
+    for (const auto slot : slots) {
+        QD_ASSIGN(const auto json, cursor.at(slot));
+        loader.put(slot, json);
     }
     loader.flush();
     return {};
 }
 
-void PayloadIndexLoad::complete_part(Part part, const Status& loaded) {
-    std::unique_lock lock(mutex_);
-    cursors_.push_back(std::move(part.cursor));
-    --active_workers_;
-    if (!loaded.ok() && !failure_) failure_ = loaded.error();
-    const bool last = !failure_ && active_workers_ == 0 && next_ == slots_.size();
-    if (last) {
-        // No other thread can claim work now, so the lock can be released.
-        lock.unlock();
-        index_.end_loading();
-        on_done_();
-        lock.lock();
-        cursors_.clear();
-        slots_ = std::vector<Slot>();
-        next_ = 0;
-        done_.store(true, std::memory_order_release);
-    }
+}  // namespace
+
+PayloadIndexLoad::PayloadIndexLoad(const PayloadStorage& payloads, IndexValuesFile& saved,
+                                   index::PayloadIndex& index, std::function<void()> on_ready)
+    : payloads_(payloads), saved_(saved), index_(index), on_ready_(std::move(on_ready)) {}
+PayloadIndexLoad::~PayloadIndexLoad() = default;
+
+void PayloadIndexLoad::begin(std::span<const Slot> slots, bool has_fields) {
+    index_.begin_loading(slots);
+    if (!has_fields || slots.empty()) return;
+    const std::lock_guard lock(mutex_);
+    for (auto left = threads_for(slots.size()); left > 0; --left)
+        cursors_.push_back(std::make_unique<PayloadCursor>(payloads_.scan(slots.front())));
+    stage_ = Stage::kFile;
+}
+
+bool PayloadIndexLoad::has_work() const {
+    if (stage_ == Stage::kFile) return active_workers_ == 0;
+    return !cursors_.empty() && next_ < slots_.size();
+}
+
+Result<bool> PayloadIndexLoad::load_file_block(Lock& lock) {
     lock.unlock();
-    changed_.notify_all();
+    auto is_complete =
+        catch_out_of_memory([&]() -> Result<bool> { return !saved_.load_some(index_); });
+    lock.lock();
+    return is_complete;
+}
+
+Result<bool> PayloadIndexLoad::load_payloads(Lock& lock) {
+    const auto part =
+        std::span(slots_).subspan(next_, std::min(kPayloadsPerPart, slots_.size() - next_));
+    next_ += part.size();
+    auto cursor = std::move(cursors_.back());
+    cursors_.pop_back();
+    lock.unlock();
+    const auto loaded = catch_out_of_memory([&] { return load_slots(part, *cursor, index_); });
+    lock.lock();
+    cursors_.push_back(std::move(cursor));
+    QD_TRY(loaded);
+    return active_workers_ == 1 && next_ == slots_.size();
+}
+
+/// No other thread finds work until the new stage is set, so the lock can be released.
+void PayloadIndexLoad::end_stage(Lock& lock) {
+    using index::LoadedFields;
+    lock.unlock();
+    auto stage = stage_.load();
+    std::vector<Slot> slots;
+    if (stage == Stage::kFile) {
+        stage = Stage::kSavedFields;
+        slots = index_.unloaded_slots(LoadedFields::kSaved);
+    }
+    if (stage == Stage::kSavedFields && slots.empty()) {
+        index_.end_loading(LoadedFields::kSaved);
+        stage = Stage::kTextFields;
+        slots = index_.unloaded_slots(LoadedFields::kAll);
+    }
+    if (slots.empty()) {
+        index_.end_loading(LoadedFields::kAll);
+        stage = Stage::kDone;
+    }
+    if (stage != Stage::kSavedFields) on_ready_();
+    lock.lock();
+    if (stage == Stage::kDone) cursors_.clear();
+    slots_ = std::move(slots);
+    next_ = 0;
+    stage_ = stage;
 }
 
 Result<bool> PayloadIndexLoad::load_some() {
-    std::optional<Part> part;
-    {
-        const std::lock_guard lock(mutex_);
-        part = claim_part();
-        if (!part && failure_) return *failure_;
-    }
-    if (!part) return false;
+    Lock lock(mutex_);
     // A caller that receives an error reopens the segment.
-    auto loaded = catch_out_of_memory([&] { return load(*part); });
-    complete_part(std::move(*part), loaded);
-    if (!loaded.ok()) return std::move(loaded).error();
+    if (failure_) return *failure_;
+    if (!has_work()) return false;
+    ++active_workers_;
+    const auto is_complete = stage_ == Stage::kFile ? load_file_block(lock) : load_payloads(lock);
+    if (!is_complete.ok() && !failure_) failure_ = is_complete.error();
+    if (!failure_ && *is_complete) end_stage(lock);
+    --active_workers_;
+    changed_.notify_all();
+    if (failure_) return *failure_;
     return !is_done();
 }
 
@@ -115,9 +132,7 @@ Status PayloadIndexLoad::finish() {
         QD_ASSIGN(const bool more, load_some());
         if (more) continue;
         std::unique_lock lock(mutex_);
-        changed_.wait(lock, [this] {
-            return is_done() || failure_ || (!cursors_.empty() && next_ < slots_.size());
-        });
+        changed_.wait(lock, [this] { return is_done() || failure_ || has_work(); });
         if (failure_) return *failure_;
     }
     return {};

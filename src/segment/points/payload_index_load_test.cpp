@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Payload indexes that load concurrently with writes must equal those that load while opening.
+// Payload indexes that load from saved values, or concurrently with writes, must equal those that
+// are built from the payloads while opening.
 #include <qdrantd/segment/payload_index_load.hpp>
 
+#include <filesystem>
 #include <thread>
 
 #include <fmt/core.h>
 
+#include <qdrantd/index/value_records.hpp>
+
+#include "segment/persist/block_file.hpp"
+#include "segment/persist/index_values_file.hpp"
+#include "segment/testing/golden_file.hpp"
 #include "segment/testing/segment_fixture.hpp"
 
 namespace qdrantd::segment {
@@ -127,9 +134,146 @@ class PayloadIndexLoadTest : public ::testing::Test {
         return out;
     }
 
+    [[nodiscard]] SegmentManifest::File values_file() {
+        for (const auto& file : s_.manifest().files) {
+            if (file.name.starts_with(kIndexValuesPrefix)) return file;
+        }
+        return {};
+    }
+    /// The reference for all other ways to load.
+    std::string results_without_file() {
+        const auto manifest = s_.manifest();
+        const auto path = s_.directory() + "/" + values_file().name;
+        const auto content = storage::read_file(path).value();
+        std::erase(s_.manifest().files, values_file());
+        open(false);
+        auto results = index_results();
+        s_.manifest() = manifest;
+        EXPECT_TRUE(storage::write_file_durably(path, content).ok());
+        return results;
+    }
+    void patch_first(std::uint64_t points) {
+        PatchPayload patch;
+        for (std::uint64_t id = 0; id < points; ++id)
+            patch.ids.emplace_back(id);
+        patch.payload = payload_of_json(random_payload(random_));
+        s_.apply(std::move(patch));
+    }
+
     Random random_;
     SegmentFixture s_;
 };
+
+TEST_F(PayloadIndexLoadTest, ReadsPayloadsOnlyForTextIndexes) {
+    open(false);
+    s_.checkpoint();
+    const auto expected = ids_matching(*s_, below_filter("n", 700));
+    // Without its payloads, the segment can find these points only through the file.
+    storage::WriteBatch batch;
+    batch.erase_range(kPayloadFamily, std::string(1, '\0'), "\xFF");
+    ASSERT_TRUE(s_.store().write(batch, storage::Sync::kNoSync).ok());
+    open(true);
+    auto& load = s_->payload_index_load();
+    while (!load.has_saved_fields())
+        ASSERT_TRUE(load.load_some().value());
+    EXPECT_FALSE(load.is_done());
+    EXPECT_EQ(ids_matching(*s_, below_filter("n", 700)), expected);
+    EXPECT_FALSE(load.is_done());
+}
+
+TEST_F(PayloadIndexLoadTest, IgnoresValuesThatChangedAfterTheyWereSaved) {
+    SCOPED_TRACE(replay_command(run_seed()));
+    open(false);
+    s_.checkpoint();
+    for (int i = 0; i < 500; ++i)
+        write();
+    open(true);
+    for (bool more = true; more; more = s_->payload_index_load().load_some().value()) {
+        for (int i = 0; i < 50; ++i)
+            write();
+    }
+    const auto results = index_results();
+    EXPECT_EQ(results, results_without_file());
+}
+
+TEST_F(PayloadIndexLoadTest, AppendsChangesAndRewritesAStaleFile) {
+    open(false);
+    s_.checkpoint();
+    const auto first = values_file();
+    patch_first(100);
+    s_.checkpoint();
+    EXPECT_EQ(values_file(), first);
+    patch_first(6000);
+    open(false);  // The changes that are not saved yet must be found again.
+    s_.checkpoint();
+    EXPECT_EQ(values_file().name, first.name);
+    EXPECT_NEAR(static_cast<double>(values_file().bytes) / static_cast<double>(first.bytes), 1.6,
+                0.1);
+    open(false);
+    const auto results = index_results();
+    EXPECT_EQ(results, results_without_file());
+    open(false);
+    patch_first(6000);
+    s_.checkpoint();
+    EXPECT_NE(values_file().name, first.name);
+    EXPECT_FALSE(storage::file_exists(s_.directory() + "/" + first.name));
+}
+
+TEST_F(PayloadIndexLoadTest, FollowsIndexesThatAreRecreatedOrDropped) {
+    s_.schema()[path_of("n")].type = FieldType::kKeyword;
+    s_.schema()[path_of("t")].type = FieldType::kKeyword;
+    s_.schema()[path_of("o[].x")].nested.reset();
+    s_.schema().erase(path_of("f"));
+    open(false);
+    s_.checkpoint();
+    s_.schema() = all_index_types();
+    open(false);
+    const auto results = index_results();
+    EXPECT_EQ(results, results_without_file());
+    open(false);
+    for (const auto& [path, schema] : s_.schema())
+        s_->delete_field_index(path);
+    s_.checkpoint();
+    EXPECT_EQ(values_file().name, "");
+}
+
+TEST_F(PayloadIndexLoadTest, ReplacesACorruptOrMissingFile) {
+    open(false);
+    const auto expected = index_results();
+    for (const bool is_missing : {false, true}) {
+        s_.checkpoint();
+        const auto file = values_file();
+        ASSERT_GT(file.bytes, kBlockBytes);
+        const auto path = s_.directory() + "/" + file.name;
+        auto content = storage::read_file(path).value();
+        content.back() ^= 1;
+        ASSERT_TRUE(storage::write_file_durably(path, content).ok());
+        if (is_missing) std::filesystem::remove(path);
+        open(false);
+        EXPECT_EQ(index_results(), expected);
+        s_.checkpoint();
+        EXPECT_TRUE(verify_file(s_.directory(), values_file()).ok());
+    }
+}
+
+TEST(IndexValueRecords, KeepTheirFormatAndRejectTruncation) {
+    index::SlotsByField fields;
+    fields[{path_of("a"), std::nullopt}].addRange(0, 10);
+    fields[{path_of("o[].x"), path_of("o[]")}].add(5);
+    std::string bytes;
+    index::ValueRecordWriter writer(fields, OpSeq(9), bytes);
+    writer.add(2, R"({"a":-3})");
+    writer.add(5, R"({"o":[{"x":1},{}]})");
+    writer.add(6,
+               R"({"a":[null,false,true,18446744073709551615,1.5,[],{},{"lon":1,"lat":2},"s"]})");
+    writer.finish();
+    expect_golden("index_values.txt", hex_of("records", bytes));
+    std::string_view rest = bytes;
+    const auto record = index::take_value_record(rest).value();
+    index::PayloadIndex payload_index;
+    EXPECT_EQ(payload_index.load_record(record, {}).value(), 3U);
+    EXPECT_FALSE(payload_index.load_record(record.substr(0, record.size() - 1), {}).ok());
+}
 
 TEST_F(PayloadIndexLoadTest, BuildsTheSameIndexesDuringWrites) {
     SCOPED_TRACE(replay_command(run_seed()));
