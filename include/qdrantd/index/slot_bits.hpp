@@ -17,6 +17,8 @@ namespace qdrantd::index {
 /// A plain bitmap, in which slot s is bit s % 64 of word s / 64.
 using SlotBits = std::vector<std::uint64_t>;
 
+/// Whether setting `count` slots up to `last` in a plain bitmap is faster than sorting them.
+bool are_dense(std::uint64_t count, Slot last);
 /// Returns `end / 64 + 1` words with the slots below `end`.
 SlotBits bits_of(const Roaring& slots, Slot end);
 Roaring bitmap_of_bits(std::span<const std::uint64_t> bits);

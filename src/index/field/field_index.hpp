@@ -153,8 +153,10 @@ class FieldIndex {
     /// values of the own type.
     template <typename Bounds, typename... Lists>
     [[nodiscard]] MatchBounds find_range(const Bounds& range, const Lists&... lists) const {
-        SlotUnionBuilder builder;
-        if (const auto pairs = (lists.count(range) + ...); entries_to_read(pairs) == pairs) {
+        const auto pairs = (lists.count(range) + ...);
+        const auto entries = entries_to_read(pairs);
+        SlotUnionBuilder builder(entries, own_type_.maximum());
+        if (entries == pairs) {
             (lists.gather(range, builder), ...);
             return MatchBounds::exactly(builder.build());
         }

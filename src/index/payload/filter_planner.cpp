@@ -20,8 +20,9 @@ namespace {
 
 /// A range that takes fewer entries than this to evaluate is always read from its index.
 constexpr std::uint64_t kWideRangeEntriesMin = 32'768;
-/// Reading and checking one payload costs as much as reading this many entries of a range.
-constexpr std::uint64_t kEntriesPerPayloadRead = 2'000;
+/// Checking one payload that is not in the block cache costs as much as reading this many entries
+/// of a range.
+constexpr std::uint64_t kEntriesPerPayloadRead = 10'000;
 
 /// The intersection of the parts of a filter so far.
 class Conjunction {

@@ -53,9 +53,9 @@ TEST_F(PayloadIndexTest, SkipsAWideRangeOnlyForFewCandidates) {
     for (Slot slot = 0; slot < kSlots; ++slot)
         payload_index.put(slot, R"({"n":)" + std::to_string(kSlots - 1 - slot) + "}");
     const auto below = [](double bound) { return on("n", model::Range{.lt = bound}); };
-    const auto few = find({.must = {below(5)}, .must_not = {below(35'000)}});
+    const auto few = find({.must = {below(2)}, .must_not = {below(35'000)}});
     EXPECT_FALSE(few->exact);
-    EXPECT_EQ(slots(few), (Slots{69'995, 69'996, 69'997, 69'998, 69'999}));
+    EXPECT_EQ(slots(few), (Slots{69'998, 69'999}));
     const auto many = find({.must = {below(60'000)}, .must_not = {below(35'000)}});
     EXPECT_TRUE(many->exact);
     EXPECT_EQ(many->slots.cardinality(), 25'000U);

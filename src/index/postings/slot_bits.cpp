@@ -12,8 +12,6 @@ namespace qdrantd::index {
 namespace {
 
 constexpr std::size_t kContainerWords = BITSET_CONTAINER_SIZE_IN_WORDS;
-/// Slots are set in a plain bitmap instead of sorted if at least one in this many is present.
-constexpr std::size_t kDenseSpacingMax = 32;
 
 void set_container_bits(const void* container, std::uint8_t type, std::uint64_t* words) {
     container = container_unwrap_shared(container, &type);
@@ -45,6 +43,12 @@ void append_container(Roaring& bitmap, std::uint16_t key, std::span<const std::u
 
 }  // namespace
 
+bool are_dense(std::uint64_t count, Slot last) {
+    constexpr std::uint64_t kCountMin = 512;
+    constexpr std::uint64_t kSpacingMax = 64;
+    return count >= kCountMin && count * kSpacingMax >= last;
+}
+
 SlotBits bits_of(const Roaring& slots, Slot end) {
     const std::size_t size = end / 64 + 1;
     SlotBits bits((size + kContainerWords - 1) / kContainerWords * kContainerWords);
@@ -72,7 +76,7 @@ Roaring bitmap_of_slots(std::vector<Slot> slots) {
     Slot last = 0;
     for (const auto slot : slots)
         last = std::max(last, slot);
-    if (slots.size() * kDenseSpacingMax < std::max<std::size_t>(last, kContainerWords * 16)) {
+    if (!are_dense(slots.size(), last)) {
         radix_sort(slots, [](Slot slot) { return std::uint64_t{slot}; });
         return {slots.size(), slots.data()};
     }

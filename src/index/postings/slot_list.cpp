@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <qdrantd/index/slot_bits.hpp>
-
 namespace qdrantd::index {
 
 namespace {
@@ -110,17 +108,20 @@ void SlotList::Many::changed() {
     set_bytes = set->getSizeInBytes(false);
 }
 
+SlotUnionBuilder::SlotUnionBuilder(std::uint64_t count, Slot last) {
+    if (are_dense(count, last)) bits_.resize(last / 64 + 1);
+}
+
 void SlotUnionBuilder::add_many(const SlotList::Many& many) {
-    if (many.set) {
-        sets_.push_back(&*many.set);
-    } else {
-        loose_.insert(loose_.end(), many.few.begin(), many.few.end());
-    }
+    if (many.set) return sets_.push_back(&*many.set);
+    for (const auto slot : many.few)
+        add_slot(slot);
 }
 
 Roaring SlotUnionBuilder::build() {
-    if (loose_.empty() && sets_.size() == 1) return *sets_.front();
-    auto all = bitmap_of_slots(std::move(loose_));
+    if (bits_.empty() && loose_.empty() && sets_.size() == 1) return *sets_.front();
+    auto all = bitmap_of_bits(bits_);
+    if (!loose_.empty()) all |= bitmap_of_slots(std::move(loose_));
     if (sets_.empty()) return all;
     sets_.push_back(&all);
     return Roaring::fastunion(sets_.size(), sets_.data());

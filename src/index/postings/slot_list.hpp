@@ -12,6 +12,7 @@
 #include <roaring/roaring.hh>
 
 #include <qdrantd/base/ids.hpp>
+#include <qdrantd/index/slot_bits.hpp>
 
 namespace qdrantd::index {
 
@@ -51,16 +52,25 @@ class SlotList {
 /// Builds the union of many slot lists as a bitmap. Borrows the lists until build().
 class SlotUnionBuilder {
   public:
+    SlotUnionBuilder() = default;
+    /// Prepares for about `count` slots up to `last`. Both are only hints.
+    SlotUnionBuilder(std::uint64_t count, Slot last);
+
     void add(const SlotList& list) {
         if (list.many_) return add_many(*list.many_);
-        if (list.size_ != 0) loose_.push_back(list.only_);
+        if (list.size_ != 0) add_slot(list.only_);
     }
     /// Call once.
     [[nodiscard]] Roaring build();
 
   private:
+    void add_slot(Slot slot) {
+        if (slot / 64 >= bits_.size()) return loose_.push_back(slot);
+        bits_[slot / 64] |= std::uint64_t{1} << (slot % 64);
+    }
     void add_many(const SlotList::Many& many);
 
+    SlotBits bits_;  // Empty unless the slots are expected to be dense.
     std::vector<Slot> loose_;
     std::vector<const Roaring*> sets_;
 };

@@ -65,7 +65,7 @@ TEST(SortedPostings, BehavesLikeASetOfPairs) {
         SlotUnionBuilder builder;
         postings.gather(range, builder);
         const auto found = builder.build();
-        SlotUnionBuilder others;
+        SlotUnionBuilder others(1000, 100);  // Only some slots fit into its bitmap.
         postings.gather_outside(range, others);
         const auto outside = others.build();
         std::set<Slot> expected, expected_outside;
