@@ -185,11 +185,14 @@ void Shard::set_field_indexes(const std::map<model::JsonPath, model::FieldSchema
 
 void Shard::when_indexed(const model::JsonPath& path, const model::FieldSchema& schema,
                          Reply<OpSeq> reply) {
-    when_loaded(Deadline::never(), [&indexes = shard_->maintenance().field_indexes(), path, schema,
-                                    reply = std::move(reply)](Status loaded) mutable {
-        if (!loaded.ok()) return reply(std::move(loaded).error());
-        indexes.when_built(path, schema, std::move(reply));
-    });
+    when_loaded(Deadline::never(),
+                [this, path, schema, reply = std::move(reply)](Status loaded) mutable {
+                    if (!loaded.ok()) return reply(std::move(loaded).error());
+                    auto& maintenance = shard_->maintenance();
+                    if (maintenance.loader().loading())
+                        return when_indexed(path, schema, std::move(reply));
+                    maintenance.field_indexes().when_built(path, schema, std::move(reply));
+                });
 }
 
 void Shard::set_config(const model::CollectionConfig& config) { shard_->set_config(config); }

@@ -129,7 +129,7 @@ class Shard {
     [[nodiscard]] Result<std::vector<model::FacetHit>> facet(
         const model::FacetRequest& request, Deadline deadline,
         ResponseReservation* reservation = nullptr, model::ReadReport* report = nullptr) const;
-    /// Payload indexes load after open(). A read that needs one should wait with when_loaded().
+    /// Payload indexes load after open(). A read calls when_loaded() for as long as it needs one.
     [[nodiscard]] bool needs_loading_index(const model::ReferencedFields& fields) const;
     void when_loaded(Deadline deadline, Reply<void> reply);
     /// Builds missing payload indexes in the background, and drops or stops building all others.

@@ -179,7 +179,7 @@ void LocalReader::wait_for_indexes(const ReadPtr& read) {
         if (!loaded.ok()) return read->reply(std::move(loaded).error());
         resume_on(handle_.searchers(), [this, read](Status posted) {
             if (!posted.ok()) return read->reply(std::move(posted).error());
-            finish(*read);
+            wait_for_indexes(read);
         });
     });
 }

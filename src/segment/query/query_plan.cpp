@@ -25,6 +25,8 @@ constexpr double kGraphAdvantage = 1.25;
 constexpr double kSelectiveGraphAdvantage = 2;
 /// Quantized vectors beyond this size exceed the CPU caches, so each access waits for memory.
 constexpr double kCachedBytes = 64 << 20;
+/// A scan then prefetches far ahead, whereas a graph search waits this long per scored vector.
+constexpr double kGraphCacheMissNanos = 120;
 
 }  // namespace
 
@@ -80,11 +82,12 @@ SearchPlan choose_plan(const PlanInputs& in) {
             const double graph_search_cost = widened_ef == 0
                                                  ? graph_cost(search_ef, in.dimension, share)
                                                  : graph_cost(widened_ef, in.dimension, 1);
-            const double bytes = static_cast<double>(in.live) * in.dimension;
-            const double cache_miss_factor = bytes > kCachedBytes ? 2.5 : 1;
-            const bool cheaper =
-                advantage * graph_search_cost <
-                cache_miss_factor * pruned_scan_cost(in.candidates, in.dimension, true);
+            const bool is_cached = static_cast<double>(in.live) * in.dimension <= kCachedBytes;
+            const double graph_factor =
+                is_cached ? 1 : 1 + kGraphCacheMissNanos / score_cost(in.dimension);
+            const double scan_factor = is_cached ? 1 : 2.5;
+            const bool cheaper = advantage * graph_factor * graph_search_cost <
+                                 scan_factor * pruned_scan_cost(in.candidates, in.dimension, true);
             const bool above_threshold = kib(in.candidates, in.dimension) >= in.full_scan_kib;
             return graph && above_threshold && cheaper ? SearchPlan::kGraphCandidates
                                                        : SearchPlan::kScanCandidates;

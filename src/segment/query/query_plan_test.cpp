@@ -73,6 +73,11 @@ TEST(QueryPlan, ScansCandidatesUnlessTheGraphIsMuchCheaper) {
     in.live = in.indexed = 5'000'000;
     EXPECT_EQ(plan_at(0.1), SearchPlan::kGraphCandidates);
     EXPECT_EQ(plan_at(0.001), SearchPlan::kScanCandidates);
+    in.live = in.indexed = 1'000'000;
+    in.dimension = 96;
+    in.ef = 650;
+    EXPECT_EQ(plan_at(0.1), SearchPlan::kScanCandidates);
+    EXPECT_EQ(plan_at(0.5), SearchPlan::kGraphCandidates);
 }
 
 TEST(QueryPlan, ChecksPayloadsBestFirstWithoutAnIndex) {

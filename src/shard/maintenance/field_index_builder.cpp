@@ -103,6 +103,7 @@ void FieldIndexBuilder::work() {
                       step->path.to_string(), describe(done.error()));
         }
     }
+    if (done.ok()) checkpointer_.request();
     // Release the data before the next step, so that a failed shard can be closed.
     data.reset();
     tasks_.post_or_retry([this] { work(); });

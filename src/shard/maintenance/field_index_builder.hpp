@@ -18,6 +18,7 @@
 
 #include <qdrantd/base/concurrency/reply.hpp>
 
+#include "shard/maintenance/checkpoint.hpp"
 #include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 
@@ -26,8 +27,10 @@ namespace qdrantd::shard {
 class FieldIndexBuilder {
   public:
     using Fields = std::map<model::JsonPath, model::FieldSchema>;
-    FieldIndexBuilder(ShardHost& shard, TaskGroup& tasks, Fields desired)
-        : shard_(shard), tasks_(tasks), desired_(std::move(desired)) {}
+    /// Asks `checkpointer` to save the values of each index that has changed.
+    FieldIndexBuilder(ShardHost& shard, TaskGroup& tasks, Checkpointer& checkpointer,
+                      Fields desired)
+        : shard_(shard), tasks_(tasks), checkpointer_(checkpointer), desired_(std::move(desired)) {}
 
     /// Reports that the shard has been opened with all of `fields` indexed.
     void opened(const Fields& fields);
@@ -71,6 +74,7 @@ class FieldIndexBuilder {
 
     ShardHost& shard_;
     TaskGroup& tasks_;
+    Checkpointer& checkpointer_;
     mutable std::mutex mutex_;
     Fields desired_;
     std::map<model::JsonPath, Built> built_;

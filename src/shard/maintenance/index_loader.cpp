@@ -66,18 +66,20 @@ void IndexLoader::work() {
     const auto data = shard_.data();
     if (!data) return;
     const auto segment = data->segment();
-    const auto more = segment->payload_index_load().load_some();
+    auto& load = segment->payload_index_load();
+    const bool had_saved_fields = load.has_saved_fields();
+    const auto more = load.load_some();
     if (!more.ok()) {
         // Another thread may have reported the error already, and the shard may have been reopened.
         if (data == shard_.data()) shard_.fail(more.error());
         return;
     }
+    if (!had_saved_fields && load.has_saved_fields()) complete_all({});
     if (*more) return tasks_.post_or_retry([this] { work(); });
     // A writer may still be loading the remainder.
-    if (!segment->payload_index_load().is_done())
-        return tasks_.after(kLoaderPause, [this] { work(); });
+    if (!load.is_done()) return tasks_.after(kLoaderPause, [this] { work(); });
     complete_all({});
-    vacuum_.start_if_needed();
+    on_loaded_();
 }
 
 }  // namespace qdrantd::shard

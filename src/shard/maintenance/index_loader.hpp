@@ -9,10 +9,10 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 
-#include "shard/maintenance/vacuum.hpp"
 #include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 #include "shard/timed_reply.hpp"
@@ -21,14 +21,14 @@ namespace qdrantd::shard {
 
 class IndexLoader {
   public:
-    /// Gives `vacuum` a chance once the indexes are loaded.
-    IndexLoader(ShardHost& shard, TaskGroup& tasks, Vacuum& vacuum)
-        : shard_(shard), tasks_(tasks), vacuum_(vacuum) {}
+    /// `on_loaded` runs once the indexes are loaded.
+    IndexLoader(ShardHost& shard, TaskGroup& tasks, std::function<void()> on_loaded)
+        : shard_(shard), tasks_(tasks), on_loaded_(std::move(on_loaded)) {}
 
     void opened();
     [[nodiscard]] bool loading() const;
-    /// Replies once all indexes are loaded, or kTimeout at the deadline. The reply may come inline
-    /// or on any thread.
+    /// Replies once more indexes are loaded, or kTimeout at the deadline. Text indexes may still be
+    /// loading then. The reply may come inline or on any thread.
     void when_loaded(Deadline deadline, Reply<void> reply);
     /// Fails the current waiters with the reason why the shard is not open.
     void reject(const Error& reason) { complete_all(reason); }
@@ -41,7 +41,7 @@ class IndexLoader {
 
     ShardHost& shard_;
     TaskGroup& tasks_;
-    Vacuum& vacuum_;
+    const std::function<void()> on_loaded_;
     std::mutex mutex_;
     std::deque<std::shared_ptr<TimedReply<void>>> waiters_;
     bool ended_ = false;

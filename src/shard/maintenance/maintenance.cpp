@@ -29,8 +29,12 @@ Maintenance::Maintenance(ShardHost& shard, const ShardOptions& options)
       vacuum_(shard, *background_, optimizations_, [this] { vacuumed(); }),
       checkpointer_(shard, *checkpoints_, vacuum_, options),
       indexer_(shard, *background_, optimizations_, checkpointer_, *visibility_waiters_),
-      loader_(shard, *loading_, vacuum_),
-      field_indexes_(shard, *background_, options.schema),
+      loader_(shard, *loading_,
+              [this] {
+                  checkpointer_.request();
+                  vacuum_.start_if_needed();
+              }),
+      field_indexes_(shard, *background_, checkpointer_, options.schema),
       purger_(shard, *background_, options.log_tail_bytes),
       digester_(shard, *background_, false),
       scrubber_(shard, *scrubbing_, true) {
