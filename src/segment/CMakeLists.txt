@@ -41,14 +41,21 @@ qd_module(segment
     query/query_plan.cpp
     query/ranked_query.cpp
     search/dense_search.cpp
+    search/ef_calibration.cpp
     search/example_search.cpp
     search/idf_weights.cpp
     search/multi_vector_search.cpp
     search/pruned_scan.cpp
     search/query_vector.cpp
     search/ranking_score.cpp
+    search/recall_measurement.cpp
+    search/search_optimizer.cpp
     search/search_settings.cpp
     search/sparse_search.cpp
+    tenants/tenant_graph.cpp
+    tenants/tenant_graphs.cpp
+    tenants/tenant_search.cpp
+    tenants/tenant_survey.cpp
     write/mutation.cpp
     write/segment_writer.cpp
     write/vector_encoding.cpp
@@ -75,9 +82,11 @@ qd_module(segment
     query/query_plan_test.cpp
     query/segment_facet_test.cpp query/segment_ranking_test.cpp
     search/dense_search_test.cpp
+    search/ef_calibration_test.cpp
     search/example_search_test.cpp
     search/multi_vector_search_test.cpp
     search/pruned_scan_test.cpp search/sparse_search_test.cpp
+    tenants/tenant_search_test.cpp
     write/mutation_test.cpp
   BENCHES segment_bench.cpp
   FUZZ mutation_fuzz.cpp

@@ -176,7 +176,14 @@ Status DenseColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
 }
 
 void DenseColumn::configure(const model::CollectionConfig& config) {
-    graphs_.set_tuning(GraphManager::Tuning::of(config, configured_name()));
+    const auto tuning = GraphManager::Tuning::of(config, configured_name());
+    const bool requantizes = tuning.quantization != graphs_.tuning().quantization;
+    graphs_.set_tuning(tuning);
+    if (requantizes) calibration_.expire();
+}
+
+std::uint64_t DenseColumn::indexed() const {
+    return std::max(graphs_.indexed_count(), std::min(tenants_.indexed_count(), live()));
 }
 
 std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
@@ -197,7 +204,7 @@ std::size_t DenseColumn::bytes() const {
     const auto in_files = files_.mapped_bytes();
     const auto rows =
         files_.on_disk() ? 0 : storage_.bytes() - std::min(storage_.bytes(), in_files);
-    return rows + graphs_.bytes();
+    return rows + graphs_.bytes() + tenants_.bytes();
 }
 
 model::VectorMemory DenseColumn::memory(Slot end) const {
@@ -214,6 +221,7 @@ model::VectorMemory DenseColumn::memory(Slot end) const {
         usage.storage.expected_cache_bytes = offloads_to_disk() ? 0 : std::min(rows, in_files);
     }
     graphs_.add_memory(usage);
+    tenants_.add_memory(usage);
     return usage;
 }
 

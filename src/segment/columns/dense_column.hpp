@@ -12,6 +12,7 @@
 #include "segment/columns/vector_column.hpp"
 #include "segment/persist/chunk_files.hpp"
 #include "segment/search/raw_similarity.hpp"
+#include "segment/tenants/tenant_graphs.hpp"
 
 namespace qdrantd::segment {
 
@@ -47,7 +48,7 @@ class DenseColumn final : public VectorColumn {
         return graphs_.pending(end, needs_index());
     }
     [[nodiscard]] Slot indexed_until() const override;
-    [[nodiscard]] std::uint64_t indexed() const override { return graphs_.indexed_count(); }
+    [[nodiscard]] std::uint64_t indexed() const override;
     [[nodiscard]] std::size_t bytes() const override;
     [[nodiscard]] model::VectorMemory memory(Slot end) const override;
     /// Whether the configuration keeps all vectors in RAM: neither on disk nor quantized.
@@ -57,12 +58,22 @@ class DenseColumn final : public VectorColumn {
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return live() * dimension() * sizeof(float);
     }
+    [[nodiscard]] bool index_wanted() const { return graphs_.tuning().wants_index(vector_bytes()); }
+
+    // --- maintained by SearchOptimizer ---
+    [[nodiscard]] const TenantGraphs& tenants() const { return tenants_; }
+    [[nodiscard]] TenantGraphs& tenants() { return tenants_; }
+    [[nodiscard]] TenantGraphs::Settings tenant_settings() const {
+        return TenantGraphs::Settings::of(graphs_, dimension(), index_wanted());
+    }
+    /// Applies to the graph of the whole column.
+    [[nodiscard]] const EfCalibration& calibration() const { return calibration_; }
+    [[nodiscard]] EfCalibration& calibration() { return calibration_; }
 
   private:
     /// Whether searches read quantized vectors and need the originals only for rescoring. Full
     /// chunks are then left to the page cache.
     [[nodiscard]] bool offloads_to_disk() const;
-    [[nodiscard]] bool needs_index() const { return graphs_.tuning().wants_index(vector_bytes()); }
     [[nodiscard]] std::size_t first_chunk() const {
         return manifest_entry().first / vectors_per_chunk_;
     }
@@ -85,6 +96,8 @@ class DenseColumn final : public VectorColumn {
     std::deque<SegmentManifest::File> unverified_;
     std::atomic<bool> is_verified_{true};
     GraphManager graphs_;
+    EfCalibration calibration_{storage_};
+    TenantGraphs tenants_{storage_, files_.directory()};
     // Owned by the checkpointer.
     std::vector<SegmentManifest::File> chunk_files_;  // starts with first_chunk()
 };

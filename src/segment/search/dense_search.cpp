@@ -40,27 +40,49 @@ DenseSearch::DenseSearch(ReadContext& read, const model::QueryRequest& request,
         auto scorer = reads_quantized ? graph_->index().scorer(query.data()) : std::nullopt;
         if (scorer) scorer_.emplace(std::move(*scorer));
     }
-    ef_ = std::min<std::size_t>(search_ef(params, settings_.tuning, settings_.limit, indexed_end_),
-                                std::max<Slot>(indexed_end_, 1));
     const auto unindexed = std::min<std::uint64_t>(end_ - indexed_end_, filter_.candidate_count());
     if (settings_.skips_unindexed(unindexed * column.dimension() * sizeof(float)))
         end_ = indexed_end_;
-    plan_ = make_plan();
+    if (plan_tenant_search(request)) return;
+    const auto live = std::min<std::uint64_t>(column.live(), read.view().live());
+    make_plan(graph_.get(), column.calibration(), indexed_end_, live,
+              filter_.candidate_count(live));
 }
 
-SearchPlan DenseSearch::make_plan() const {
+bool DenseSearch::plan_tenant_search(const model::QueryRequest& request) {
+    if (!request.filter || filter_.candidates() == nullptr || request.params.exact) return false;
+    auto search = TenantSearch::of(column_.tenants().find(*request.filter), read_,
+                                   filter_.candidates()->slots, end_);
+    if (!search) return false;
+    make_plan(&search->tenant().graph(), search->tenant().calibration(), search->nodes(),
+              search->nodes(), search->matching_nodes());
+    if (plan_ != SearchPlan::kGraphCandidates && plan_ != SearchPlan::kGraphThenCheck) return false;
+    tenant_ = std::move(search);
+    return true;
+}
+
+void DenseSearch::make_plan(const VectorGraph* graph, const EfCalibration& calibration,
+                            Slot indexed, std::uint64_t live, std::uint64_t candidates) {
+    const auto& params = settings_.params;
+    ef_ = search_ef(params, settings_.tuning, settings_.limit, indexed,
+                    calibration.ef(graph, indexed));
+    // The calibration does not cover filters that are too selective for a widened search (ACORN).
+    const double share = static_cast<double>(candidates) / std::max(static_cast<double>(live), 1.0);
+    if (index::filtered_ef(settings_.limit, ef_, share) == 0)
+        ef_ = std::max(ef_, search_ef(params, settings_.tuning, settings_.limit, indexed));
+    ef_ = std::min<std::size_t>(ef_, std::max<Slot>(indexed, 1));
     PlanInputs inputs;
-    inputs.exact = settings_.params.exact;
-    inputs.live = std::min<std::uint64_t>(column_.live(), read_.view().live());
-    inputs.candidates = filter_.candidate_count(inputs.live);
-    inputs.indexed = graph_ == nullptr || !graph_->options().linked ? 0 : indexed_end_;
+    inputs.exact = params.exact;
+    inputs.live = live;
+    inputs.candidates = candidates;
+    inputs.indexed = graph == nullptr || !graph->options().linked ? 0 : indexed;
     inputs.dimension = column_.dimension();
     inputs.limit = settings_.limit;
     inputs.ef = ef_;
     inputs.full_scan_kib = settings_.tuning.full_scan_kib;
     if (filter_.is_set())
         inputs.filter = filter_.is_exact() ? FilterKind::kExactCandidates : FilterKind::kMayMatch;
-    return choose_plan(inputs);
+    plan_ = choose_plan(inputs);
 }
 
 void DenseSearch::drop_below_threshold(std::vector<Hit>& hits) const {
@@ -85,7 +107,8 @@ Result<std::vector<Hit>> DenseSearch::run() {
 
 void DenseSearch::report_cost() {
     auto& report = read_.report();
-    report.strategy = filter_.strategy(scanned_);
+    report.strategy =
+        tenant_ && !scanned_ ? model::ReadStrategy::kTenantGraph : filter_.strategy(scanned_);
     report.points_scored += cost_.scored;
     report.vectors_read += cost_.rows;
     const auto encoded_bytes = column_.vectors().codec().encoded_bytes();
@@ -106,8 +129,8 @@ Status DenseSearch::scan_all(Slot from, TopK& best) {
     return {};
 }
 
-Status DenseSearch::scan_candidates(Slot from, TopK& best) {
-    auto at = filter_.candidates()->slots.begin();
+Status DenseSearch::scan_slots(const Roaring& slots, Slot from, TopK& best) {
+    auto at = slots.begin();
     at.equalorlarger(from);
     // Iterating over the bitmap slot by slot would cost as much as scoring quantized vectors.
     std::array<Slot, kScanBatchSlots> batch;
@@ -123,13 +146,18 @@ Status DenseSearch::scan_candidates(Slot from, TopK& best) {
 
 Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCandidates* among,
                                                    const index::CustomScorer* guide) {
-    const GraphFilter accepted(read_, indexed_end_, among);
-    const auto filter = accepted.for_graph(indexed_end_);
     read_.report().hnsw_ef = std::max(ef_, k);
     const auto ef = std::max<std::size_t>(ef_, 1);
-    auto hits = guide != nullptr
-                    ? graph_->index().search_by(*guide, k, ef, filter, cost_)
-                    : graph_->index().search(query_.data(), k, ef, filter, scoring_, &cost_);
+    std::vector<Hit> hits;
+    if (tenant_) {
+        hits = tenant_->search(query_.data(), k, ef, scoring_, cost_);
+    } else {
+        const GraphFilter accepted(read_, indexed_end_, among);
+        const auto filter = accepted.for_graph(indexed_end_);
+        hits = guide != nullptr
+                   ? graph_->index().search_by(*guide, k, ef, filter, cost_)
+                   : graph_->index().search(query_.data(), k, ef, filter, scoring_, &cost_);
+    }
     QD_TRY(read_.check_now());
     return hits;
 }
@@ -137,6 +165,8 @@ Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCa
 Result<std::vector<Hit>> DenseSearch::run_guided(const index::CustomScorer& guide) {
     // Ignore the plan: its scan costs assume quantized vectors, which a guide cannot use.
     if (indexed_end_ == 0 || !filter_.is_exact()) return std::vector<Hit>();
+    // The guide starts from slots, which a tenant's graph cannot map to its nodes.
+    tenant_.reset();
     QD_ASSIGN(const auto graph_hits, graph_search(settings_.limit, filter_.candidates(), &guide));
     report_cost();
     if (graph_hits.size() < settings_.limit) return std::vector<Hit>();
@@ -202,14 +232,13 @@ Result<std::vector<Hit>> DenseSearch::run_graph() {
     const auto* among = filter_.candidates();
     QD_ASSIGN(const auto graph_hits, graph_search(settings_.limit, among));
     // Check before scanning the unindexed slots, whose hits could mask missing indexed ones.
-    if (among != nullptr &&
-        graph_hits.size() <
-            std::min<std::uint64_t>(settings_.limit, among->slots.rank(indexed_end_ - 1)))
+    if (among != nullptr && graph_hits.size() < settings_.limit &&
+        (tenant_ || graph_hits.size() < among->slots.rank(indexed_end_ - 1)))
         return run_scan();
     auto best = top(settings_.limit);
     for (const auto& hit : graph_hits)
         best.insert(hit);
-    QD_TRY(scan(indexed_end_, best));
+    QD_TRY(scan_unindexed(best));
     if (among == nullptr && !best.full() && best.size() < column_.live()) return run_scan();
     return best.release();
 }
@@ -246,10 +275,12 @@ Result<std::vector<Hit>> DenseSearch::run_scan_then_check() {
 }
 
 Result<std::vector<Hit>> DenseSearch::run_graph_then_check() {
-    const auto k_max = std::min<std::size_t>(kGraphCandidatesMax, indexed_end_);
+    const auto k_max =
+        std::min<std::size_t>(kGraphCandidatesMax, tenant_ ? tenant_->nodes() : indexed_end_);
     for (auto k = settings_.limit * kInitialOversampling; k <= k_max; k *= kOversamplingGrowth) {
         auto best = top(k);
         QD_ASSIGN(const auto graph_hits, graph_search(k, nullptr));
+        if (tenant_ && graph_hits.size() < k) break;
         // Points that the graph did not return rank below those that it did, so the search is
         // complete once the last hit fails the threshold.
         const bool reached_threshold =
@@ -257,7 +288,7 @@ Result<std::vector<Hit>> DenseSearch::run_graph_then_check() {
         for (const auto& hit : graph_hits) {
             if (filter_.may_match(hit.slot)) best.insert(hit);
         }
-        QD_TRY(scan(indexed_end_, best));
+        QD_TRY(scan_unindexed(best));
         auto hits = best.release();
         // That does not hold if unindexed points displaced graph hits from the top k.
         const bool truncated = hits.size() == k && settings_.passes_threshold(hits.back().raw);

@@ -9,6 +9,7 @@
 #include "segment/search/filtered_top_k.hpp"
 #include "segment/search/pruned_scan.hpp"
 #include "segment/search/search_settings.hpp"
+#include "segment/tenants/tenant_search.hpp"
 
 namespace qdrantd::segment {
 
@@ -27,7 +28,12 @@ class DenseSearch {
     [[nodiscard]] SearchPlan plan() const { return plan_; }
 
   private:
-    [[nodiscard]] SearchPlan make_plan() const;
+    /// Sets `ef_` and `plan_` for a graph that covers `indexed` slots or nodes, of which `live` are
+    /// live and `candidates` may match the filter.
+    void make_plan(const VectorGraph* graph, const EfCalibration& calibration, Slot indexed,
+                   std::uint64_t live, std::uint64_t candidates);
+    /// Returns false unless the filter requires a tenant whose graph is cheaper than a scan.
+    bool plan_tenant_search(const model::QueryRequest& request);
     [[nodiscard]] TopK top(std::size_t k) const {
         return TopK(k, HitComparator(read_.columns(), settings_.distance));
     }
@@ -54,13 +60,18 @@ class DenseSearch {
     }
     /// Considers the filter's candidates from slot `from` on, or all slots if it has none.
     Status scan(Slot from, TopK& best) {
-        return filter_.candidates() ? scan_candidates(from, best) : scan_all(from, best);
+        const auto* among = filter_.candidates();
+        return among != nullptr ? scan_slots(among->slots, from, best) : scan_all(from, best);
+    }
+    /// Considers the slots that graph_search() cannot return.
+    Status scan_unindexed(TopK& best) {
+        return tenant_ ? scan_slots(tenant_->unindexed(), 0, best) : scan(indexed_end_, best);
     }
     Status scan_all(Slot from, TopK& best);
-    Status scan_candidates(Slot from, TopK& best);
+    Status scan_slots(const Roaring& slots, Slot from, TopK& best);
     /// Returns up to `k` hits from the graph, restricted to `among` unless that is null. Returns no
     /// hits if scanning `among` would be cheaper or have better recall. A `guide` replaces the
-    /// query.
+    /// query. A tenant's graph is always restricted to the filter's candidates.
     [[nodiscard]] Result<std::vector<Hit>> graph_search(std::size_t k,
                                                         const FilterCandidates* among,
                                                         const index::CustomScorer* guide = nullptr);
@@ -86,6 +97,7 @@ class DenseSearch {
     index::ScoringOptions scoring_;
     std::optional<index::QuantizedScorer> scorer_;  // set if quantized vectors are read
     std::optional<PrunedScan> pruned_scan_;         // set while run_exact_scan() runs
+    std::optional<TenantSearch> tenant_;            // set if the plan searches a tenant's graph
     bool is_quantized_pass_ = false;
     index::SearchCost cost_;
     Slot indexed_end_ = 0;  // lower slots are in the graph, and the rest is scanned

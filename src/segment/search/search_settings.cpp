@@ -11,7 +11,9 @@
 namespace qdrantd::segment {
 
 std::size_t search_ef(const model::SearchParams& params, const GraphManager::Tuning& tuning,
-                      std::uint64_t limit, Slot indexed) {
+                      std::uint64_t limit, Slot indexed, std::optional<std::size_t> calibrated) {
+    // The calibration measures recall@10, so a larger limit still widens the search.
+    if (calibrated && !params.hnsw_ef) return std::max(*calibrated, effective_ef(limit, indexed));
     return effective_ef(std::max(params.hnsw_ef.value_or(tuning.ef_construct), limit), indexed);
 }
 

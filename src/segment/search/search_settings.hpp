@@ -10,9 +10,11 @@
 namespace qdrantd::segment {
 
 /// Returns the size of the candidate list for `limit` results from a graph of `indexed` points.
+/// `calibrated` is the graph's EfCalibration::ef(), which applies unless the request has `hnsw_ef`.
 /// Every search and cost estimate derives its effort from this function.
 std::size_t search_ef(const model::SearchParams& params, const GraphManager::Tuning& tuning,
-                      std::uint64_t limit, Slot indexed);
+                      std::uint64_t limit, Slot indexed,
+                      std::optional<std::size_t> calibrated = std::nullopt);
 
 /// The settings of one search. They borrow the request's parameters.
 struct SearchSettings {
