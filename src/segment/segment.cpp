@@ -13,6 +13,7 @@
 #include "segment/persist/checkpointer.hpp"
 #include "segment/persist/segment_loader.hpp"
 #include "segment/query/reads.hpp"
+#include "segment/search/search_optimizer.hpp"
 #include "segment/segment_stats.hpp"
 
 namespace qdrantd::segment {
@@ -35,6 +36,8 @@ struct Segment::Components {
     IndexedPayloads payloads{options, points};
     SegmentWriter writer{options.number, points, vectors, payloads};
     Checkpointer checkpointer{options, points, vectors, payloads};
+    TenantSurvey tenants{options, points, vectors, payloads};
+    SearchOptimizer optimizer{points, vectors, tenants};
     /// Exists until finish_replay().
     std::optional<SegmentLoader> loader{std::in_place, options, points, vectors, payloads};
 };
@@ -224,8 +227,10 @@ OpSeq Segment::visible_until() const { return components_->points.views().visibl
 void Segment::make_all_visible() { components_->points.make_all_visible(); }
 
 SegmentInfo Segment::info() const {
-    return collect_info(components_->points, *components_->vectors.snapshot(),
-                        components_->payloads.index());
+    auto info = collect_info(components_->points, *components_->vectors.snapshot(),
+                             components_->payloads.index());
+    info.pending_vectors += components_->optimizer.pending();
+    return info;
 }
 
 model::MemoryReport Segment::memory() const {
@@ -277,20 +282,26 @@ std::size_t Segment::index_some(std::size_t limit) {
     }
     // Take a new snapshot, because the configuration may have changed meanwhile.
     if (components_->vectors.snapshot()->defers_points) points.update_visibility();
-    return pending;
+    components_->optimizer.work(limit);
+    return pending + components_->optimizer.pending();
 }
 
 Status Segment::set_config(const model::CollectionConfig& config) {
-    return components_->writer.configure(config);
+    QD_TRY(components_->writer.configure(config));
+    components_->tenants.expire();
+    return {};
 }
 
 Status Segment::create_field_index(const model::JsonPath& path, const model::FieldSchema& schema,
                                    const std::function<bool()>& cancelled) {
-    return components_->payloads.create_index(path, schema, cancelled);
+    auto created = components_->payloads.create_index(path, schema, cancelled);
+    components_->tenants.set_index(path, created.ok() ? &schema : nullptr);
+    return created;
 }
 
 void Segment::delete_field_index(const model::JsonPath& path) {
     components_->payloads.delete_index(path);
+    components_->tenants.set_index(path, nullptr);
 }
 
 struct LivePoints::State {

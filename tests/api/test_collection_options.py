@@ -171,7 +171,7 @@ def test_one_warning_covers_the_inline_storage_of_all_vectors(new_collection):
 def test_settings_without_effect_are_listed(new_collection):
     collection = new_collection({"vectors": {"a": {"size": 2, "distance": "Dot"}}})
     assert "ignored_settings" not in collection.info().result
-    collection.patch({"vectors": {"a": {"hnsw_config": {"payload_m": 8}}},
+    collection.patch({"vectors": {"a": {"hnsw_config": {"on_disk": True}}},
                       "optimizers_config": {"default_segment_number": 4, "max_segment_size": 1000, "indexing_threshold": 5}}).result
     assert collection.info().result["ignored_settings"] == [
-        "params.vectors.a.hnsw_config.payload_m", "optimizer_config.default_segment_number", "optimizer_config.max_segment_size"]
+        "params.vectors.a.hnsw_config.on_disk", "optimizer_config.default_segment_number", "optimizer_config.max_segment_size"]

@@ -290,7 +290,7 @@ schemas:
       max_indexing_threads: uint The number of threads that index one shard; 0 chooses the default.
       on_disk: boolean Has no effect, because HNSW graphs are always in memory.
       memory: Memory Has no effect, because HNSW graphs are always in memory.
-      payload_m: uint Adds no edges, because filtered search expands the neighbours of non-matching nodes.
+      payload_m: uint The edges per node in the graphs of large tenants, which are built only if this is above 0.
       inline_storage: boolean Has no effect.
 
   OptimizersConfig:
@@ -411,9 +411,9 @@ schemas:
       type!: PayloadIndexType
       on_disk: boolean Whether the index may be paged out to disk.
       memory: Memory Takes precedence over `on_disk`.
-      enable_hnsw: boolean Has no effect, because payload indexes add no edges to the HNSW graph.
+      enable_hnsw: boolean For an index with `is_tenant`, whether large tenants may get a graph of their own.
       nested: PayloadPath The array whose objects are indexed separately, for `nested` conditions.
-      is_tenant: boolean For keyword and uuid indexes, whether points with the same value are stored together.
+      is_tenant: boolean For keyword and uuid indexes, whether each value is a tenant, whose points are stored together and may get their own graph.
       is_principal: boolean For integer, float and datetime indexes, whether points are stored in the order of this field.
       prefix: boolean For keyword indexes, whether `prefix` matches use the index.
       lookup: boolean=true For integer indexes, whether exact matches use the index.

@@ -8,12 +8,11 @@ std::vector<std::string> ignored_settings(const CollectionConfig& config) {
     const auto add_if = [&paths](bool is_set, std::string path) {
         if (is_set) paths.push_back(std::move(path));
     };
-    // HNSW graphs are always in memory, and have no edges for payload values.
+    // HNSW graphs are always in memory.
     const auto add_hnsw = [&add_if](const std::string& prefix, const HnswConfig& hnsw) {
         add_if(hnsw.on_disk, prefix + "hnsw_config.on_disk");
         add_if(hnsw.memory.value_or(Memory::kPinned) != Memory::kPinned,
                prefix + "hnsw_config.memory");
-        add_if(hnsw.payload_m.value_or(0) > 0, prefix + "hnsw_config.payload_m");
         add_if(hnsw.inline_storage.value_or(false), prefix + "hnsw_config.inline_storage");
     };
     for (const auto& [name, vector] : config.params.vectors.by_name) {

@@ -27,6 +27,7 @@ GraphManager::Tuning GraphManager::Tuning::of(const model::CollectionConfig& con
     if (at != config.params.vectors.by_name.end()) {
         if (at->second.hnsw_config) hnsw = at->second.hnsw_config->applied_to(hnsw);
         if (at->second.quantization) quantization = at->second.quantization;
+        if (at->second.multivector) hnsw.payload_m.reset();
     }
     const auto& optimizers = config.optimizers;
     return {hnsw.m,
@@ -34,7 +35,8 @@ GraphManager::Tuning GraphManager::Tuning::of(const model::CollectionConfig& con
             hnsw.full_scan_threshold,
             optimizers.is_disabled() ? 0 : optimizers.indexing_threshold,
             quantization,
-            optimizers.indexing_threshold};
+            optimizers.indexing_threshold,
+            hnsw.payload_m.value_or(0)};
 }
 
 Slot GraphManager::Tuning::indexed_until(Slot indexed_end, std::uint64_t point_bytes) const {
@@ -44,7 +46,7 @@ Slot GraphManager::Tuning::indexed_until(Slot indexed_end, std::uint64_t point_b
 }
 
 bool GraphManager::Tuning::wants_index(std::uint64_t bytes) const {
-    if (indexing_kib == 0 || (m == 0 && !quantization)) return false;
+    if (indexing_kib == 0 || (m == 0 && payload_m == 0 && !quantization)) return false;
     return bytes > indexing_kib * 1024;
 }
 
@@ -82,7 +84,7 @@ void GraphManager::set_tuning(const Tuning& tuning) {
     *tuning_.lock() = tuning;
     auto graphs = graphs_.lock();
     const auto options = hnsw_options(tuning);
-    if (!options.linked && !tuning.quantization) {
+    if (!options.linked && tuning.payload_m == 0 && !tuning.quantization) {
         graphs->serving.reset();
         graphs->building.reset();
         return;

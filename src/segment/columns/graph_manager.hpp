@@ -48,6 +48,8 @@ class GraphManager {
         /// The indexing threshold even while optimizers are switched off, since deferred points
         /// keep waiting for their index then.
         std::uint64_t deferral_kib = 10000;
+        /// The `m` of tenant graphs, or 0. If set, vectors are quantized for scans even with m = 0.
+        std::uint64_t payload_m = 0;
         /// `vector` is the name that clients use.
         static Tuning of(const model::CollectionConfig& config, const std::string& vector);
         /// Whether live vectors of this size, counted as float32, need an index.
@@ -64,6 +66,7 @@ class GraphManager {
 
     [[nodiscard]] Tuning tuning() const { return *tuning_.read(); }
     void set_tuning(const Tuning& tuning);
+    [[nodiscard]] index::HnswOptions hnsw_options(const Tuning& tuning) const;
     /// Null if no index is configured. With m = 0, the graph holds only quantized vectors.
     [[nodiscard]] std::shared_ptr<VectorGraph> serving() const { return graphs_.read()->serving; }
     /// The number of vectors in the serving graph; 0 if it has no edges.
@@ -114,7 +117,6 @@ class GraphManager {
     /// Starts to replace a graph whose edges are outdated, unless both would not fit into memory.
     void start_rebuild();
     Status save_edges(const std::shared_ptr<VectorGraph>& graph, bool always);
-    [[nodiscard]] index::HnswOptions hnsw_options(const Tuning& tuning) const;
     [[nodiscard]] index::QuantizationOptions quantization_options(const Tuning& tuning) const;
 
     const Options options_;

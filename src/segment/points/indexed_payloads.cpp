@@ -49,6 +49,7 @@ std::unique_lock<std::mutex> IndexedPayloads::publish(const Staging& staged) {
             index_.put(slot, change.now);
         } else {
             index_.replace(slot, change.published, change.now);
+            ++replaced_count_;
         }
     }
     for (const auto& entry : staged.purged)

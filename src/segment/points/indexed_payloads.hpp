@@ -4,6 +4,8 @@
 // Thread safety: all methods except open() and saved().open() are thread-safe.
 #pragma once
 
+#include <atomic>
+
 #include <qdrantd/segment/payload_index_load.hpp>
 #include <qdrantd/segment/segment.hpp>
 
@@ -21,6 +23,8 @@ class IndexedPayloads {
 
     [[nodiscard]] const PayloadStorage& storage() const { return storage_; }
     [[nodiscard]] const index::PayloadIndex& index() const { return index_; }
+    /// The number of payloads that were changed in place and are already in the indexes.
+    [[nodiscard]] std::uint64_t replaced_count() const { return replaced_count_.load(); }
     /// Returns null if the indexes cannot narrow the filter.
     [[nodiscard]] FilterCache::Found candidates(const model::Filter& filter, const ReadView& view,
                                                 const Deadline& deadline) const;
@@ -48,6 +52,7 @@ class IndexedPayloads {
     PayloadStorage storage_;
     index::PayloadIndex index_;
     mutable FilterCache cache_;
+    std::atomic<std::uint64_t> replaced_count_{0};
     IndexValuesFile saved_{options_.directory, points_.columns(), storage_};
     PayloadIndexLoad load_{storage_, saved_, index_, [this] { cache_.invalidate(); }};
     /// Held while an index build reads payloads, and while publish() changes them.

@@ -81,7 +81,8 @@ bool is_cheap_search(const model::QueryRequest& request, const VectorColumnSet& 
                              : std::min(graph->indexed_end(), visible.slots);
     double search = scan_cost(indexed, dimension, false);
     if (!request.params.exact && (graph == nullptr || !graph->index().may_scan())) {
-        const auto ef = search_ef(request.params, field->graphs().tuning(), request.limit, indexed);
+        const auto ef = search_ef(request.params, field->graphs().tuning(), request.limit, indexed,
+                                  field->calibration().ef(graph.get(), indexed));
         search = std::min(search, graph_cost(ef, dimension, 1));
     }
     // Slots that are not indexed yet are scanned.

@@ -103,9 +103,9 @@ void FieldIndexBuilder::work() {
                       step->path.to_string(), describe(done.error()));
         }
     }
-    if (done.ok()) checkpointer_.request();
     // Release the data before the next step, so that a failed shard can be closed.
     data.reset();
+    on_changed_();
     tasks_.post_or_retry([this] { work(); });
 }
 

@@ -18,7 +18,6 @@
 
 #include <qdrantd/base/concurrency/reply.hpp>
 
-#include "shard/maintenance/checkpoint.hpp"
 #include "shard/shard_state.hpp"
 #include "shard/task_group.hpp"
 
@@ -27,10 +26,13 @@ namespace qdrantd::shard {
 class FieldIndexBuilder {
   public:
     using Fields = std::map<model::JsonPath, model::FieldSchema>;
-    /// Asks `checkpointer` to save the values of each index that has changed.
-    FieldIndexBuilder(ShardHost& shard, TaskGroup& tasks, Checkpointer& checkpointer,
-                      Fields desired)
-        : shard_(shard), tasks_(tasks), checkpointer_(checkpointer), desired_(std::move(desired)) {}
+    /// `on_changed` runs after each index that was built or dropped.
+    FieldIndexBuilder(ShardHost& shard, TaskGroup& tasks, Fields desired,
+                      std::function<void()> on_changed)
+        : shard_(shard),
+          tasks_(tasks),
+          on_changed_(std::move(on_changed)),
+          desired_(std::move(desired)) {}
 
     /// Reports that the shard has been opened with all of `fields` indexed.
     void opened(const Fields& fields);
@@ -74,7 +76,7 @@ class FieldIndexBuilder {
 
     ShardHost& shard_;
     TaskGroup& tasks_;
-    Checkpointer& checkpointer_;
+    const std::function<void()> on_changed_;
     mutable std::mutex mutex_;
     Fields desired_;
     std::map<model::JsonPath, Built> built_;

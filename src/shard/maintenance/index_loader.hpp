@@ -21,7 +21,7 @@ namespace qdrantd::shard {
 
 class IndexLoader {
   public:
-    /// `on_loaded` runs once the indexes are loaded.
+    /// `on_loaded` starts the background work that needs the indexes.
     IndexLoader(ShardHost& shard, TaskGroup& tasks, std::function<void()> on_loaded)
         : shard_(shard), tasks_(tasks), on_loaded_(std::move(on_loaded)) {}
 

@@ -32,9 +32,14 @@ Maintenance::Maintenance(ShardHost& shard, const ShardOptions& options)
       loader_(shard, *loading_,
               [this] {
                   checkpointer_.request();
+                  indexer_.wake();
                   vacuum_.start_if_needed();
               }),
-      field_indexes_(shard, *background_, checkpointer_, options.schema),
+      field_indexes_(shard, *background_, options.schema,
+                     [this] {
+                         checkpointer_.request();
+                         indexer_.wake();
+                     }),
       purger_(shard, *background_, options.log_tail_bytes),
       digester_(shard, *background_, false),
       scrubber_(shard, *scrubbing_, true) {

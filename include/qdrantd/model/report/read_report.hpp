@@ -43,6 +43,7 @@ enum class ReadStrategy : std::uint8_t {
     kPayloadIndex,   // Payload indexes alone gave the result.
     kPayloadScan,    // Payloads were read one by one.
     kEstimate,       // The result was estimated from payload indexes.
+    kTenantGraph,    // A search of the graph of the tenant that the filter requires.
 };
 /// Returns the name that responses use.
 std::string_view name_of(ReadStrategy strategy);

@@ -3,7 +3,8 @@
 import { count, pluralize } from '../ui/format';
 
 export type Strategy =
-  | 'graph' | 'filtered_graph' | 'scan' | 'filtered_scan' | 'inverted_lists' | 'payload_index' | 'payloads' | 'estimate' | 'id_order' | 'value_order' | 'by_id';
+  | 'graph' | 'filtered_graph' | 'tenant_graph' | 'scan' | 'filtered_scan' | 'inverted_lists' | 'payload_index' | 'payloads'
+  | 'estimate' | 'id_order' | 'value_order' | 'by_id';
 
 export interface ShardReport {
   peer_id?: number;
@@ -34,6 +35,7 @@ export const stageTitle = ({ name }: Stage) => stageTitles[name] ?? name;
 const strategyDescriptions: Record<Strategy, string> = {
   graph: 'searched the HNSW index',
   filtered_graph: 'searched the HNSW index with a filter',
+  tenant_graph: 'searched the HNSW index of one tenant',
   scan: 'ran a full scan',
   filtered_scan: 'scanned all vectors that match the filter',
   inverted_lists: 'searched the inverted index',

@@ -27,7 +27,7 @@ export const settingGroups: readonly SettingGroup[] = [
     settings: [
       hnsw('m', 'Edges per node. Higher values improve recall and use more memory.'),
       hnsw('ef_construct', 'Size of the candidate list during indexing. Higher values improve recall and slow down indexing.'),
-      hnsw('payload_m', 'Has no effect on the index. With m = 0, strict mode requires a value above 0.'),
+      hnsw('payload_m', 'Edges per node in the graphs of large tenants. 0 disables these graphs.'),
       hnsw('full_scan_threshold', 'In KiB. If the vectors that match a filter are smaller than this, the search scans them instead of using the index.'),
     ],
   },
