@@ -34,6 +34,14 @@ qd_module(index
     hnsw/bulk/staged_job.cpp
     hnsw/duplicate_table.cpp
     hnsw/hnsw_index.cpp
+    ivf/centroids.cpp
+    ivf/extent_file.cpp
+    ivf/generation.cpp
+    ivf/ivf_index.cpp
+    ivf/list_search.cpp
+    ivf/residual_codec.cpp
+    ivf/run.cpp
+    ivf/trainer.cpp
     payload/path_index.cpp
     payload/payload_index.cpp
     payload/payload_index_values.cpp
@@ -63,6 +71,7 @@ qd_module(index
     hnsw/hnsw_file_test.cpp
     hnsw/hnsw_filter_test.cpp
     hnsw/hnsw_index_test.cpp
+    ivf/ivf_index_test.cpp
     payload/payload_index_property_test.cpp
     payload/payload_index_test.cpp
     payload/payload_index_values_test.cpp
