@@ -66,15 +66,27 @@ class PageArena {
     /// For a file-backed arena, the bytes that are in the page cache.
     [[nodiscard]] std::uint64_t cached() const;
 
+    // These two move one region of an anonymous arena, and return false if none is left to move.
+    // Addresses stay valid, and readers do not notice. REQUIRES: no thread writes to the memory.
+
+    /// Moves a region to an unlinked file in `directory`, from which the kernel can page it in.
+    Result<bool> spill_region(const std::string& directory);
+    /// Moves a spilled region back to anonymous memory.
+    Result<bool> restore_region();
+
   private:
     struct Region {
         std::byte* base = nullptr;
         std::size_t size = 0;
-        MappingGuard guard = {};  // only for file-backed regions
+        MappingGuard guard = {};  // only for regions that are or were file-backed
+        bool is_spilled = false;
     };
 
     Status open_region(std::size_t at_least);
     Status open_file_region(std::size_t at_least);
+    [[nodiscard]] std::span<const std::byte> content_of(const Region& region) const {
+        return {region.base, &region == &regions_.back() ? used_ : region.size};
+    }
 
     const std::string directory_;
     const Pages pages_ = Pages::kSmallThenHuge;
