@@ -20,7 +20,9 @@ qd_module(index
     quantization/quantized_pages.cpp
     quantization/quantized_vectors.cpp
     hnsw/graph.cpp
+    hnsw/graph_copier.cpp
     hnsw/graph_file.cpp
+    hnsw/hnsw_compaction.cpp
     hnsw/bulk/group_neighbours.cpp
     hnsw/bulk/level_builder.cpp
     hnsw/bulk/bulk_builder.cpp
@@ -68,6 +70,7 @@ qd_module(index
     hnsw/bulk/bulk_build_test.cpp
     hnsw/bulk/components_test.cpp
     quantization/quantization_test.cpp
+    hnsw/hnsw_compaction_test.cpp
     hnsw/hnsw_file_test.cpp
     hnsw/hnsw_filter_test.cpp
     hnsw/hnsw_index_test.cpp

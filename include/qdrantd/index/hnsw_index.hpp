@@ -161,6 +161,8 @@ class HnswIndex {
 
     /// Adds `slot`, whose vector must be fully written. May run concurrently for different slots.
     void insert(Slot slot);
+    /// Returns how many of `pending` slots one bulk build may take within its memory bound.
+    [[nodiscard]] std::size_t bulk_build_slots_max(std::size_t pending) const;
     /// Starts a bulk build for slots whose vectors are fully written. Returns null if the graph or
     /// its quantization is unsuitable, or if memory is low (about 850 bytes per slot at m = 16).
     /// REQUIRES: no insert() until the build is committed or destroyed, and the index outlives it.
@@ -209,6 +211,10 @@ class HnswIndex {
     };
     /// Breaks bytes() down by kind. Queries the page residency of mapped files.
     [[nodiscard]] Memory memory() const;
+    /// These move some edges or quantized vectors to an unlinked file, and back to RAM. They return
+    /// false if none are left to move. Searches continue meanwhile, and inserts wait.
+    Result<bool> spill_some(const std::string& directory);
+    Result<bool> restore_some();
 
     /// Writes the graph to a new, checksummed file and fsyncs it (docs/formats/hnsw-graph.md).
     [[nodiscard]] Status save(const std::string& path) const;
@@ -222,6 +228,7 @@ class HnswIndex {
         std::shared_ptr<const SavedQuantizedPages> codes = nullptr);
 
   private:
+    friend class HnswCompaction;
     struct Impl;
     std::unique_ptr<Impl> impl_;
 };

@@ -84,6 +84,8 @@ class Graph {
     /// One more than the largest slot added. Edges that are read later may exceed this value.
     [[nodiscard]] Slot slot_bound() const { return slot_bound_.load(std::memory_order_acquire); }
     [[nodiscard]] std::size_t bytes() const;
+    /// The memory of the nodes and their edges.
+    [[nodiscard]] vec::PageArena& arena() { return arena_; }
 
   private:
     friend class NodeLock;

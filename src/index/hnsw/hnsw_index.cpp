@@ -12,15 +12,13 @@
 #include <utility>
 
 #include <qdrantd/base/assert.hpp>
-#include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/base/memory/process_memory.hpp>
 #include <qdrantd/base/prefetch.hpp>
 
 #include "index/hnsw/bulk/bulk_builder.hpp"
-#include "index/hnsw/duplicate_table.hpp"
-#include "index/hnsw/graph.hpp"
 #include "index/hnsw/graph_file.hpp"
 #include "index/hnsw/graph_search.hpp"
+#include "index/hnsw/hnsw_index_impl.hpp"
 #include "index/hnsw/node_inserter.hpp"
 #include "index/hnsw/scoring_views.hpp"
 #include "index/hnsw/search_context.hpp"
@@ -38,8 +36,6 @@ using namespace hnsw;
 // The first nodes are inserted serially, so that they are well connected: every search passes
 // through them.
 constexpr std::size_t kSerialNodes = 256;
-// Quantization starts at this many nodes. Below that, the original vectors are as fast.
-constexpr std::size_t kCalibrationNodes = 1024;
 // Keeping a wider beam sorted costs more than an ACORN search.
 constexpr std::size_t kMaxFilteredBeam = 4096;
 // Coarse codes are used only if the beam exceeds twice the requested hits by at least this margin.
@@ -52,6 +48,9 @@ constexpr Slot kQuantizeBatch = 128;
 constexpr std::uint32_t kBulkBuildEdgesMax = 32;
 // A bulk build takes at most the available memory divided by this number.
 constexpr std::uint64_t kBatchShare = 4;
+// A bulk build may always take this much memory. Beyond that, it may take what its pending slots
+// will need later, and exceed the final size of the index by a quarter.
+constexpr std::size_t kBulkBuildBytesMin = std::size_t{128} << 20;
 // An out-of-distribution Dot query is repeated with a beam this many times as wide, or as a scan. A
 // scan scores kScannedPerBeamEntry vectors in the time that a graph search takes per beam entry.
 constexpr std::size_t kOutOfDistributionBeams = 4;
@@ -63,19 +62,6 @@ constexpr std::size_t kInsertsPerCheckMin = 256;
 constexpr std::size_t kInsertsPerClipped = 16;
 // However the data drifts, a vector is requantized at most this many times on average.
 constexpr std::size_t kRequantizedPerRowMax = 12;
-
-/// Draws one random slot from each of kCalibrationNodes equal ranges. A fixed stride could hit only
-/// one of several interleaved sources.
-std::vector<Slot> sample_of(const std::vector<Slot>& slots) {
-    const std::size_t count = std::min(slots.size(), kCalibrationNodes);
-    std::vector<Slot> sample(count);
-    for (std::size_t i = 0; i < count; ++i) {
-        const std::size_t begin = slots.size() * i / count;
-        const std::size_t end = slots.size() * (i + 1) / count;
-        sample[i] = slots[begin + slot_hash(count, static_cast<Slot>(i)) % (end - begin)];
-    }
-    return sample;
-}
 
 std::vector<ScoredSlot> first_hits(std::span<const Candidate> candidates, std::size_t k) {
     std::vector<ScoredSlot> hits;
@@ -93,6 +79,17 @@ HnswOptions checked(HnswOptions options) {
 
 }  // namespace
 
+std::vector<Slot> hnsw::sample_of(const std::vector<Slot>& slots) {
+    const std::size_t count = std::min(slots.size(), kCalibrationNodes);
+    std::vector<Slot> sample(count);
+    for (std::size_t i = 0; i < count; ++i) {
+        const std::size_t begin = slots.size() * i / count;
+        const std::size_t end = slots.size() * (i + 1) / count;
+        sample[i] = slots[begin + slot_hash(count, static_cast<Slot>(i)) % (end - begin)];
+    }
+    return sample;
+}
+
 std::size_t filtered_ef(std::size_t k, std::size_t ef, double selectivity) {
     // Recall depends far more on the width of a beam than on the number of results taken from it,
     // as long as these are a small fraction of the beam (decision 0034).
@@ -107,100 +104,14 @@ std::size_t filtered_ef(std::size_t k, std::size_t ef, double selectivity) {
     return beam <= kMaxFilteredBeam ? static_cast<std::size_t>(beam) : 0;
 }
 
-struct HnswIndex::Impl {
-    /// The quantized vectors in use, and those that replace them once every slot is quantized.
-    struct Codes {
-        std::shared_ptr<QuantizedVectors> serving;
-        std::shared_ptr<QuantizedVectors> upcoming;
-        Slot next = 0;   // The next slot to quantize into `upcoming`.
-        Slot until = 0;  // The slot bound when `upcoming` was created.
-        Slot done = 0;
-        std::shared_ptr<const SavedQuantizedPages> saved;  // Saved pages for `upcoming`.
-        QuantizationOptions newest_options;  // The options of the newest quantized vectors.
-        std::size_t calibration_size = 0;    // The number of slots at calibration, or 0 before.
-    };
-
-    Impl(HnswOptions requested, const vec::VectorStorage& borrowed)
-        : options(checked(std::move(requested))),
-          rows(borrowed),
-          codec(rows.dimension(), options.distance, rows.codec().datatype()),
-          requested_codes(options.codes),
-          graph(options.linked ? options.m : 2),
-          duplicates(rows),
-          norms(rows) {}
-
-    void insert(Slot slot);
-    void insert_node(Slot slot, QuantizedVectors* quantized);
-    void load_duplicates();
-    /// Returns the slots of the graph, followed by `arriving`.
-    [[nodiscard]] std::vector<Slot> all_slots(std::span<const Slot> arriving) const;
-    void start_codes();
-    /// Recalibrates the quantizer for the graph and for the slots that are `arriving` in a bulk
-    /// build, which needs the result immediately. REQUIRES: mode_mutex is held exclusively.
-    void replace_codes(std::span<const Slot> arriving);
-    [[nodiscard]] bool codes_are_stale(std::span<const Slot> arriving) const;
-    void check_calibration(std::size_t inserts);
-    /// Measures the norms of up to `limit` vectors of a loaded graph and returns how many remain.
-    std::size_t survey_some(std::size_t limit);
-    [[nodiscard]] bool tracks_norms() const {
-        return options.linked && options.distance == model::Distance::kDot;
-    }
-    [[nodiscard]] const VectorNorms* inverted() const {
-        return norms.norms_vary() ? &norms : nullptr;
-    }
-    /// Removes the slots that are not nodes below `bound` from context.seeds.
-    void retain_valid_seeds(Slot bound, SearchContext& context) const {
-        std::erase_if(context.seeds,
-                      [&](Slot slot) { return slot >= bound || graph.levels(slot) == 0; });
-    }
-    template <typename View>
-    void find_nodes(View& view, const float* query, SearchStart start, std::size_t k,
-                    std::size_t ef, const SlotFilter& filter, SearchContext& context);
-    [[nodiscard]] bool codes_are_due() const;
-    std::size_t quantize_some(std::size_t limit);
-    std::vector<ScoredSlot> search(const float* query, std::size_t k, std::size_t ef,
-                                   const SlotFilter& filter, const ScoringOptions& scoring,
-                                   SearchCost* cost);
-    void prepare(SearchContext& context) const {
-        const std::size_t widest = std::size_t{4} * options.m + 1;
-        context.seeds.clear();
-        context.scored = context.passed = 0;
-        context.pending.resize(widest);
-        context.upcoming.resize(widest);
-        context.scores.resize(widest);
-        if (context.query_scorer) return;
-        context.query_scorer.emplace(codec);
-        context.pair_scorer.emplace(codec);
-    }
-
-    // These members are constant.
-    const HnswOptions options;  // requested_codes supersedes options.codes.
-    const vec::VectorStorage& rows;
-    const vec::VectorCodec codec;
-    // These members synchronize themselves.
-    Guarded<QuantizationOptions> requested_codes;
-    Guarded<Codes> codes;  // Changing `serving` or `upcoming` also requires mode_mutex.
-    Graph graph;
-    DuplicateTable duplicates;
-    VectorNorms norms;
-    ContextPool contexts;
-    std::atomic<std::size_t> unchecked_inserts{0};
-    std::atomic<std::size_t> requantized{0};  // Vectors requantized because of stale calibrations.
-    // A loaded Dot graph whose edges were selected by inner product is outdated if its vectors turn
-    // out to differ in length.
-    enum class Edges : std::uint8_t { kCurrent, kUnchecked, kOutdated };
-    std::atomic<Edges> edges{Edges::kCurrent};
-    Slot survey_end = 0;  // Constant after loading.
-    std::atomic<Slot> survey_next{0};
-    std::atomic<Slot> surveyed{0};
-    std::atomic<bool> duplicates_loaded{true};  // False after loading.
-    std::atomic<bool> has_begun_codes{false};
-    // Used by the first calibration. Guarded by mode_mutex.
-    std::shared_ptr<const SavedQuantizedPages> saved_codes;
-    // Lock order: mode_mutex, entry_mutex.
-    std::shared_mutex mode_mutex;  // Shared by inserts; exclusive to replace the quantized vectors.
-    std::mutex entry_mutex;        // Held while inserting a node that may become the entry point.
-};
+HnswIndex::Impl::Impl(HnswOptions requested, const vec::VectorStorage& borrowed)
+    : options(checked(std::move(requested))),
+      rows(borrowed),
+      codec(rows.dimension(), options.distance, rows.codec().datatype()),
+      requested_codes(options.codes),
+      graph(options.linked ? options.m : 2),
+      duplicates(rows),
+      norms(rows) {}
 
 void HnswIndex::Impl::insert(Slot slot) {
     if (!duplicates_loaded.load(std::memory_order_acquire)) load_duplicates();
@@ -252,15 +163,7 @@ void HnswIndex::Impl::insert_node(Slot slot, QuantizedVectors* quantized) {
         query.bind_stored(slot);
         inserter.insert_node(slot, options.ef_construct);
     };
-    // Edges are permanent, so only 8-bit codes are precise enough to select them.
-    if (quantized != nullptr && quantized->quantizer().bits() == 8) {
-        with_inserter(graph, QuantizedView(*quantized, context->quantized_query),
-                      QuantizedView(*quantized, context->quantized_stored), inverted(), *context,
-                      work);
-    } else {
-        with_inserter(graph, ExactView(rows, *context->query_scorer),
-                      ExactView(rows, *context->pair_scorer), inverted(), *context, work);
-    }
+    with_best_inserter(quantized, *context, work);
 }
 
 /// Fills the duplicate table of a loaded graph.
@@ -271,6 +174,19 @@ void HnswIndex::Impl::load_duplicates() {
         if (graph.contains(slot) && !graph.is_duplicate(slot)) duplicates.node_of(slot);
     }
     duplicates_loaded.store(true, std::memory_order_release);
+}
+
+Result<bool> HnswIndex::Impl::move_memory(
+    const std::function<Result<bool>(vec::PageArena&)>& move) {
+    const std::unique_lock mode(mode_mutex);
+    const auto serving = codes.read()->serving;
+    auto arenas = serving != nullptr ? serving->arenas() : std::vector<vec::PageArena*>();
+    arenas.push_back(&graph.arena());
+    for (auto* arena : arenas) {
+        QD_ASSIGN(const bool moved, move(*arena));
+        if (moved) return true;
+    }
+    return false;
 }
 
 std::size_t HnswIndex::Impl::survey_some(std::size_t limit) {
@@ -595,6 +511,15 @@ BulkBuild::BulkBuild(std::unique_ptr<State> state) : state_(std::move(state)) {}
 BulkBuild::~BulkBuild() = default;
 std::optional<double> BulkBuild::work() { return state_->builder.work(); }
 
+std::size_t HnswIndex::bulk_build_slots_max(std::size_t pending) const {
+    const std::size_t indexed = size();
+    const std::size_t scratch = BulkBuilder::bytes(impl_->options.m, 1);
+    const std::size_t node = bytes() / std::max<std::size_t>(indexed, 1);
+    const std::size_t budget = (indexed + pending) * (node + node / 4);
+    const std::size_t nodes = std::max(kBulkBuildBytesMin / scratch, budget / (node + scratch));
+    return std::min(pending, nodes - std::min(nodes, indexed));
+}
+
 std::shared_ptr<BulkBuild> HnswIndex::begin_bulk_build(std::vector<Slot> slots) {
     Impl& impl = *impl_;
     const std::size_t nodes = impl.graph.size() + slots.size();
@@ -621,10 +546,11 @@ std::shared_ptr<BulkBuild> HnswIndex::begin_bulk_build(std::vector<Slot> slots) 
             impl.norms.observe(slot);
     }
     const BulkBuilder::Options options{impl.options.seed, impl.options.ef_construct};
-    auto state = std::unique_ptr<BulkBuild::State>(new BulkBuild::State{
-        {{&impl.graph, &impl.duplicates, &impl.contexts, current.serving, impl.inverted()},
-         options,
-         std::move(slots)}});
+    auto state = std::unique_ptr<BulkBuild::State>(
+        new BulkBuild::State{{{&impl.graph, &impl.duplicates, &impl.contexts, &impl.mode_mutex,
+                               current.serving, impl.inverted()},
+                              options,
+                              std::move(slots)}});
     return std::shared_ptr<BulkBuild>(new BulkBuild(std::move(state)));
 }
 
@@ -731,6 +657,14 @@ HnswIndex::Memory HnswIndex::memory() const {
         memory.cached_quantized += rows->cached();
     }
     return memory;
+}
+
+Result<bool> HnswIndex::spill_some(const std::string& directory) {
+    return impl_->move_memory([&](vec::PageArena& arena) { return arena.spill_region(directory); });
+}
+
+Result<bool> HnswIndex::restore_some() {
+    return impl_->move_memory(&vec::PageArena::restore_region);
 }
 
 Status HnswIndex::save(const std::string& path) const {

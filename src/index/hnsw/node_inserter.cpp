@@ -37,6 +37,19 @@ std::uint32_t draw_level(std::uint64_t seed, Slot slot, std::uint32_t m) {
     return std::min(static_cast<std::uint32_t>(level), Graph::kMaxLevel);
 }
 
+Slot pick_random_neighbour(const Graph& graph, Slot slot, std::uint32_t level) {
+    // This many draws usually include a node of the level.
+    std::uint64_t tries = 2;
+    for (std::uint32_t l = 0; l < level && tries < kDrawsMax; ++l)
+        tries *= graph.m();
+    const Slot bound = graph.slot_bound();
+    for (std::uint64_t i = 0; i < std::min(tries, kDrawsMax); ++i) {
+        const auto other = static_cast<Slot>(slot_hash(level + kDrawsMax * i, slot) % bound);
+        if (other != slot && graph.levels(other) > level) return other;
+    }
+    return kNoSlot;
+}
+
 template <typename View>
 void NodeInserter<View>::select_neighbours(std::span<Candidate> candidates, Slot salt,
                                            std::size_t limit) {
@@ -158,22 +171,6 @@ void NodeInserter<View>::add_permanent_edge(Slot slot, Slot salt) {
     }
 }
 
-/// Picks a random node of the level. Without such edges, a tight cluster would be connected only
-/// internally.
-template <typename View>
-Slot NodeInserter<View>::pick_random_neighbour(Slot slot, std::uint32_t level) const {
-    // This many draws usually include a node of the level.
-    std::uint64_t tries = 2;
-    for (std::uint32_t l = 0; l < level && tries < kDrawsMax; ++l)
-        tries *= graph_.m();
-    const Slot bound = graph_.slot_bound();
-    for (std::uint64_t i = 0; i < std::min(tries, kDrawsMax); ++i) {
-        const auto other = static_cast<Slot>(slot_hash(level + kDrawsMax * i, slot) % bound);
-        if (other != slot && graph_.levels(other) > level) return other;
-    }
-    return kNoSlot;
-}
-
 template <typename View>
 void NodeInserter<View>::insert_node(Slot slot, std::uint32_t ef_construct) {
     const EntryPoint entry = graph_.entry();
@@ -197,7 +194,7 @@ void NodeInserter<View>::insert_node(Slot slot, std::uint32_t ef_construct) {
                 candidate_similarity(*context_.beam.begin())};
         auto& candidates = context_.chosen;
         candidates.assign(context_.beam.begin(), context_.beam.end());
-        const Slot random_node = pick_random_neighbour(slot, l);
+        const Slot random_node = pick_random_neighbour(graph_, slot, l);
         if (random_node != kNoSlot && context_.visited.visit(random_node)) {
             float similarity = 0;
             query_.score(&random_node, 1, &similarity);

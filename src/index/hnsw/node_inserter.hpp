@@ -48,7 +48,6 @@ class NodeInserter {
     /// Removes `taken` from the open candidates, along with all that are closer to it than to the
     /// base node. Returns the closest remaining candidate.
     Candidate prune_occluded(Candidate taken, Slot slot);
-    Slot pick_random_neighbour(Slot slot, std::uint32_t level) const;
     void add_reverse_edge(Slot base, std::uint32_t level, Slot slot);
     /// REQUIRES: context_.beam holds the result for level 0.
     void add_permanent_edge(Slot slot, Slot salt);
@@ -79,6 +78,9 @@ void with_inserter(Graph& graph, View query, View pair, const VectorNorms* inver
     work(inserter, inverted_query);
 }
 
+/// Picks a random node of the level other than `slot`, or kNoSlot. Without edges to such nodes, a
+/// tight cluster would be connected only internally.
+Slot pick_random_neighbour(const Graph& graph, Slot slot, std::uint32_t level);
 /// A uniform hash of a slot that is the same on every machine.
 std::uint64_t slot_hash(std::uint64_t seed, Slot slot);
 /// Draws the level of a node from a geometric distribution with ratio 1/m, by seed and slot.

@@ -7,6 +7,9 @@
 #include <array>
 #include <cfloat>
 #include <cstring>
+#include <string>
+
+#include <qdrantd/base/bytes.hpp>
 
 #include "index/hnsw/graph.hpp"
 
@@ -44,6 +47,17 @@ bool QuantizedVectors::calibrate(std::span<const Slot> sample) {
     return true;
 }
 
+bool QuantizedVectors::copy_calibration(const QuantizedVectors& source) {
+    std::string saved;
+    ByteWriter out(saved);
+    source.quantizer_.save(out);
+    ByteReader in(saved);
+    if (options_.use != source.options_.use || !resume(in)) return false;
+    if (source.coarse_ == nullptr) return true;
+    coarse_ = std::make_unique<QuantizedVectors>(source.coarse_->options_, codec_, rows_);
+    return coarse_->copy_calibration(*source.coarse_);
+}
+
 bool QuantizedVectors::claim(Slot slot) {
     arena_.allocate_once(blocks_[slot >> kBlockShift], claimed_offset_ + kBlockSlots);
     if (claimed(slot).exchange(1, std::memory_order_relaxed) != 0) return false;
@@ -63,6 +77,11 @@ void QuantizedVectors::put(Slot slot, const std::byte* code, const CodeMetadata&
     if (!claim(slot)) return;
     const_cast<CodeMetadata&>(this->code_metadata(slot)) = code_metadata;
     std::memcpy(const_cast<std::uint8_t*>(this->code(slot)), code, quantizer_.bytes());
+}
+
+void QuantizedVectors::copy_code(Slot slot, const QuantizedVectors& source, Slot from) {
+    if (coarse_ != nullptr) coarse_->copy_code(slot, *source.coarse_, from);
+    put(slot, reinterpret_cast<const std::byte*>(source.code(from)), source.code_metadata(from));
 }
 
 void QuantizedVectors::estimate(vec::KernelTable::CodeDotMany kernel, const QuantizedQuery& query,
@@ -116,6 +135,11 @@ void QuantizedVectors::estimate(vec::KernelTable::CodeDotMany kernel, const Quan
         if (count == batch) return;
         count -= batch;
     }
+}
+
+std::vector<vec::PageArena*> QuantizedVectors::arenas() {
+    if (coarse_ == nullptr) return {&arena_};
+    return {&arena_, &coarse_->arena_};
 }
 
 std::size_t QuantizedVectors::bytes() const {

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <vector>
 
 #include <qdrantd/vector/page_arena.hpp>
 
@@ -39,6 +40,9 @@ class QuantizedVectors {
     bool calibrate(std::span<const Slot> sample);
     /// Restores the calibration that quantizer().save() wrote, instead of calling calibrate().
     bool resume(ByteReader& in) { return quantizer_.resume(in); }
+    /// Adopts the calibration of `source`, instead of calling calibrate(). Returns false if the two
+    /// were configured differently.
+    bool copy_calibration(const QuantizedVectors& source);
     /// Returns the same vectors with fewer bits, or null if those would be too imprecise.
     [[nodiscard]] const QuantizedVectors* coarse() const { return coarse_.get(); }
 
@@ -46,6 +50,8 @@ class QuantizedVectors {
     void encode(Slot slot);
     /// Like encode(), but stores an existing code.
     void put(Slot slot, const std::byte* code, const CodeMetadata& code_metadata);
+    /// Like encode(), for the vector that `source` has at `from`. REQUIRES: copy_calibration().
+    void copy_code(Slot slot, const QuantizedVectors& source, Slot from);
     /// Whether the slot has been encoded or is being encoded.
     [[nodiscard]] bool has(Slot slot) const {
         return has_memory(slot) && claimed(slot).load(std::memory_order_relaxed) != 0;
@@ -66,6 +72,8 @@ class QuantizedVectors {
     [[nodiscard]] std::size_t bytes() const;
     /// The bytes of file-backed codes in the page cache. Coarse codes are never file-backed.
     [[nodiscard]] std::uint64_t cached() const { return arena_.cached(); }
+    /// The memory of the codes, including the coarse ones.
+    [[nodiscard]] std::vector<vec::PageArena*> arenas();
 
   private:
     static constexpr std::uint32_t kBlockShift = 10;

@@ -64,6 +64,7 @@ std::size_t BulkBuilder::bytes(std::uint32_t m, std::size_t nodes) {
 }
 
 void BulkBuilder::prepare(std::size_t part) {
+    const std::shared_lock writing(*dependencies_.writing);
     const std::size_t end = std::min((part + 1) * kPreparedSlots, slots_.size());
     for (std::size_t i = part * kPreparedSlots; i < end; ++i) {
         dependencies_.codes->encode(slots_[i]);

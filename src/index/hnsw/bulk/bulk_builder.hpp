@@ -15,6 +15,7 @@
 
 #include "index/hnsw/bulk/level_builder.hpp"
 #include "index/hnsw/duplicate_table.hpp"
+#include "index/hnsw/fair_shared_mutex.hpp"
 
 namespace qdrantd::index::hnsw {
 
@@ -24,6 +25,7 @@ class BulkBuilder {
         Graph* graph = nullptr;
         DuplicateTable* duplicates = nullptr;
         ContextPool* contexts = nullptr;
+        FairSharedMutex* writing = nullptr;  // Shared while codes are written.
         std::shared_ptr<QuantizedVectors> codes;
         // Set if edges are selected between inverted vectors.
         const VectorNorms* inverted = nullptr;
