@@ -2,6 +2,7 @@
 qd_module(segment
   SOURCES
     segment.cpp
+    segment_compaction.cpp
     segment_stats.cpp
     columns/dense_column.cpp
     columns/graph_manager.cpp
@@ -60,6 +61,7 @@ qd_module(segment
     write/segment_writer.cpp
     write/vector_encoding.cpp
   TESTS
+    segment_compaction_test.cpp
     segment_concurrency_test.cpp
     segment_deferred_test.cpp
     segment_differential_test.cpp

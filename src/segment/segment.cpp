@@ -45,6 +45,7 @@ struct Segment::Components {
 Segment::Segment(SegmentOptions options)
     : components_(std::make_unique<Components>(std::move(options))) {}
 Segment::~Segment() = default;
+const VectorColumns& Segment::vector_columns() const { return components_->vectors; }
 
 Result<std::unique_ptr<Segment>> Segment::open(SegmentOptions options,
                                                const SegmentManifest& manifest) {
@@ -326,16 +327,19 @@ LivePoints::~LivePoints() = default;
 
 OpSeq LivePoints::seq() const { return state_->view.seq(); }
 
-Status LivePoints::for_each_in_storage_order(const Sink& sink) {
-    return emit(state_->payload_index.storage_order(state_->view.slots()), sink);
+Status LivePoints::for_each_in_storage_order(const Sink& sink, std::vector<Slot>* positions) {
+    return emit(state_->payload_index.storage_order(state_->view.slots()), sink, positions);
 }
 
-Status LivePoints::emit(const std::vector<Slot>& order, const Sink& sink) {
+Status LivePoints::emit(const std::vector<Slot>& order, const Sink& sink,
+                        std::vector<Slot>* positions) {
     auto& state = *state_;
     const auto vectors = state.vectors.snapshot();
-    for (Slot i = 0; i < state.view.slots(); ++i) {
+    if (positions != nullptr) positions->assign(state.view.slots(), kNoSlot);
+    for (Slot i = 0, emitted = 0; i < state.view.slots(); ++i) {
         const auto slot = order.empty() ? i : order[i];
         if (!state.view.is_visible(state.columns, slot)) continue;
+        if (positions != nullptr) (*positions)[slot] = emitted++;
         QD_ASSIGN(const auto json, state.cursor.at(slot));
         // A later payload update may have raised the version, but the cursor sees the older
         // payload.

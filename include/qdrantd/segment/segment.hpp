@@ -76,6 +76,7 @@ struct IndexingProgress {
 
 class LivePoints;
 class PayloadIndexLoad;
+class VectorColumns;
 
 /// The points that matched a filter, in slot order. Each takes between a few bits and four bytes.
 /// Thread safety: one thread. Ownership: borrows the segment.
@@ -217,7 +218,9 @@ class Segment {
     [[nodiscard]] LivePoints live_points() const;
 
   private:
+    friend class SegmentCompaction;
     struct Components;
+    [[nodiscard]] const VectorColumns& vector_columns() const;
     explicit Segment(SegmentOptions options);
     const std::unique_ptr<Components> components_;
 };
@@ -233,16 +236,17 @@ class LivePoints {
     using Sink = std::function<Status(OpSeq, model::Point)>;
     /// Calls `sink` with each version and point in slot order, and stops at its first error. Call
     /// it only once. For a point that was changed later, the version is inexact but at most seq().
-    Status for_each(const Sink& sink) { return emit({}, sink); }
+    Status for_each(const Sink& sink) { return emit({}, sink, nullptr); }
     /// The same in the order that is best for storage (PayloadIndex::storage_order()).
-    Status for_each_in_storage_order(const Sink& sink);
+    /// `positions` receives the position of each slot in that order, or kNoSlot if it is not live.
+    Status for_each_in_storage_order(const Sink& sink, std::vector<Slot>* positions = nullptr);
 
   private:
     friend class Segment;
     struct State;
     explicit LivePoints(std::unique_ptr<State> state);
     /// `order` is a permutation of all slots, or empty for slot order.
-    Status emit(const std::vector<Slot>& order, const Sink& sink);
+    Status emit(const std::vector<Slot>& order, const Sink& sink, std::vector<Slot>* positions);
     std::unique_ptr<State> state_;
 };
 

@@ -189,6 +189,25 @@ std::size_t GraphManager::pending(Slot end, bool grows) const {
     return unquantized + (indexed_end < end ? end - indexed_end : 0);
 }
 
+bool GraphManager::uses_quantization() const {
+    const auto graph = serving();
+    return expects_quantization_ || (graph != nullptr && graph->index().uses_quantization());
+}
+
+std::unique_ptr<index::HnswCompaction> GraphManager::begin_compaction(
+    const VectorGraph& source, std::vector<Slot> new_nodes) const {
+    if (serving() == nullptr) return nullptr;
+    return index::HnswCompaction::begin(source.index(), hnsw_options(tuning()), storage_,
+                                        std::move(new_nodes));
+}
+
+void GraphManager::finish_compaction(index::HnswCompaction& compaction) {
+    auto compacted = compaction.finish();
+    if (compacted == nullptr) return;
+    graphs_.lock()->serving = std::make_shared<VectorGraph>(
+        hnsw_options(tuning()), std::move(compacted), compaction.indexed_end());
+}
+
 void GraphManager::load(const SegmentManifest& manifest, const SegmentManifest::Vector& saved,
                         Slot rows) {
     const auto tuning = this->tuning();

@@ -11,6 +11,7 @@
 // Errors: kIo, kInsufficientStorage. Corrupt graphs and quantized vectors are rebuilt.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 
 #include <qdrantd/base/concurrency/guarded.hpp>
 #include <qdrantd/base/memory/process_memory.hpp>
+#include <qdrantd/index/hnsw_compaction.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/segment/segment_manifest.hpp>
 
@@ -84,6 +86,16 @@ class GraphManager {
     /// The number of vectors that index_pending() still has to process.
     [[nodiscard]] std::size_t pending(Slot end, bool grows) const;
 
+    // --- compaction ---
+    /// Whether searches read quantized vectors, or are expected to once the graph exists.
+    [[nodiscard]] bool uses_quantization() const;
+    void expect_quantization(bool expected) { expects_quantization_ = expected; }
+    /// See index::HnswCompaction::begin(). REQUIRES: nothing has been indexed.
+    [[nodiscard]] std::unique_ptr<index::HnswCompaction> begin_compaction(
+        const VectorGraph& source, std::vector<Slot> new_nodes) const;
+    /// Serves the compacted graph. REQUIRES: nothing has been indexed, and the tuning is unchanged.
+    void finish_compaction(index::HnswCompaction& compaction);
+
     // --- files ---
     /// `rows` is the number of vectors in the checkpoint.
     void load(const SegmentManifest& manifest, const SegmentManifest::Vector& saved, Slot rows);
@@ -123,6 +135,7 @@ class GraphManager {
     const vec::VectorStorage& storage_;
     Guarded<Tuning> tuning_;
     Guarded<Graphs> graphs_;
+    std::atomic<bool> expects_quantization_{false};
     // Owned by the checkpointer.
     Saved saved_;
     std::uint64_t graph_number_ = 0;

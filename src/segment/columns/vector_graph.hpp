@@ -34,7 +34,7 @@ class BulkBuildPolicy {
 class VectorGraph {
   public:
     VectorGraph(const index::HnswOptions& options, const vec::VectorStorage& rows);
-    /// Wraps a loaded graph that contains all slots below `indexed_end`.
+    /// Wraps a loaded or compacted graph that contains all slots below `indexed_end`.
     VectorGraph(const index::HnswOptions& options, std::unique_ptr<index::HnswIndex> index,
                 Slot indexed_end);
 
@@ -45,6 +45,8 @@ class VectorGraph {
         index_->set_quantization(quantization);
     }
     std::size_t quantize_some(std::size_t limit) const { return index_->quantize_some(limit); }
+    Result<bool> spill_some(const std::string& directory) { return index_->spill_some(directory); }
+    Result<bool> restore_some() { return index_->restore_some(); }
     /// All slots below the result are indexed or need no indexing.
     [[nodiscard]] Slot indexed_end() const;
     /// Indexes up to `limit` of the slots below `end` that `is_indexable` accepts. Returns the
