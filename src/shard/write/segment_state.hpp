@@ -13,11 +13,15 @@ namespace qdrantd::shard {
 
 class SegmentState final : public PointsState {
   public:
-    explicit SegmentState(std::shared_ptr<segment::Segment> segment)
-        : segment_(std::move(segment)) {}
+    /// With `as_of`, exists() is false for points that were written after that operation.
+    explicit SegmentState(std::shared_ptr<segment::Segment> segment,
+                          std::optional<OpSeq> as_of = std::nullopt)
+        : segment_(std::move(segment)), as_of_(as_of) {}
 
     [[nodiscard]] bool exists(const model::PointId& id) const override {
-        return segment_->exists(id);
+        if (!as_of_) return segment_->exists(id);
+        const auto written = segment_->last_write_seq(id);
+        return written && *written <= *as_of_;
     }
     [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const override {
         return segment_->vectors_of(id);
@@ -43,6 +47,7 @@ class SegmentState final : public PointsState {
     };
 
     std::shared_ptr<segment::Segment> segment_;
+    std::optional<OpSeq> as_of_;
 };
 
 }  // namespace qdrantd::shard
