@@ -12,6 +12,7 @@ qd_module(shard
     log/recent_operations.cpp
     maintenance/checkpoint.cpp
     maintenance/digester.cpp
+    maintenance/extra_workers.cpp
     maintenance/field_index_builder.cpp
     maintenance/file_check.cpp
     maintenance/index_loader.cpp
@@ -67,6 +68,7 @@ qd_module(shard
     shard_test.cpp
     snapshot/directory_exchange_test.cpp
     snapshot/snapshot_test.cpp
+    write/large_delete_test.cpp
     write/resolver_test.cpp
     write/space_guard_test.cpp
     write/visibility_waiters_test.cpp

@@ -5,22 +5,15 @@
 
 #include <qdrantd/base/log.hpp>
 
+#include "shard/maintenance/extra_workers.hpp"
+
 namespace qdrantd::shard {
 
 namespace {
 
 constexpr std::size_t kVectorsPerSlice = 128;  // vectors, which take tens of milliseconds
-/// A backlog of this size justifies another worker.
+/// A backlog of this size per worker justifies another one.
 constexpr std::size_t kParallelBacklogMin = 4 * kVectorsPerSlice;
-constexpr std::size_t kDefaultIndexWorkers = 2;
-
-/// Returns the number of workers for one shard. The size of the pool caps it further.
-std::size_t workers_of(const model::CollectionConfig& config) {
-    const std::size_t threads = config.hnsw.max_indexing_threads;
-    const std::size_t threads_max = config.optimizers.max_optimization_threads.value_or(UINT64_MAX);
-    return std::max<std::size_t>(
-        1, std::min(threads == 0 ? kDefaultIndexWorkers : threads, threads_max));
-}
 
 }  // namespace
 
@@ -59,7 +52,7 @@ void Indexer::work() {
         had_work = segment->index_some(0) > 0;
         remaining = segment->index_some(kVectorsPerSlice);
         if (remaining == 0) state = segment->indexing_progress();
-        if (remaining > kParallelBacklogMin) workers_max = workers_of(data->schema().config);
+        if (remaining > kParallelBacklogMin) workers_max = indexing_workers(data->schema().config);
         is_open = true;
     }
     waiters_.poll();
@@ -70,7 +63,7 @@ void Indexer::work() {
             began = !indexing_;
             indexing_ = true;
             again = true;
-            if (remaining > kParallelBacklogMin && workers_ < workers_max) {
+            if (remaining > workers_ * kParallelBacklogMin && workers_ < workers_max) {
                 ++workers_;
                 add_worker = true;
             }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adds new vectors to the HNSW graphs in the background, in small slices. The collection's
-// configuration sets the number of workers, which is two by default.
+// configuration sets the number of workers, which is one per CPU by default.
 // Usage: call wake() after each change.
 // Thread safety: all methods are thread-safe.
 // Ownership: borrows what the constructor takes. Nothing runs after the task group has stopped.

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard/maintenance/vacuum.hpp"
 
+#include <thread>
+
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/segment/payload_index_load.hpp>
+#include <qdrantd/shard/update_size.hpp>
 #include <qdrantd/storage/file.hpp>
 
+#include "shard/maintenance/extra_workers.hpp"
 #include "shard/maintenance/purger.hpp"
 #include "shard/reply_guard.hpp"
 #include "shard/shard_meta.hpp"
@@ -16,12 +20,17 @@ namespace qdrantd::shard {
 
 namespace {
 
-constexpr std::size_t kCopyBytes = 4UL << 20;
+/// The store writes one batch at a time, so the shard's writer may have to wait for one of these.
+constexpr std::size_t kCopyBytes = 128UL << 10;
+/// At most this much of the copied vectors is held in anonymous memory.
+constexpr std::size_t kUnsavedVectorBytesMax = 16UL << 20;
 constexpr std::size_t kCopyPoints = 256;  // per mutation, all of one version
-constexpr std::size_t kCatchUpBytes = 4UL << 20;
+constexpr std::size_t kCatchUpBytes = 64UL << 10;
 constexpr std::size_t kIndexSlice = 128;
 constexpr int kIndexRounds = 3;
 constexpr Duration kOldSegmentPollInterval = std::chrono::milliseconds(50);
+constexpr Duration kOldReadersWaitMax = std::chrono::seconds(2);
+constexpr Duration kOldReadersPollInterval = std::chrono::milliseconds(2);
 
 using replication::next;
 
@@ -43,6 +52,28 @@ bool is_reserve_released(const ShardData& data) {
     return data.shared().disk_budget().is_released();
 }
 
+/// Moves the graphs of the current segment out of anonymous memory, to make room for the new ones.
+/// This is optional, so it takes disk space only if there is plenty, and it ends at any error.
+void spill_graphs(const ShardData& data, const std::function<bool()>& stopping) {
+    const auto segment = data.segment();
+    const auto info = segment->info();
+    const auto directory = data.segment_directory(data.segment_number());
+    const auto needed = 2 * (info.memory_bytes + info.vector_bytes) + data.store().disk_bytes();
+    if (!data.shared().disk_budget().has_space(data.directory(), needed)) return;
+    while (!stopping()) {
+        const auto moved = segment::SegmentCompaction::spill_some(*segment, directory);
+        if (!moved.ok() || !*moved) return;
+    }
+}
+
+/// Undoes spill_graphs(). After an error, the rest is still served from its files.
+void restore_graphs(const segment::Segment& segment, const TaskGroup& tasks) {
+    while (!tasks.stopping()) {
+        const auto moved = segment::SegmentCompaction::restore_some(segment);
+        if (!moved.ok() || !*moved) return;
+    }
+}
+
 }  // namespace
 
 // The writer is paused, so the log cannot be compacted past the applied position before it is
@@ -51,11 +82,10 @@ SegmentRebuild::SegmentRebuild(std::shared_ptr<ShardData> data)
     : data_(std::move(data)),
       old_number_(data_->segment_number()),
       number_(old_number_ + 1),
-      schema_version_(data_->schema_version()) {
-    const auto old = data_->segment();
-    old_ = old;
-    source_.emplace(Source{old, old->live_points()});
-    reached_ = source_->points.seq();
+      schema_version_(data_->schema_version()),
+      old_(data_->segment()),
+      source_(old_->live_points()) {
+    reached_ = source_->seq();
     copied_ = reached_;
     QD_ASSERT(reached_ == data_->applied().seq);
     data_->pin_log(next(reached_));
@@ -67,12 +97,14 @@ Status SegmentRebuild::create() {
     QD_TRY(storage::create_directories_durably(options.directory));
     QD_ASSIGN(auto segment, segment::Segment::create(options));
     segment_ = data_->adopt(std::move(segment));
+    compaction_.emplace(*old_, *segment_);
     return {};
 }
 
 SegmentRebuild::~SegmentRebuild() {
     data_->pin_log(OpSeq(UINT64_MAX));
     if (switching_ || !segment_) return;
+    compaction_.reset();
     segment_.reset();
     const auto removed = data_->remove_segment(number_, storage::Sync::kSync);
     // The next open removes it otherwise.
@@ -96,13 +128,19 @@ Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
     storage::WriteBatch batch;
     OpSeq version;
     segment::PutPoints put;
+    Slot slots = 0;
+    std::size_t unsaved_bytes = 0;
     const auto stage = [&]() -> Status {
         if (put.points.empty()) return {};
         QD_TRY(segment_->stage(version, put, batch));
+        slots += static_cast<Slot>(put.points.size());
         put.points.clear();
         QD_TRY(data_->fault_point_step("shard.vacuum.copy"));
-        if (batch.bytes() < kCopyBytes) return {};
-        return write(batch);
+        const bool offloads = unsaved_bytes >= kUnsavedVectorBytesMax;
+        if (offloads || batch.bytes() >= kCopyBytes) QD_TRY(write(batch));
+        if (!offloads) return {};
+        unsaved_bytes = 0;
+        return compaction_->offload_vectors(slots);
     };
     const auto add_point = [&](OpSeq written, model::Point point) -> Status {
         if (stopping()) return cancelled();
@@ -110,14 +148,22 @@ Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
             QD_TRY(stage());
             version = written;
         }
+        unsaved_bytes += vectors_bytes(point.vectors);
         put.points.push_back(std::move(point));
         return {};
     };
-    QD_TRY(source_->points.for_each_in_storage_order(add_point));
+    std::vector<Slot> new_slots;
+    QD_TRY(source_->for_each_in_storage_order(add_point, &new_slots));
     source_.reset();
     QD_TRY(stage());
     QD_TRY(write(batch));
+    compaction_->begin_graphs(new_slots, slots);
     return {};
+}
+
+void SegmentRebuild::finish_graphs() {
+    compaction_->finish_graphs();
+    compaction_.reset();
 }
 
 Result<bool> SegmentRebuild::catch_up(std::size_t bytes_max) {
@@ -199,6 +245,7 @@ void Vacuum::run_and_report() {
                        : run(data);
         });
         const auto after = shard_.data();
+        if (!status.ok() && after == data) restore_graphs(*data->segment(), tasks_);
         log_.add(model::Optimization::Kind::kVacuum, started, status,
                  after ? after->segment()->indexing_progress() : segment::IndexingProgress());
     }
@@ -224,31 +271,57 @@ Status Vacuum::run(const std::shared_ptr<ShardData>& data) {
     QD_TRY(between_batches(*data, begin));
     QD_TRY(rebuild->create());
     QD_TRY(data->fault_point_step("shard.vacuum.begin"));
+    spill_graphs(*data, stopping);
     QD_TRY(rebuild->copy(stopping));
     const auto catch_up = [&]() -> Status {
-        while (!stopping()) {
+        while (!stopping() && rebuild->is_current()) {
             QD_ASSIGN(const bool done, rebuild->catch_up(kCatchUpBytes));
             if (done) return {};
         }
         return cancelled();
     };
-    QD_TRY(catch_up());
-    // Each round indexes what arrived during the previous one. If writes outpace this one thread,
-    // the rest is left to the indexer, which has several.
-    for (int round = 0; round < kIndexRounds; ++round) {
-        for (auto left = rebuild->index_some(0); left > 0; left -= std::min(left, kIndexSlice)) {
-            if (rebuild->index_some(kIndexSlice) == 0) break;
-            if (stopping() || !rebuild->is_current()) return cancelled();
-            QD_TRY(catch_up());
-        }
-    }
+    QD_TRY(index(*data, *rebuild, catch_up));
     QD_TRY(data->fault_point_step("shard.vacuum.indexed"));
     QD_TRY(rebuild->checkpoint());
     QD_TRY(data->fault_point_step("shard.vacuum.files"));
     QD_TRY(catch_up());
     QD_TRY(switch_over(*data, *rebuild, catch_up));
-    remove_old(data, rebuild->old_number(), rebuild->weak_old_segment());
+    auto old = rebuild->old_segment();
+    remove_old(data, rebuild->old_number(), old);
+    rebuild.reset();
+    free_old(std::move(old));
     return {};
+}
+
+Status Vacuum::index(const ShardData& data, SegmentRebuild& rebuild,
+                     const std::function<Status()>& catch_up) {
+    const auto extra_workers = indexing_workers(data.schema().config) - 1;
+    {
+        const ExtraWorkers workers(tasks_, extra_workers, [&] { return rebuild.carry_graphs(); });
+        do {
+            QD_TRY(catch_up());
+        } while (rebuild.carry_graphs());
+    }
+    rebuild.finish_graphs();
+    // Each round indexes what arrived during the previous one. The rest is left to the indexer.
+    for (int round = 0; round < kIndexRounds; ++round) {
+        auto left = rebuild.index_some(0);
+        const ExtraWorkers workers(tasks_, std::min(extra_workers, left / kIndexSlice),
+                                   [&] { return rebuild.index_some(kIndexSlice) > kIndexSlice; });
+        for (; left > 0; left -= std::min(left, kIndexSlice)) {
+            if (rebuild.index_some(kIndexSlice) == 0) break;
+            QD_TRY(catch_up());
+        }
+    }
+    return {};
+}
+
+/// Freeing a large segment takes seconds, which the last search to use it would otherwise spend.
+void Vacuum::free_old(std::shared_ptr<segment::Segment> old) const {
+    const auto deadline = Deadline::after(kOldReadersWaitMax);
+    while (old.use_count() > 1 && !deadline.passed() && !tasks_.stopping())
+        std::this_thread::sleep_for(kOldReadersPollInterval);
+    old.reset();
 }
 
 Status Vacuum::between_batches(const ShardData& data, const std::function<Status()>& work) {

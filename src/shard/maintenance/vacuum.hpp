@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rebuilds a shard's segment without its tombstoned slots. The next generation is built next to the
-// old one, from the live points and then from the log. It is indexed, checkpointed, and activated
-// by one batch. A crash leaves one of the two intact, and the next open removes the other. While
-// the disk is full, a rebuild runs only if it fits into the write reserve.
+// old one, from the live points and then from the log. It takes over the old graphs, is
+// checkpointed, and is activated by one batch. A crash leaves one of the two intact, and the next
+// open removes the other. While the disk is full, a rebuild runs only if it fits into the write
+// reserve.
+//
 // Usage: call start_if_needed() after checkpoints.
 // Thread safety: all methods are thread-safe.
 // Ownership: borrows what the constructor takes. Nothing runs after the task group and the writer
-// have stopped. Errors: reported to ShardHost::fail(), except that a full disk is retried later.
+// have stopped.
+// Errors: reported to ShardHost::fail(), except that a full disk is retried later.
 #pragma once
 
 #include <atomic>
 #include <functional>
 #include <optional>
+#include <vector>
+
+#include <qdrantd/segment/segment_compaction.hpp>
 
 #include "shard/maintenance/optimization_log.hpp"
 #include "shard/shard_state.hpp"
@@ -28,8 +34,12 @@ class SegmentRebuild {
     ~SegmentRebuild();
     /// Creates the empty segment.
     Status create();
-    /// Copies the live points that the constructor captured.
+    /// Copies the live points that the constructor captured, and starts to carry the graphs over.
     Status copy(const std::function<bool()>& stopping);
+    /// See SegmentCompaction::work(). This method and index_some() are thread-safe.
+    bool carry_graphs() { return compaction_->work(); }
+    /// REQUIRES: carry_graphs() has returned false.
+    void finish_graphs();
     /// Replays about `bytes_max` of the operations applied since. Returns true once caught up.
     Result<bool> catch_up(std::size_t bytes_max);
     [[nodiscard]] std::size_t index_some(std::size_t limit) { return segment_->index_some(limit); }
@@ -39,26 +49,23 @@ class SegmentRebuild {
     /// REQUIRES: checkpointed and caught up, with the writer and other checkpoints paused.
     Status activate();
     [[nodiscard]] std::uint32_t old_number() const { return old_number_; }
-    [[nodiscard]] std::weak_ptr<segment::Segment> weak_old_segment() const { return old_; }
+    [[nodiscard]] std::shared_ptr<segment::Segment> old_segment() const { return old_; }
 
   private:
-    /// Keeps the old segment open for `points`, which must therefore be destroyed first.
-    struct Source {
-        std::shared_ptr<segment::Segment> segment;
-        segment::LivePoints points;
-    };
     Status write(storage::WriteBatch& batch);
 
     const std::shared_ptr<ShardData> data_;
     std::uint32_t old_number_ = 0;
     std::uint32_t number_ = 0;
     std::uint64_t schema_version_ = 0;
-    std::weak_ptr<segment::Segment> old_;
+    const std::shared_ptr<segment::Segment> old_;
     std::shared_ptr<segment::Segment> segment_;
     segment::SegmentManifest manifest_;
-    std::optional<Source> source_;  // reset once copied
-    OpSeq copied_;                  // the last operation that the source has
-    OpSeq reached_;                 // the last operation in the new segment
+    // These two borrow the segments, and are reset once their work is done.
+    std::optional<segment::LivePoints> source_;
+    std::optional<segment::SegmentCompaction> compaction_;
+    OpSeq copied_;   // the last operation that the source has
+    OpSeq reached_;  // the last operation in the new segment
     bool switching_ = false;
 };
 
@@ -74,11 +81,16 @@ class Vacuum {
   private:
     void run_and_report();
     Status run(const std::shared_ptr<ShardData>& data);
+    /// Completes the graphs of the new segment on several threads, and keeps calling `catch_up`.
+    Status index(const ShardData& data, SegmentRebuild& rebuild,
+                 const std::function<Status()>& catch_up);
     /// Runs `work` on the writer's strand and waits. Returns kCancelled if `data` was closed.
     Status between_batches(const ShardData& data, const std::function<Status()>& work);
     /// Calls `catch_up` first, so that little is left to do on the writer's strand.
     Status switch_over(ShardData& data, SegmentRebuild& rebuild,
                        const std::function<Status()>& catch_up);
+    /// Frees the old segment on this thread, unless a reader keeps it for long.
+    void free_old(std::shared_ptr<segment::Segment> old) const;
     void remove_old(const std::weak_ptr<ShardData>& data, std::uint32_t number,
                     const std::weak_ptr<segment::Segment>& old);
 

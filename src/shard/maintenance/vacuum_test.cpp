@@ -2,6 +2,8 @@
 // Tests that a rebuilt segment equals the old one despite concurrent writes.
 #include "shard/maintenance/vacuum.hpp"
 
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/fault_point.hpp>
@@ -176,6 +178,48 @@ TEST(VacuumTest, PreservesConcurrentWrites) {
     expect_same(writer.after, writer.before);
     auto shard = Shard::open(options).value();
     EXPECT_EQ(shard->info().failure, "");
+    shard.reset();
+    ASSERT_TRUE(Shard::destroy(directory).ok());
+}
+
+/// The vectors span several chunks, so that the copy offloads some before the graph is carried
+/// over.
+TEST(VacuumTest, CarriesTheGraphOver) {
+    constexpr std::uint64_t kStored = 2400;
+    constexpr std::uint32_t kDimension = 3072;
+    const auto vector_of = [](std::uint64_t id) {
+        Random random(id);
+        model::DenseVector vector(kDimension);
+        std::generate_n(vector.begin(), 16, [&] { return static_cast<float>(random.unit()); });
+        return vector;
+    };
+    const auto directory = ::testing::TempDir() + "/vacuum_graph_test";
+    ASSERT_TRUE(Shard::destroy(directory).ok());
+    ShardTestEnv env;
+    auto options = env.options(directory);
+    options.config.params.vectors.by_name[""] = {kDimension, model::Distance::kEuclid};
+    auto shard = Shard::open(options).value();
+    std::vector<model::Point> points;
+    std::vector<PointId> removed;
+    for (std::uint64_t id = 0; id < kStored; ++id) {
+        points.push_back({PointId(id), {{"", vector_of(id)}}, {}});
+        if (id % 3 == 0) removed.emplace_back(id);
+    }
+    const auto has_indexed = [&](std::uint64_t count) {
+        return wait_until([&] { return shard->info().indexed_vectors == count; }, kSeconds);
+    };
+    ASSERT_TRUE(apply(*shard, upsert(std::move(points))).ok());
+    ASSERT_TRUE(has_indexed(kStored));
+    ASSERT_TRUE(apply(*shard, model::DeletePoints{removed}).ok());
+    // With this threshold, only a graph that is carried over can have any nodes.
+    options.config.optimizers.indexing_threshold = 0;
+    shard->set_config(options.config);
+    ASSERT_TRUE(has_indexed(kStored - removed.size()));
+    for (std::uint64_t id = 1; id < kStored; id += 60) {
+        model::QueryRequest request;
+        request.nearest = model::NearestQuery{model::VectorValue(vector_of(id))};
+        EXPECT_EQ(shard->query(request, Deadline::never()).value().at(0).id, PointId(id));
+    }
     shard.reset();
     ASSERT_TRUE(Shard::destroy(directory).ok());
 }
