@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "storage/rocksdb/rocksdb_options.hpp"
 
+#include <algorithm>
 #include <cstdarg>
 #include <cstdio>
 
@@ -8,6 +9,7 @@
 #include <rocksdb/table.h>
 
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/base/process_limits.hpp>
 
 #include "storage/rocksdb/disk_budget_file_system.hpp"
 #include "storage/rocksdb/lazy_directory_file_system.hpp"
@@ -19,6 +21,13 @@ namespace {
 
 constexpr std::size_t kKiB = 1024;
 constexpr std::size_t kMiB = 1024 * kKiB;
+
+/// The number of compaction threads that all stores share.
+int compaction_threads() {
+    static const int kThreads =
+        static_cast<int>(std::clamp<std::size_t>(available_cpus() / 4, 2, 64));
+    return kThreads;
+}
 
 /// Forwards RocksDB's log to ours, which saves a file and a descriptor per shard.
 class ForwardingLogger final : public rocksdb::Logger {
@@ -111,8 +120,9 @@ rocksdb::DBOptions database_options(const SharedResources::Rep& shared) {
     options.table_cache_numshardbits = 1;               // few threads share the table cache
     options.writable_file_max_buffer_size = 16 * kKiB;  // allocated up front per WAL and manifest
     options.max_file_opening_threads = 1;
-    options.max_background_jobs = 2;
-    options.max_subcompactions = 1;
+    // RocksDB gives a quarter of the jobs, and at least one, to flushes.
+    options.max_background_jobs = compaction_threads();
+    options.max_subcompactions = static_cast<std::uint32_t>(compaction_threads() / 2);
     // When RocksDB 7.8 switches to a new manifest, it may list a WAL that it then deletes (upstream
     // issue 10892, fixed in 7.10), and the store no longer opens although nothing is lost. This
     // size avoids a switch for several TB of writes, and every open starts a new manifest.
@@ -177,8 +187,8 @@ SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()
     rep_->logger = std::make_shared<ForwardingLogger>();
     // Compactions keep the normal CPU priority. At RocksDB's lowered one, a busy machine starves
     // them, so that deleted data stays on the disk and writes stall.
-    rep_->env->SetBackgroundThreads(2, rocksdb::Env::LOW);
-    rep_->env->SetBackgroundThreads(1, rocksdb::Env::HIGH);
+    rep_->env->SetBackgroundThreads(compaction_threads(), rocksdb::Env::LOW);
+    rep_->env->SetBackgroundThreads(compaction_threads() / 2, rocksdb::Env::HIGH);
 }
 
 SharedResources::~SharedResources() = default;
