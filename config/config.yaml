@@ -163,7 +163,7 @@ storage:
     ef_construct: 100
     # Below this size of vectors, in KiB, a search scans instead of using the graph.
     full_scan_threshold_kb: 10000
-    # Indexing threads per shard; 0: 2. All shards share storage.performance.optimizer_cpu_budget.
+    # Indexing threads per shard; 0: one per CPU. All shards share storage.performance.optimizer_cpu_budget.
     max_indexing_threads: 0
     # No effect, but shown: graphs are always in RAM.
     on_disk: false
