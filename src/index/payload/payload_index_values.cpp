@@ -189,7 +189,7 @@ bool PayloadIndex::values_in_order(
 }
 
 std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
-    const auto lock = impl_->read();
+    auto lock = impl_->read();
     ValueOrdinals tenants(end);
     ValueOrdinals principals(end);
     bool has_layout = false;
@@ -201,6 +201,7 @@ std::vector<Slot> PayloadIndex::storage_order(Slot end) const {
             has_layout = index.values->each_in_order({}, std::ref(principals)) || has_layout;
     }
     if (!has_layout) return {};
+    lock.unlock();  // Sorting takes long enough to stall the writer.
     std::vector<Slot> slots(end);
     std::iota(slots.begin(), slots.end(), Slot{0});
     std::sort(slots.begin(), slots.end(), [&](Slot a, Slot b) {

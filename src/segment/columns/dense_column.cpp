@@ -127,9 +127,7 @@ Status DenseColumn::load(const SegmentManifest& manifest) {
 
 bool DenseColumn::offloads_to_disk() const {
     if (files_.on_disk()) return false;
-    if (graphs_.tuning().quantization) return true;
-    const auto graph = graphs_.serving();
-    return graph != nullptr && graph->index().uses_quantization();
+    return graphs_.tuning().quantization || graphs_.uses_quantization();
 }
 
 Result<bool> DenseColumn::load_some() {

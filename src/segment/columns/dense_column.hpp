@@ -41,6 +41,7 @@ class DenseColumn final : public VectorColumn {
 
     // --- graph ---
     [[nodiscard]] const GraphManager& graphs() const { return graphs_; }
+    [[nodiscard]] GraphManager& graphs() { return graphs_; }
     void configure(const model::CollectionConfig& config) override;
     std::size_t index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& reachable) override;

@@ -28,7 +28,9 @@ class MultiVectorColumn final : public VariableLengthColumn {
     // --- index ---
     /// The nodes are inner vector numbers.
     [[nodiscard]] const GraphManager& graphs() const { return graphs_; }
+    [[nodiscard]] GraphManager& graphs() { return graphs_; }
     [[nodiscard]] const InnerVectors& inner() const { return inner_; }
+    [[nodiscard]] InnerVectors& inner() { return inner_; }
     /// The size of the live vectors, counted as float32.
     [[nodiscard]] std::uint64_t float_bytes() const {
         return vector_bytes() / codec_.encoded_bytes() * codec_.dimension() * sizeof(float);
