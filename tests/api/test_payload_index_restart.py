@@ -78,7 +78,7 @@ def test_a_restored_snapshot_has_the_values_of_its_time(new_server: Any) -> None
     saved.patch(range(100), {"n": 0})
     name = saved.server.client.post(f"/collections/{NAME}/snapshots").result["name"]
     saved.points.set_payload({"n": 2}, points=list(range(5000))).result
-    location = next((saved.server.folder / "snapshots").rglob(name)).as_uri()
+    location = next((saved.server.directory / "snapshots").rglob(name)).as_uri()
     assert saved.server.client.put(f"/collections/{NAME}/snapshots/recover", {"location": location}).result is True
     saved.check()
     saved.patch(range(100, 200), {"n": 1})

@@ -101,10 +101,11 @@ class IvfIndex {
 
     /// Trains, inserts, merges or calibrates for about as long as `limit` inserts take, and returns
     /// the work done in that unit. Returns 0 if there is no work or another thread is doing it.
-    /// The vectors below `end` must be fully written. `wanted` accepts the slots that have a vector
-    /// and that a search may still return; merges drop the others. Can be retried after an error.
+    /// The vectors below `end` must be fully written. `is_indexable` accepts the slots that have a
+    /// vector and that a search may still return; merges drop the others. Can be retried after an
+    /// error.
     Result<std::size_t> index_pending(std::size_t limit, Slot end,
-                                      const std::function<bool(Slot)>& wanted);
+                                      const std::function<bool(Slot)>& is_indexable);
     /// The number of slots below `end` that are not indexed yet, plus 1 if other work is due.
     [[nodiscard]] std::size_t pending(Slot end) const;
     [[nodiscard]] IvfReader reader() const;

@@ -68,15 +68,15 @@ bool Generation::has_work(Slot slots) const {
     return end() < slots || merge_ != nullptr || runs_to_merge(slots) > 0 || needs_calibration();
 }
 
-Status Generation::step(Slot slots, const SlotPredicate& wanted) {
+Status Generation::step(Slot slots, const SlotPredicate& is_indexable) {
     // Inserts alternate with the long jobs, because searches scan the slots that are not indexed.
     const bool may_insert = end() < slots;
-    if (may_insert && ++steps_ % 2 == 0) return insert(slots, wanted);
-    if (merge_ != nullptr || runs_to_merge(slots) > 0) return merge(slots, wanted);
-    return needs_calibration() ? calibrate(wanted) : insert(slots, wanted);
+    if (may_insert && ++steps_ % 2 == 0) return insert(slots, is_indexable);
+    if (merge_ != nullptr || runs_to_merge(slots) > 0) return merge(slots, is_indexable);
+    return needs_calibration() ? calibrate(is_indexable) : insert(slots, is_indexable);
 }
 
-Status Generation::insert(Slot slots, const SlotPredicate& wanted) {
+Status Generation::insert(Slot slots, const SlotPredicate& is_indexable) {
     EntryBuffer& buffer = *version_.buffer;
     const Centroids& centroids = *version_.centroids;
     const std::size_t entry_bytes = centroids.codec.entry_bytes();
@@ -84,7 +84,7 @@ Status Generation::insert(Slot slots, const SlotPredicate& wanted) {
     const Slot stop = end() + std::min(slots - end(), kSkippedSlotsPerStep);
     for (std::size_t inserted = 0; end() < stop && inserted < kInsertsPerStep;) {
         const Slot slot = end();
-        if (wanted(slot)) {
+        if (is_indexable(slot)) {
             if (!buffer.has_space(2)) return flush_buffer();
             const Point point = centroids.codec.point(slot);
             const auto [first, second] = centroids.assign(point);
@@ -134,7 +134,7 @@ std::size_t Generation::runs_to_merge(Slot slots) const {
     return count >= (has_backlog ? kRunsPerBacklogMerge : 2) ? count : 0;
 }
 
-Status Generation::merge(Slot slots, const SlotPredicate& wanted) {
+Status Generation::merge(Slot slots, const SlotPredicate& is_indexable) {
     auto& runs = version_.runs;
     // Any error discards the merge together with its file.
     auto job = std::move(merge_);
@@ -158,7 +158,7 @@ Status Generation::merge(Slot slots, const SlotPredicate& wanted) {
             }
             for (std::size_t at = 0; at < entries->size(); at += entry_bytes) {
                 const char* entry = entries->data() + at;
-                if (wanted(EntryHeader::of(entry).slot)) QD_TRY(job->writer.add(entry));
+                if (is_indexable(EntryHeader::of(entry).slot)) QD_TRY(job->writer.add(entry));
             }
             copied += entries->size();
             continue;
@@ -180,7 +180,7 @@ Status Generation::merge(Slot slots, const SlotPredicate& wanted) {
     return {};
 }
 
-Status Generation::calibrate(const SlotPredicate& wanted) {
+Status Generation::calibrate(const SlotPredicate& is_indexable) {
     const Centroids& centroids = *version_.centroids;
     const std::size_t probes_max =
         std::min<std::size_t>(centroids.lists.size(), kCalibrationProbesMax);
@@ -189,13 +189,13 @@ Status Generation::calibrate(const SlotPredicate& wanted) {
 
     auto slot = static_cast<Slot>(random_.below(end()));
     const Slot stop = slot + std::min(end() - slot, kSkippedSlotsPerStep);
-    while (slot < stop && !wanted(slot))
+    while (slot < stop && !is_indexable(slot))
         ++slot;
     if (slot < stop) {
         const SlotFilter filter{[](const void* predicate, Slot other) noexcept {
                                     return (*static_cast<const SlotPredicate*>(predicate))(other);
                                 },
-                                &wanted};
+                                &is_indexable};
         const auto query = ResidualCodec::original(centroids.codec.rows(), slot);
         IvfSearchCost cost;
         ListSearch search(version_, end(), query.data(),

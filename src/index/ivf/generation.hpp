@@ -28,7 +28,7 @@ class Generation {
     /// Whether step() has work if the slots end at `slots`.
     [[nodiscard]] bool has_work(Slot slots) const;
     /// Works for a few milliseconds. REQUIRES: has_work(slots).
-    Status step(Slot slots, const SlotPredicate& wanted);
+    Status step(Slot slots, const SlotPredicate& is_indexable);
 
     /// See IvfIndex.
     Result<std::vector<IvfFile>> save(bool flush);
@@ -54,12 +54,12 @@ class Generation {
     };
 
     [[nodiscard]] std::shared_ptr<EntryBuffer> new_buffer(Slot begin) const;
-    Status insert(Slot slots, const SlotPredicate& wanted);
+    Status insert(Slot slots, const SlotPredicate& is_indexable);
     Status flush_buffer();
     /// Returns how many of the newest runs should be merged, or 0.
     [[nodiscard]] std::size_t runs_to_merge(Slot slots) const;
-    Status merge(Slot slots, const SlotPredicate& wanted);
-    Status calibrate(const SlotPredicate& wanted);
+    Status merge(Slot slots, const SlotPredicate& is_indexable);
+    Status calibrate(const SlotPredicate& is_indexable);
 
     FileNames& names_;
     const std::size_t buffer_bytes_;

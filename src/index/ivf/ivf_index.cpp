@@ -64,22 +64,22 @@ struct IvfIndex::Impl {
     }
 
     /// Returns false if there was no work.
-    Result<bool> step(Slot end, const ivf::SlotPredicate& wanted) {
+    Result<bool> step(Slot end, const ivf::SlotPredicate& is_indexable) {
         discard_corrupt();
         const bool serving_has_work = serving && serving->has_work(end);
         if (is_rebuilding(end) && !(serving_has_work && ++steps % kServingInterval == 0)) {
-            QD_TRY(building ? build(end, wanted) : train(end, wanted));
+            QD_TRY(building ? build(end, is_indexable) : train(end, is_indexable));
             return true;
         }
-        if (serving_has_work) QD_TRY(serving->step(end, wanted));
+        if (serving_has_work) QD_TRY(serving->step(end, is_indexable));
         return serving_has_work;
     }
 
-    Status train(Slot end, const ivf::SlotPredicate& wanted) {
+    Status train(Slot end, const ivf::SlotPredicate& is_indexable) {
         // Any error discards the trainer.
         auto job = trainer ? std::move(trainer)
                            : std::make_unique<ivf::Trainer>(options, rows, end, trainer_bytes());
-        const auto centroids = job->step(wanted);
+        const auto centroids = job->step(is_indexable);
         if (centroids == nullptr) {
             trainer = std::move(job);
             return {};
@@ -90,12 +90,12 @@ struct IvfIndex::Impl {
         return {};
     }
 
-    Status build(Slot end, const ivf::SlotPredicate& wanted) {
+    Status build(Slot end, const ivf::SlotPredicate& is_indexable) {
         if (building->end() >= serving->end() && !building->needs_calibration()) {
             serving = std::move(building);
             return {};
         }
-        return building->step(end, wanted);
+        return building->step(end, is_indexable);
     }
 
     void publish(Slot end) {
@@ -139,14 +139,14 @@ Result<std::unique_ptr<IvfIndex>> IvfIndex::load(IvfOptions options, const vec::
 }
 
 Result<std::size_t> IvfIndex::index_pending(std::size_t limit, Slot end,
-                                            const std::function<bool(Slot)>& wanted) {
+                                            const std::function<bool(Slot)>& is_indexable) {
     const std::unique_lock lock(impl_->work_mutex, std::try_to_lock);
     std::size_t done = 0;
     if (!lock.owns_lock()) return done;
     // A thread may have read `end` before another thread passed a higher one.
     impl_->slots = std::max(impl_->slots, end);
     for (; done < limit; done += Impl::kStepWork) {
-        const auto worked = impl_->step(impl_->slots, wanted);
+        const auto worked = impl_->step(impl_->slots, is_indexable);
         impl_->publish(impl_->slots);
         if (!worked.ok()) return worked.error();
         if (!*worked) break;

@@ -34,9 +34,9 @@ SlotFilter filter_of(const Predicate& accepts, double selectivity) {
             &accepts, selectivity};
 }
 
-void index_all(IvfIndex& index, Slot end, const Predicate& wanted = any_slot) {
+void index_all(IvfIndex& index, Slot end, const Predicate& is_indexable = any_slot) {
     while (index.pending(end) > 0) {
-        const auto done = index.index_pending(128, end, wanted);
+        const auto done = index.index_pending(128, end, is_indexable);
         ASSERT_TRUE(done.ok()) << done.error().message;
     }
 }

@@ -152,16 +152,16 @@ Trainer::Trainer(const IvfOptions& options, const vec::VectorStorage& rows, Slot
       memory_bytes_(memory_bytes),
       random_(options.seed) {}
 
-std::shared_ptr<Centroids> Trainer::step(const SlotPredicate& wanted) {
+std::shared_ptr<Centroids> Trainer::step(const SlotPredicate& is_indexable) {
     switch (phase_) {
         case Phase::kCount:
-            count(wanted);
+            count(is_indexable);
             break;
         case Phase::kGroups:
             if (k_means_->step()) finish_groups();
             break;
         case Phase::kPartition:
-            partition(wanted);
+            partition(is_indexable);
             break;
         case Phase::kLists:
             if (train_lists()) return result_;
@@ -170,9 +170,9 @@ std::shared_ptr<Centroids> Trainer::step(const SlotPredicate& wanted) {
     return nullptr;
 }
 
-void Trainer::count(const SlotPredicate& wanted) {
+void Trainer::count(const SlotPredicate& is_indexable) {
     for (const Slot stop = next_ + std::min(kSlotsPerStep, end_ - next_); next_ < stop; ++next_) {
-        if (!wanted(next_)) continue;
+        if (!is_indexable(next_)) continue;
         if (++vectors_ <= kReservoirSlots) {
             reservoir_.push_back(next_);
         } else if (const auto at = random_.below(vectors_); at < kReservoirSlots) {
@@ -224,7 +224,7 @@ void Trainer::finish_groups() {
     phase_ = Phase::kPartition;
 }
 
-void Trainer::partition(const SlotPredicate& wanted) {
+void Trainer::partition(const SlotPredicate& is_indexable) {
     // A growing vector may have twice the capacity that it needs.
     const std::size_t sample =
         std::min(lists_ * kSamplePerList, memory_bytes_ / 4 / (2 * sizeof(Slot)));
@@ -232,7 +232,7 @@ void Trainer::partition(const SlotPredicate& wanted) {
     std::vector<Slot> slots;
     for (const Slot stop = next_ + std::min(kSlotsPerStep, end_ - next_);
          next_ < stop && slots.size() < kPointsPerStep; ++next_) {
-        if (random_.chance(share) && wanted(next_)) slots.push_back(next_);
+        if (random_.chance(share) && is_indexable(next_)) slots.push_back(next_);
     }
     const vec::DiskPrefetcher prefetcher;
     prefetch_vectors(prefetcher, rows_, slots);

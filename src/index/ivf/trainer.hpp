@@ -53,17 +53,17 @@ class Trainer {
     Trainer(const IvfOptions& options, const vec::VectorStorage& rows, Slot end,
             std::size_t memory_bytes);
     /// Returns null until the training is complete.
-    std::shared_ptr<Centroids> step(const SlotPredicate& wanted);
+    std::shared_ptr<Centroids> step(const SlotPredicate& is_indexable);
 
   private:
     enum class Phase : std::uint8_t { kCount, kGroups, kPartition, kLists };
-    void count(const SlotPredicate& wanted);
+    void count(const SlotPredicate& is_indexable);
     /// The number of sampled points that fit into the memory for k-means.
     [[nodiscard]] std::size_t points_max() const;
     void start_k_means(std::vector<Slot> slots, std::size_t sample, std::size_t clusters);
     void begin_groups();
     void finish_groups();
-    void partition(const SlotPredicate& wanted);
+    void partition(const SlotPredicate& is_indexable);
     bool train_lists();
 
     const IvfOptions& options_;

@@ -59,13 +59,13 @@ class DenseColumn final : public VectorColumn {
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return live() * dimension() * sizeof(float);
     }
-    [[nodiscard]] bool index_wanted() const { return graphs_.tuning().wants_index(vector_bytes()); }
+    [[nodiscard]] bool needs_index() const { return graphs_.tuning().wants_index(vector_bytes()); }
 
     // --- maintained by SearchOptimizer ---
     [[nodiscard]] const TenantGraphs& tenants() const { return tenants_; }
     [[nodiscard]] TenantGraphs& tenants() { return tenants_; }
     [[nodiscard]] TenantGraphs::Settings tenant_settings() const {
-        return TenantGraphs::Settings::of(graphs_, dimension(), index_wanted());
+        return TenantGraphs::Settings::of(graphs_, dimension(), needs_index());
     }
     /// Applies to the graph of the whole column.
     [[nodiscard]] const EfCalibration& calibration() const { return calibration_; }

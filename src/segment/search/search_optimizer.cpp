@@ -16,7 +16,7 @@ void SearchOptimizer::work(std::size_t limit) {
     };
     for (const auto set = vectors_.snapshot(); const auto& column : set->all) {
         auto* dense = dynamic_cast<DenseColumn*>(column.get());
-        if (dense == nullptr || !dense->index_wanted()) continue;
+        if (dense == nullptr || !dense->needs_index()) continue;
         for (const auto graphs = dense->tenants().all(); const auto& entry : *graphs) {
             limit -= std::min(limit, entry.second->index_pending(limit, reachable));
             if (limit == 0) return;
@@ -32,7 +32,7 @@ std::size_t SearchOptimizer::pending() const {
     std::size_t sum = survey_.is_due() ? 1 : 0;
     for (const auto set = vectors_.snapshot(); const auto& column : set->all) {
         const auto* dense = dynamic_cast<const DenseColumn*>(column.get());
-        if (dense == nullptr || !dense->index_wanted()) continue;
+        if (dense == nullptr || !dense->needs_index()) continue;
         for (const auto graphs = dense->tenants().all(); const auto& entry : *graphs)
             sum += entry.second->pending();
         sum += dense->calibration().is_due(dense->graphs().serving().get()) ? 1U : 0U;
