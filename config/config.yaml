@@ -87,6 +87,9 @@ storage:
   # Uses less RAM, whatever the collections specify. no_resident keeps quantized vectors and payload indexes in mapped files.
   # no_populate does the same for the original vectors, and reads them only on demand. HNSW graphs are always in RAM.
   low_memory_mode: disabled
+  # Extension. The memory limit in MiB, at least 128; null: the limit of the container, or the physical memory. At 80 % of the limit,
+  # writes that add data are rejected (docs/operations/sizing.md). Set it if several servers share a machine.
+  memory_limit_mb: null
   # Maximum number of collections; null: no limit.
   max_collections: null
   # A peer above a quota rejects writes that add data with status 507 (docs/reference/limits.md). These are the initial quotas of

@@ -14,6 +14,7 @@ qd_module(base
     memory/file_backed_heap.cpp
     memory/low_memory.cpp
     memory/mapping_guard.cpp
+    memory/memory_budget.cpp
     memory/process_memory.cpp
     memory/response_budget.cpp
     metric_text.cpp
@@ -35,6 +36,7 @@ qd_module(base
     log_test.cpp
     memory/byte_budget_test.cpp
     memory/mapping_guard_test.cpp
+    memory/memory_budget_test.cpp
     memory/process_memory_test.cpp
     process_limits_test.cpp
     redaction_test.cpp

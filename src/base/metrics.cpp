@@ -104,6 +104,20 @@ CallbackGauge::~CallbackGauge() {
     if (values.empty()) families.erase(family);
 }
 
+std::map<std::string, std::uint64_t> read_callback_gauges(std::string_view name) {
+    std::map<std::string, std::uint64_t> values;
+    const std::lock_guard lock(registry().mutex);
+    const auto family = registry().families.find(name);
+    if (family == registry().families.end()) return values;
+    for (const auto& [labels, value] : family->second.by_labels) {
+        const auto begin = labels.find('"') + 1;
+        auto& sum = values[labels.substr(begin, labels.rfind('"') - begin)];
+        for (const auto& [gauge, read] : std::get<Callbacks>(value))
+            sum += read();
+    }
+    return values;
+}
+
 void render_metrics(MetricText& text) {
     const std::lock_guard lock(registry().mutex);
     for (const auto& [name, family] : registry().families) {

@@ -16,6 +16,7 @@ qd_module(cluster
     query/local_query_service.cpp
     query/distance_matrix.cpp
     node.cpp
+    node/memory_monitor.cpp
     node/node_services.cpp
     node/node_storage.cpp
     node/replication_subsystem.cpp

@@ -33,5 +33,6 @@ int main(int argc, char** argv) {
         return 1;
     }
     qdrantd::metrics::set_allocator_reader(qdrantd::allocator_statistics);
-    return qdrantd::serve(*loaded, qdrantd::open_file_backed_heap, qdrantd::build_commit());
+    return qdrantd::serve(*loaded, qdrantd::open_file_backed_heap, qdrantd::purge_allocator,
+                          qdrantd::build_commit());
 }

@@ -12,6 +12,7 @@
 #include <qdrantd/base/metrics.hpp>
 #include <qdrantd/base/process_limits.hpp>
 #include <qdrantd/base/resource_gauges.hpp>
+#include <qdrantd/metrics/allocator_statistics.hpp>
 #include <qdrantd/metrics/process_metrics.hpp>
 #include <qdrantd/net/download.hpp>
 #include <qdrantd/net/port_check.hpp>
@@ -418,9 +419,11 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus)
         settings.cluster.enabled ? std::uint64_t{settings.cluster.log_tail_mb} << 20 : 0;
     options.degraded_primaries =
         settings.cluster.without_majority == NoQuorumPolicy::kDegradedPrimary;
+    const auto memory = memory_limit();
+    options.block_cache_bytes = memory_fraction(memory, 8, options.block_cache_bytes);
     options.write_buffer_bytes =
-        std::clamp<std::uint64_t>(memory_limit() / 64, 64UL << 20, 512UL << 20);
-    options.update_bytes_max = std::min<std::uint64_t>(memory_limit() / 4, 1UL << 30);
+        std::max(memory_fraction(memory, 8, 64UL << 20), memory_fraction(memory, 64, 512UL << 20));
+    options.update_bytes_max = memory_fraction(memory, 4, 1UL << 30);
     options.update_queue_max = storage.update_queue_size.value_or(200);
     options.read_timeout = read_timeout(settings);
     options.slow_query = std::chrono::duration_cast<Duration>(
@@ -440,7 +443,7 @@ cluster::NodeOptions to_node_options(const Settings& settings, std::size_t cpus)
 }
 
 int serve(const LoadedSettings& loaded,
-          Status (*open_file_backed_heap)(const std::string& directory),
+          Status (*open_file_backed_heap)(const std::string& directory), void (*purge_allocator)(),
           const std::string& commit) {
     const auto& settings = loaded.settings;
     const bool terminal = isatty(STDOUT_FILENO) == 1;
@@ -468,6 +471,7 @@ int serve(const LoadedSettings& loaded,
     if (recovery)
         log_warn("daemon", fmt::format("Qdrant is loaded in recovery mode: {}", *recovery), "");
     set_low_memory_mode(settings.storage.low_memory_mode);
+    override_memory_limit(std::uint64_t{settings.storage.memory_limit_mb.value_or(0)} << 20U);
     const auto certificates = load_certificates(settings);
     if (!certificates.ok()) return abort_startup(certificates.error(), 1);
     const auto cpus = available_cpus();
@@ -479,6 +483,10 @@ int serve(const LoadedSettings& loaded,
     options.open_shards = open_shard_limits(open_files, server_options.max_connections,
                                             memory_limit(), settings.cluster.enabled);
     server_options.reported.search_threads = options.search_threads;
+    // A sanitizer's allocator has no statistics, and its overhead would cause false rejections.
+    options.enforces_memory_budget = settings.storage.memory_limit_mb.has_value() ||
+                                     metrics::read_allocator_statistics().has_value();
+    options.purge_allocator = purge_allocator;
     options.opened = create_start_marker;
     options.audit = *audit;
     if (const auto ports_free = check_ports(settings.service); !ports_free.ok())

@@ -22,9 +22,10 @@ rest::Options to_metrics_options(const rest::Options& rest_options, std::uint16_
 grpc_api::Options to_grpc_options(const Settings& settings);
 
 /// Serves until SIGTERM, SIGINT or SIGQUIT. Returns the exit status, which is also 0 if a signal
-/// interrupted start-up. See process/allocation.hpp for `open_file_backed_heap`, and
-/// build_commit.hpp for `commit`.
+/// interrupted start-up. See process/allocation.hpp for `open_file_backed_heap` and
+/// `purge_allocator`, and build_commit.hpp for `commit`.
 int serve(const LoadedSettings& loaded,
-          Status (*open_file_backed_heap)(const std::string& directory), const std::string& commit);
+          Status (*open_file_backed_heap)(const std::string& directory), void (*purge_allocator)(),
+          const std::string& commit);
 
 }  // namespace qdrantd

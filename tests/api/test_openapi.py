@@ -366,7 +366,7 @@ def exercise_reports(call: CheckedClient) -> None:
     for level in range(5):
         call("GET", "/telemetry", details_level=level, per_collection=True)
     call("GET", "/telemetry", details_level=4, anonymize=True)
-    for path in ("/cluster", "/cluster/health", "/quotas", COLLECTION, COLLECTION + "/memory"):
+    for path in ("/cluster", "/cluster/health", "/memory", "/quotas", COLLECTION, COLLECTION + "/memory"):
         call("GET", path)
     call("GET", COLLECTION + "/cluster", digests=True)
     call("GET", COLLECTION + "/optimizations", completed_limit=4, **{"with": "queued,completed,idle_segments"})

@@ -65,6 +65,20 @@ operations:
       302:
         description: A redirect to `dashboard/`.
 
+  GET /memory:
+    id: get_memory_budget
+    summary: Get the memory budget
+    description: Returns the memory limit of the responding peer, and what uses its memory.
+    extension: true
+    result:
+      properties:
+        limit_bytes!: uint The configured limit, the limit of the container, or the physical memory.
+        budget_bytes!: uint The usage at which writes that add data are rejected.
+        used_bytes!: uint The anonymous resident memory of the process.
+        pressure!: (none,reclaiming,delaying,rejecting)
+        holders!: uint{} The bytes in use by purpose. `collections_and_other` is what the other entries leave of `used_bytes`.
+        reservations!: uint{} The bytes that running maintenance has reserved, by kind of job.
+
   GET /quotas:
     id: get_quotas
     summary: Get quotas and usage

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -54,6 +55,9 @@ class CallbackGauge {
   private:
     std::string name_, labels_;
 };
+
+/// Returns the values of the callback gauges called `name`, by the value of their only label.
+std::map<std::string, std::uint64_t> read_callback_gauges(std::string_view name);
 
 /// Renders all metrics, sorted by name.
 void render_metrics(MetricText& text);

@@ -30,6 +30,8 @@ class MemoryGauge {
     MemoryGauge(std::string_view kind, CallbackGauge::Read read)
         : gauge_("qdrantd_memory_bytes", "Memory usage by purpose", {{"kind", kind}},
                  std::move(read)) {}
+    /// Returns the bytes by kind.
+    static auto read_all() { return read_callback_gauges("qdrantd_memory_bytes"); }
 
   private:
     const CallbackGauge gauge_;

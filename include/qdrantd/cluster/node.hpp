@@ -105,6 +105,9 @@ struct NodeOptions {
     collection::OpenShardCache::Limits open_shards;
     std::size_t block_cache_bytes = 64UL << 20;
     std::size_t write_buffer_bytes = 128UL << 20;
+    /// Whether this node reconciles the process's MemoryBudget. At most one node may do so.
+    bool enforces_memory_budget = false;
+    void (*purge_allocator)() = nullptr;  // returns free pages to the system; may be null
     Duration read_timeout = std::chrono::seconds(60);  // for requests without a timeout
     /// A filtered read that takes at least this long reports its missing indexes (UsageService).
     Duration slow_query = std::chrono::milliseconds(1200);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Bounds the resources of open shards by closing idle ones, least recently used first (decision
-// 0013).
+// 0013). Under memory pressure, it also closes small idle shards while it is below its limits.
 // How to use: create one cache per process and pass it to every collection. A shard calls enter()
 // before it opens and leaves by destroying its Registration. The owner calls stop() before it
 // releases the cache or stops the executor.
@@ -12,6 +12,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <utility>
@@ -32,6 +33,8 @@ class ClosableShard {
     [[nodiscard]] virtual std::uint64_t last_used() const = 0;
     /// The approximate number of file descriptors that the shard holds; 0 until it is open.
     [[nodiscard]] virtual std::size_t open_files() = 0;
+    /// The approximate anonymous memory of the shard's data; 0 unless it is open.
+    [[nodiscard]] virtual std::uint64_t memory_bytes() = 0;
     /// True if the shard is never evicted.
     [[nodiscard]] virtual bool is_pinned_open() const = 0;
 };
@@ -76,8 +79,8 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
 
     /// Registers a shard. If the cache is full, closes other shards, which blocks on disk I/O.
     Result<Registration> enter(std::weak_ptr<ClosableShard> shard);
-    /// A logical clock that counts calls of enter(). Shards use it to record their last use
-    /// cheaply.
+    /// A logical clock that counts calls of enter(), and evictions under memory pressure. Shards
+    /// use it to record their last use cheaply.
     [[nodiscard]] std::uint64_t tick() const { return tick_.load(std::memory_order_relaxed); }
     /// True if one more shard can open without an eviction.
     [[nodiscard]] bool has_capacity() const;
@@ -120,10 +123,17 @@ class OpenShardCache : public std::enable_shared_from_this<OpenShardCache> {
         return {limits_.files * eighths / 8, limits_.shards * eighths / 8};
     }
     /// Closes idle shards other than `spared` until the load is within `limit` or none is left.
-    void evict_down_to(const Load& limit, std::uint64_t spared);
+    /// If `eligible` is set, it selects the shards that may be closed.
+    void evict_down_to(const Load& limit, std::uint64_t spared,
+                       const std::function<bool(ClosableShard&)>& eligible = {});
+    /// Closes small shards that were last used before the tick `used_before`, until `kept` shards
+    /// are left.
+    void evict_for_memory(std::size_t kept, std::uint64_t used_before, std::uint64_t spared);
 
     const Limits limits_;
     std::atomic<std::uint64_t> tick_{1};
+    /// The tick that the last eviction began, if it ran under memory pressure. Otherwise 0.
+    std::atomic<std::uint64_t> pressure_tick_{0};
     mutable std::mutex mutex_;
     std::condition_variable capacity_freed_;
     std::vector<Entry> entries_;  // sorted by number

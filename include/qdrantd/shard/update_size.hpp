@@ -9,6 +9,8 @@
 
 namespace qdrantd::shard {
 
+/// Returns false for operations that only delete points, vectors or payloads.
+bool adds_data(const model::UpdateOperation& operation);
 std::size_t update_bytes(const model::UpdateOperation& operation);
 /// These estimate the vectors alone.
 std::size_t vectors_bytes(const model::NamedVectors& vectors);

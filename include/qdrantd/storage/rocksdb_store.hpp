@@ -38,6 +38,8 @@ class SharedResources {
     explicit SharedResources(Options options);
     ~SharedResources();
     [[nodiscard]] DiskBudget& disk_budget() { return disk_budget_; }
+    /// Evicts the blocks that no longer fit. Thread-safe.
+    void resize_block_cache(std::size_t bytes);
     struct Rep;
     [[nodiscard]] Rep& rep() const { return *rep_; }
 

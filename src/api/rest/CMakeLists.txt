@@ -49,6 +49,7 @@ qd_module(api/rest
     handlers/points_handler.cpp
     handlers/queries_handler.cpp
     http/query_params.cpp
+    handlers/memory_budget_handler.cpp
     handlers/quotas_handler.cpp
     http/uploaded_file.cpp
     route_table.cpp

@@ -38,6 +38,7 @@ constexpr std::array kServer{
     Route{kGet, "/stacktrace", kManage, "get_stacktrace"},
     Route{kGet, "/profiler/slow_requests", kManage, "get_slow_requests"},
     Route{kPost, "/audit/logs", kManage, "query_audit_log"},
+    Route{kGet, "/memory", kReadAll, "get_memory_budget"},
     Route{kGet, "/quotas", kReadAll, "get_quotas"},
     Route{kPut, "/quotas", kManage, "update_quotas"},
     Route{kGet, "/cluster", kReadAll, "get_cluster"},

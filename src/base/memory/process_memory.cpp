@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <fstream>
 #include <limits>
 #include <optional>
@@ -18,6 +19,8 @@
 namespace qdrantd {
 
 namespace {
+
+std::atomic<std::uint64_t> memory_limit_override{0};
 
 std::uint64_t bytes_of_pages(std::uint64_t pages) {
     const auto page = sysconf(_SC_PAGE_SIZE);
@@ -43,8 +46,13 @@ std::uint64_t available_memory() {
     const auto kibibytes = number_in("/proc/meminfo", "MemAvailable:");
     const auto machine_bytes =
         kibibytes ? *kibibytes * kKib : std::numeric_limits<std::uint64_t>::max();
-    return std::min(machine_bytes, cgroup_limits().memory_available.value_or(machine_bytes));
+    const auto available =
+        std::min(machine_bytes, cgroup_limits().memory_available.value_or(machine_bytes));
+    const auto limit = memory_limit_override.load();
+    return limit == 0 ? available : std::min(available, limit - std::min(limit, resident_memory()));
 }
+
+void override_memory_limit(std::uint64_t bytes) { memory_limit_override.store(bytes); }
 
 std::uint64_t resident_memory() {
     std::ifstream file("/proc/self/statm");
@@ -57,6 +65,7 @@ std::uint64_t resident_memory() {
 }
 
 std::uint64_t memory_limit() {
+    if (const auto limit = memory_limit_override.load(); limit != 0) return limit;
     auto memory = std::numeric_limits<std::uint64_t>::max();
     const auto pages = sysconf(_SC_PHYS_PAGES);
     const auto bytes = pages > 0 ? bytes_of_pages(static_cast<std::uint64_t>(pages)) : 0;

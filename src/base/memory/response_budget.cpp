@@ -3,6 +3,8 @@
 
 #include <fmt/core.h>
 
+#include <qdrantd/base/memory/memory_budget.hpp>
+
 namespace qdrantd {
 
 Status ResponseReservation::take(std::size_t bytes) {
@@ -17,6 +19,11 @@ Status ResponseReservation::take(std::size_t bytes) {
     }
     // A response that is no longer small moves its whole reservation to the large budget.
     const bool becomes_large = !is_large_ && before + bytes > limits_.small_response_bytes_max;
+    if (auto admitted = becomes_large ? memory_budget().admit_large_response() : Status();
+        !admitted.ok()) {
+        rejected_ = true;
+        return admitted;
+    }
     auto added = (is_large_ || becomes_large ? large_ : small_)
                      ->take(becomes_large ? before + bytes : bytes);
     if (!added) {

@@ -5,6 +5,7 @@
 // Errors: those of CollectionService.
 #pragma once
 
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/cluster/services/collection_service.hpp>
 #include <qdrantd/shard/resource_quota.hpp>
 
@@ -41,6 +42,7 @@ class SchemaChanges {
 
   private:
     [[nodiscard]] Status check_quota() const {
+        QD_TRY(memory_budget().admit_write());
         return deps_.quota != nullptr ? deps_.quota->admit() : Status();
     }
     [[nodiscard]] Result<ResolvedCollection> check_index(const IndexChange& change) const;

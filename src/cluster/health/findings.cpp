@@ -165,9 +165,13 @@ void evaluate_peer_state(PeerId peer, const PeerDiagnostics& diagnostics, bool c
             fmt::format("Peer {} is running out of memory: {} of {} are left.", peer.value,
                         format_size(diagnostics.memory_free),
                         format_size(diagnostics.memory_bytes)),
-            "The operating system may kill the process.",
-            "Give it more memory, keep vectors on disk or quantized, or move shards to "
-            "other peers."));
+            diagnostics.memory_free == 0
+                ? "Writes that add data and large queries are rejected until memory is freed; "
+                  "deletes still work."
+                : "Writes may be delayed or rejected, and the operating system may kill the "
+                  "process.",
+            "Give it more memory, delete data, keep vectors on disk or quantized, or move shards "
+            "to other peers. `GET /memory` on that peer shows what uses the memory."));
     }
 }
 

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/base/memory/process_memory.hpp>
 
 namespace qdrantd::cluster {
@@ -13,6 +14,18 @@ namespace {
 
 /// A resync that makes no progress for this long is reported as stalled.
 constexpr Duration kResyncStallTimeout = std::chrono::minutes(1);
+
+/// Once writes are affected, only the rest of the budget counts as free. Peers of every version
+/// report that as low memory.
+std::uint64_t reported_free_memory() {
+    const auto pressure = memory_budget().pressure();
+    if (pressure == MemoryPressure::kRejecting) return 0;
+    const auto available = available_memory();
+    if (pressure != MemoryPressure::kDelaying) return available;
+    const auto usage = memory_budget().usage();
+    const auto budget = MemoryBudget::budget_of(usage.limit);
+    return std::min(available, budget - std::min(budget, usage.used));
+}
 
 }  // namespace
 
@@ -36,7 +49,7 @@ PeerDiagnostics LocalHealthProbe::run_check() {
         diagnostics.disk_free = disk.available;
     }
     diagnostics.memory_bytes = memory_limit();
-    diagnostics.memory_free = available_memory();
+    diagnostics.memory_free = reported_free_memory();
     check_unmerged_writes(diagnostics);
     stall_detector_.begin();
     const auto published = deps_.cluster.log->published();

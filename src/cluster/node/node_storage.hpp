@@ -7,6 +7,7 @@
 
 #include <qdrantd/cluster/services/cluster_context.hpp>
 
+#include "cluster/node/memory_monitor.hpp"
 #include "cluster/node/node_executors.hpp"
 #include "cluster/usage/quota_guard.hpp"
 
@@ -42,6 +43,7 @@ class NodeStorage {
         ByteBudget::make(options_.update_bytes_max);
     const MemoryGauge waiting_bytes_{"waiting_updates",
                                      [budget = waiting_updates_] { return budget->used(); }};
+    MemoryMonitor memory_monitor_{options_, shared_};
 };
 
 }  // namespace qdrantd::cluster

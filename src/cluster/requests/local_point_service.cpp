@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cluster/requests/local_point_service.hpp"
 
+#include <algorithm>
+
 #include <qdrantd/base/concurrency/large_reply.hpp>
+#include <qdrantd/base/concurrency/timer.hpp>
 #include <qdrantd/base/concurrency/trampoline.hpp>
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/base/memory/process_memory.hpp>
 #include <qdrantd/collection/query_merge.hpp>
 #include <qdrantd/model/validate.hpp>
@@ -18,6 +22,7 @@ namespace {
 
 /// How long a write waits to be applied if the request has no timeout.
 constexpr auto kWriteWait = std::chrono::seconds(60);
+constexpr auto kMemoryPressureDelay = std::chrono::milliseconds(100);
 
 using Results = std::vector<model::UpdateResult>;
 
@@ -149,6 +154,22 @@ Status check_update(const collection::Collection& target,
     return StrictModeChecker(target).check(operations, context.timeout_sec);
 }
 
+/// Slows writers down, so that flushes and indexing can catch up. It delays the response, because a
+/// delayed request would hold its memory for longer.
+Reply<Results> delay_under_memory_pressure(const std::vector<model::UpdateOperation>& operations,
+                                           Reply<Results> reply) {
+    if (memory_budget().pressure() < MemoryPressure::kDelaying ||
+        std::ranges::none_of(operations, shard::adds_data))
+        return reply;
+    return [reply = std::move(reply)](Result<Results> results) mutable {
+        if (!results.ok()) return reply(std::move(results));
+        Timer::instance().after(kMemoryPressureDelay,
+                                [reply = std::move(reply), results = std::move(results)]() mutable {
+                                    reply(std::move(results));
+                                });
+    };
+}
+
 /// Returns the filter of a deletion for which the caller wants an explanation.
 std::optional<model::Filter> explained_filter(const std::vector<model::UpdateOperation>& operations,
                                               const WriteContext& context) {
@@ -211,6 +232,7 @@ void LocalPointService::apply(const std::string& collection,
     }
     const auto limits = StrictModeChecker(*target).growth_limits(operations);
     auto explained = explained_filter(operations, context);
+    reply = delay_under_memory_pressure(operations, std::move(reply));
     if (limiter_) {
         if (auto capacity = limiter_->check_capacity(); !capacity.ok())
             return reply(std::move(capacity).error());

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/base/metrics.hpp>
 
 namespace qdrantd::collection {
@@ -13,6 +14,9 @@ namespace {
 constexpr Duration kEvictionInterval = std::chrono::seconds(10);
 /// Shards do not signal when they become idle, so enter() polls.
 constexpr Duration kRetryPause = std::chrono::milliseconds(20);
+/// Memory pressure closes only shards below this fraction of the memory limit. Other shards would
+/// grow into the space of a larger one, and reopening it could then exceed the limit.
+constexpr std::uint64_t kSmallShardDivisor = 100;
 
 Gauge& open_shards_gauge() {
     static auto& value = gauge("qdrantd_collection_open_shards", "Shards that are open.");
@@ -48,6 +52,8 @@ Result<OpenShardCache::Registration> OpenShardCache::enter(std::weak_ptr<Closabl
     open_shards_gauge().add(1);
     Registration registration(shared_from_this(), number);
     if (!load().within(limits_in_eighths(7))) eviction_.run_within({});
+    if (memory_budget().pressure() != MemoryPressure::kNone)
+        evict_for_memory(count() - 1, UINT64_MAX, number);
     const auto deadline = Deadline::after(limits_.wait_timeout);
     while (true) {
         evict_down_to(limits_in_eighths(8), number);
@@ -112,7 +118,8 @@ std::vector<OpenShardCache::PinnedEntry> OpenShardCache::all() const {
     return shards;
 }
 
-void OpenShardCache::evict_down_to(const Load& limit, std::uint64_t spared) {
+void OpenShardCache::evict_down_to(const Load& limit, std::uint64_t spared,
+                                   const std::function<bool(ClosableShard&)>& eligible) {
     if (load().within(limit) || stopped_) return;
     std::vector<std::pair<std::uint64_t, std::shared_ptr<ClosableShard>>> by_last_use;
     for (auto& pinned : all()) {
@@ -123,10 +130,19 @@ void OpenShardCache::evict_down_to(const Load& limit, std::uint64_t spared) {
     std::stable_sort(by_last_use.begin(), by_last_use.end(),
                      [](const auto& a, const auto& b) { return a.first < b.first; });
     for (auto& [last_used, shard] : by_last_use) {
-        if (shard->close_if_idle()) evictions_counter().add();
+        if ((!eligible || eligible(*shard)) && shard->close_if_idle()) evictions_counter().add();
         shard.reset();
         if (load().within(limit) || stopped_) return;
     }
+}
+
+void OpenShardCache::evict_for_memory(std::size_t kept, std::uint64_t used_before,
+                                      std::uint64_t spared) {
+    const auto bytes_max = memory_budget().usage().limit / kSmallShardDivisor;
+    evict_down_to({SIZE_MAX, kept}, spared, [&](ClosableShard& shard) {
+        return shard.last_used() < used_before && !shard.is_pinned_open() &&
+               shard.memory_bytes() <= bytes_max;
+    });
 }
 
 void OpenShardCache::run_eviction() {
@@ -141,6 +157,10 @@ void OpenShardCache::run_eviction() {
         entry->files = files;
     }
     if (!load().within(limits_in_eighths(7))) evict_down_to(limits_in_eighths(6), 0);
+    // A shard counts as unused if it has not seen the tick that the previous eviction began.
+    const bool pressed = memory_budget().pressure() != MemoryPressure::kNone;
+    const auto previous = pressure_tick_.exchange(pressed ? ++tick_ : 0);
+    if (pressed && previous != 0) evict_for_memory(0, previous, 0);
 }
 
 void OpenShardCache::stop() {

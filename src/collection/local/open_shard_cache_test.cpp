@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/deadline.hpp>
+#include <qdrantd/base/memory/memory_budget.hpp>
 
 namespace qdrantd::collection {
 namespace {
@@ -30,12 +31,14 @@ class FakeClosableShard final : public ClosableShard,
     }
     [[nodiscard]] std::uint64_t last_used() const override { return last_used_; }
     [[nodiscard]] std::size_t open_files() override { return is_open ? files.load() : 0; }
+    [[nodiscard]] std::uint64_t memory_bytes() override { return memory; }
 
     [[nodiscard]] bool is_pinned_open() const override { return busy; }
 
     std::atomic<bool> is_open = false;
     std::atomic<bool> busy = false;
     std::atomic<std::size_t> files = kFiles;
+    std::atomic<std::uint64_t> memory = 0;
 
   private:
     std::atomic<std::uint64_t> last_used_ = 0;
@@ -69,6 +72,21 @@ class OpenShardCacheTest : public ::testing::Test {
     std::shared_ptr<OpenShardCache> shards_;
     std::vector<std::shared_ptr<FakeClosableShard>> all_;
 };
+
+TEST_F(OpenShardCacheTest, MemoryPressureClosesSmallUnusedShards) {
+    limit(100, 100);
+    open(4);
+    all_[0]->memory = 500;
+    memory_budget().reconcile(1000, 700);
+    shards_->run_eviction();
+    EXPECT_EQ(opened(), (Numbers{0, 1, 2, 3}));
+    all_[1]->use(*shards_);
+    shards_->run_eviction();
+    EXPECT_EQ(opened(), (Numbers{0, 1}));
+    open(1);
+    EXPECT_EQ(opened(), (Numbers{0, 4}));
+    memory_budget().reconcile(0, 0);
+}
 
 TEST_F(OpenShardCacheTest, EvictsLeastRecentlyUsedShardFirst) {
     limit(4, 8);

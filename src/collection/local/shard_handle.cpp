@@ -179,6 +179,11 @@ std::size_t ShardHandle::open_files() {
     return shard ? shard->open_files() : 0;
 }
 
+std::uint64_t ShardHandle::memory_bytes() {
+    const auto shard = if_open();
+    return shard ? shard->info().memory_bytes : 0;
+}
+
 bool ShardHandle::is_pinned_open() const {
     const auto current = replication();
     return current && current->set.replicas.size() > 1;

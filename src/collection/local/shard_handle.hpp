@@ -101,6 +101,7 @@ class ShardHandle final : public ClosableShard, public std::enable_shared_from_t
         return last_used_.load(std::memory_order_relaxed);
     }
     [[nodiscard]] std::size_t open_files() override;
+    [[nodiscard]] std::uint64_t memory_bytes() override;
     [[nodiscard]] bool is_pinned_open() const override;
 
     /// Rejects new calls, waits for running ones, and closes the shard.

@@ -166,6 +166,7 @@ void read_storage(SettingsReader& in, StorageSettings& out) {
                   {"Listener", NodeType::kListener},
                   {"Witness", NodeType::kWitness}});
     in.read("storage.max_collections", out.max_collections);
+    in.read("storage.memory_limit_mb", out.memory_limit_mb, 128U, UINT32_MAX);
     in.read_enum("storage.low_memory_mode", out.low_memory_mode,
                  {{"disabled", LowMemoryMode::kDisabled},
                   {"no_resident", LowMemoryMode::kNoResident},

@@ -129,7 +129,8 @@ struct StorageSettings {
     NodeType node_type = NodeType::kNormal;
     std::optional<std::uint64_t> max_collections;
     LowMemoryMode low_memory_mode = LowMemoryMode::kDisabled;
-    model::QuotaConfig quotas;  // apply until quotas are set for the cluster
+    std::optional<std::uint32_t> memory_limit_mb;  // extension
+    model::QuotaConfig quotas;                     // apply until quotas are set for the cluster
     std::uint32_t wal_capacity_mb = 32;
     DurabilityMode durability = DurabilityMode::kDisk;  // extension
     std::uint32_t wal_sync_interval_ms = 100;           // extension; for `durability: interval`

@@ -14,6 +14,8 @@ Status open_file_backed_heap(const std::string& /*directory*/) {
 
 std::optional<metrics::AllocatorStatistics> allocator_statistics() { return std::nullopt; }
 
+void purge_allocator() {}
+
 }  // namespace qdrantd
 
 #else
@@ -183,6 +185,11 @@ Status open_file_backed_heap(const std::string& directory) {
     arena_flags.store(static_cast<int>(MALLOCX_ARENA(arena)) | MALLOCX_TCACHE_NONE);
     FileBackedHeap::set_open(true);
     return {};
+}
+
+void purge_allocator() {
+    static const auto command = fmt::format("arena.{}.purge", MALLCTL_ARENAS_ALL);
+    ::mallctl(command.c_str(), nullptr, nullptr, nullptr, 0);
 }
 
 std::optional<metrics::AllocatorStatistics> allocator_statistics() {

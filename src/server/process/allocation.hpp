@@ -18,6 +18,9 @@ namespace qdrantd {
 /// `directory` is the storage directory, which must exist.
 Status open_file_backed_heap(const std::string& directory);
 
+/// Returns jemalloc's free pages to the operating system now. Does nothing in sanitizer builds.
+void purge_allocator();
+
 /// Returns jemalloc's statistics, at most 100 ms old, or nullopt in sanitizer builds.
 std::optional<metrics::AllocatorStatistics> allocator_statistics();
 

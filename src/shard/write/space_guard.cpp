@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/segment/mutation.hpp>
+#include <qdrantd/shard/update_size.hpp>
 
 namespace qdrantd::shard {
 
@@ -14,13 +16,6 @@ constexpr std::uint64_t kWriteAmplification = 2;
 constexpr std::uint64_t kFloorBytesMax = 1ULL << 40;
 /// More than can be written between two periodic polls.
 constexpr std::uint64_t kAmpleFreeBytes = 8ULL << 30;
-
-bool adds_data(const model::UpdateOperation& operation) {
-    return std::holds_alternative<model::UpsertPoints>(operation) ||
-           std::holds_alternative<model::UpdateVectors>(operation) ||
-           std::holds_alternative<model::SetPayload>(operation) ||
-           std::holds_alternative<model::OverwritePayload>(operation);
-}
 
 /// Deleting points frees space, whereas every other operation rewrites points.
 bool counts_against_quota(const model::UpdateOperation& operation) {
@@ -58,6 +53,7 @@ void SpaceGuard::poll_if_low() {
 Status SpaceGuard::admit(const model::UpdateOperation& operation, std::size_t bytes) {
     if (quota_ && counts_against_quota(operation)) QD_TRY(quota_->admit());
     if (!adds_data(operation)) return {};
+    QD_TRY(memory_budget().admit_write());
     return budget_->is_released() ? disk_full() : charge(bytes, floor_);
 }
 

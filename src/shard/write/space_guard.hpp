@@ -2,10 +2,11 @@
 // Charges the writes of one shard to the peer's DiskBudget. A write that adds data is rejected if
 // it would leave less than free_space_floor(), which deletes, checkpoints and a clean shutdown
 // need, or while the write reserve is released. The process's quotas are checked first, and apply
-// to all writes except point deletions.
+// to all writes except point deletions. The memory budget applies only to client writes that add
+// data.
 // Usage: call poll() once per group of writes, then admit() for each.
 // Thread safety: not thread-safe.
-// Errors: kIo with Qdrant's message, and those of ResourceQuota.
+// Errors: kIo with Qdrant's message, and those of ResourceQuota and MemoryBudget.
 #pragma once
 
 #include <cstdint>

@@ -104,6 +104,13 @@ std::size_t vectors_bytes(const model::NamedVectors& vectors) { return Bytes{}(v
 
 std::size_t vector_bytes(const model::VectorValue& vector) { return std::visit(Bytes{}, vector); }
 
+bool adds_data(const model::UpdateOperation& operation) {
+    return std::holds_alternative<model::UpsertPoints>(operation) ||
+           std::holds_alternative<model::UpdateVectors>(operation) ||
+           std::holds_alternative<model::SetPayload>(operation) ||
+           std::holds_alternative<model::OverwritePayload>(operation);
+}
+
 std::size_t update_bytes(const model::UpdateOperation& operation) {
     return kOverhead + std::visit(Bytes{}, operation);
 }

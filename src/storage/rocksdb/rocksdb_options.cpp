@@ -193,4 +193,8 @@ SharedResources::SharedResources(Options options) : rep_(std::make_unique<Rep>()
 
 SharedResources::~SharedResources() = default;
 
+void SharedResources::resize_block_cache(std::size_t bytes) {
+    rep_->block_cache->SetCapacity(bytes);
+}
+
 }  // namespace qdrantd::storage

@@ -15,6 +15,8 @@ namespace qdrantd {
 [[nodiscard]] std::uint64_t resident_memory();
 /// Returns the physical memory of the machine, or the cgroup limit if that is lower.
 [[nodiscard]] std::uint64_t memory_limit();
+/// Makes memory_limit() return `bytes` instead. 0 restores the detected limit.
+void override_memory_limit(std::uint64_t bytes);
 /// Returns the memory that is still available within that limit, including reclaimable page cache.
 [[nodiscard]] std::uint64_t available_memory();
 /// Returns resident_memory() as a percentage of memory_limit(), rounded down.

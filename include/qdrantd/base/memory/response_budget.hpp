@@ -8,7 +8,7 @@
 // Thread safety: both classes are thread-safe, because several shards fill one response at once.
 // Ownership: a reservation shares ownership of the budgets, so it may outlive the ResponseBudget.
 // Errors: kBadRequest if a response is too large by itself, and kUnavailable if other responses
-// have exhausted the budget.
+// have exhausted the budget, or if a response becomes large while the MemoryBudget is exhausted.
 // Units: bytes, as estimated by the caller.
 #pragma once
 

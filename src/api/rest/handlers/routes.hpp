@@ -59,6 +59,7 @@ void add_collection_routes(Router& router, const Services& services);
 void add_optimization_routes(Router& router, const Services& services);
 void add_truncate_routes(Router& router, const Services& services);
 void add_memory_routes(Router& router, const Services& services);
+void add_memory_budget_routes(Router& router, const Services& services);
 void add_point_read_routes(Router& router, const Services& services);
 void add_query_routes(Router& router, const Services& services);
 void add_point_update_routes(Router& router, const Services& services);

@@ -49,6 +49,7 @@ struct Server::Impl {
         add_collection_routes(router, services);
         add_optimization_routes(router, services);
         add_memory_routes(router, services);
+        add_memory_budget_routes(router, services);
         add_truncate_routes(router, services);
         add_collection_cluster_routes(router, services);
         add_point_read_routes(router, services);
