@@ -12,7 +12,7 @@
 #include <utility>
 
 #include <qdrantd/base/assert.hpp>
-#include <qdrantd/base/memory/process_memory.hpp>
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/base/prefetch.hpp>
 
 #include "index/hnsw/bulk/bulk_builder.hpp"
@@ -276,7 +276,7 @@ bool HnswIndex::Impl::codes_are_stale(std::span<const Slot> arriving) const {
                size >= 2 * current.calibration_size;
     if (newest->quantizer().fits(rows, sample_of(all_slots(arriving)))) return false;
     // The old codes stay in use until the new ones are complete, so both must fit into memory.
-    return !current.newest_options.directory.empty() || 2 * newest->bytes() <= available_memory();
+    return !current.newest_options.directory.empty() || 2 * newest->bytes() <= memory_headroom();
 }
 
 void HnswIndex::Impl::check_calibration(std::size_t inserts) {
@@ -505,6 +505,7 @@ void QuantizedScorer::prefetch_data(Slot slot) const noexcept {
 
 struct BulkBuild::State {
     hnsw::BulkBuilder builder;
+    MemoryBudget::Reservation memory = {};
 };
 
 BulkBuild::BulkBuild(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -523,8 +524,9 @@ std::size_t HnswIndex::bulk_build_slots_max(std::size_t pending) const {
 std::shared_ptr<BulkBuild> HnswIndex::begin_bulk_build(std::vector<Slot> slots) {
     Impl& impl = *impl_;
     const std::size_t nodes = impl.graph.size() + slots.size();
-    if (BulkBuilder::bytes(impl.options.m, nodes) > available_memory() / kBatchShare)
-        return nullptr;
+    auto memory = memory_budget().try_reserve(
+        MemoryJob::kBulkBuild, BulkBuilder::bytes(impl.options.m, nodes), kBatchShare);
+    if (!memory) return nullptr;
     if (!impl.duplicates_loaded.load(std::memory_order_acquire)) impl.load_duplicates();
     if (!impl.options.linked || impl.options.m > kBulkBuildEdgesMax ||
         impl.options.distance == model::Distance::kManhattan || slots.empty())
@@ -551,6 +553,7 @@ std::shared_ptr<BulkBuild> HnswIndex::begin_bulk_build(std::vector<Slot> slots) 
                                current.serving, impl.inverted()},
                               options,
                               std::move(slots)}});
+    state->memory = std::move(memory);
     return std::shared_ptr<BulkBuild>(new BulkBuild(std::move(state)));
 }
 

@@ -87,6 +87,7 @@ void GraphManager::set_tuning(const Tuning& tuning) {
     if (!options.linked && tuning.payload_m == 0 && !tuning.quantization) {
         graphs->serving.reset();
         graphs->building.reset();
+        graphs->rebuild_memory.reset();
         return;
     }
     for (const auto& graph : {graphs->serving, graphs->building}) {
@@ -99,6 +100,7 @@ void GraphManager::set_tuning(const Tuning& tuning) {
     };
     if (fits(graphs->building)) return;
     graphs->building.reset();
+    graphs->rebuild_memory.reset();
     if (fits(graphs->serving)) return;
     auto new_graph = std::make_shared<VectorGraph>(options, storage_);
     (graphs->serving == nullptr ? graphs->serving : graphs->building) = std::move(new_graph);
@@ -143,7 +145,10 @@ void GraphManager::start_rebuild() {
         // The old graph serves until the new one is complete. Running out of memory in between
         // would end the process, and every restart would begin the same rebuild.
         needed = 2 * graphs->serving->index().bytes();
-        if (needed <= available) {
+        if (needed <= available)
+            graphs->rebuild_memory =
+                memory_budget().try_reserve(MemoryJob::kGraphRebuild, needed / 2, 2);
+        if (graphs->rebuild_memory) {
             graphs->building = std::make_shared<VectorGraph>(hnsw_options(tuning()), storage_);
             return;
         }
@@ -170,6 +175,7 @@ std::size_t GraphManager::index_pending(std::size_t limit, Slot end,
     if (graphs->building == graph && graph->indexed_end() >= graphs->serving->indexed_end()) {
         graphs->serving = std::move(graphs->building);
         graphs->building.reset();
+        graphs->rebuild_memory.reset();
     }
     return done;
 }

@@ -18,7 +18,7 @@
 #include <string>
 
 #include <qdrantd/base/concurrency/guarded.hpp>
-#include <qdrantd/base/memory/process_memory.hpp>
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/index/hnsw_compaction.hpp>
 #include <qdrantd/model/report/memory_report.hpp>
 #include <qdrantd/segment/segment_manifest.hpp>
@@ -37,7 +37,7 @@ class GraphManager {
         std::uint32_t number = 0;  // the column's file number
         std::string directory;
         bool on_disk = false;  // applies to the vectors and, by default, to the quantized vectors
-        std::uint64_t (*free_memory)() = available_memory;  // replaced by tests
+        std::uint64_t (*free_memory)() = memory_headroom;  // replaced by tests
     };
     /// The settings that can change during the life of a collection.
     struct Tuning {
@@ -110,6 +110,8 @@ class GraphManager {
         std::shared_ptr<VectorGraph> serving;
         std::shared_ptr<VectorGraph> building;  // replaces `serving` when it has caught up
         bool rebuild_skipped = false;           // memory was too low; the next load() checks again
+        /// Held while `building` replaces outdated edges.
+        MemoryBudget::Reservation rebuild_memory = {};
         [[nodiscard]] std::shared_ptr<VectorGraph> newest() const {
             return building ? building : serving;
         }

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/model/filter/filter.hpp>
 
 #include "segment/columns/graph_manager.hpp"
@@ -27,7 +28,7 @@ class TenantGraphs {
         index::HnswOptions options;    // `linked` is false if tenant graphs are disabled
         std::uint64_t points_min = 0;  // a tenant gets a graph at this size, and loses it at half
         bool grows = false;            // whether indexing is enabled
-        std::uint64_t (*free_memory)() = available_memory;  // replaced by tests
+        std::uint64_t (*free_memory)() = memory_headroom;  // replaced by tests
 
         /// `indexes` is whether the column has reached its indexing threshold.
         static Settings of(const GraphManager& graphs, std::uint32_t dimension, bool indexes);

@@ -6,6 +6,7 @@
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/concurrency/sync_wait.hpp>
 #include <qdrantd/base/log.hpp>
+#include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
 #include <qdrantd/segment/payload_index_load.hpp>
 #include <qdrantd/shard/update_size.hpp>
@@ -33,6 +34,18 @@ constexpr Duration kOldReadersWaitMax = std::chrono::seconds(2);
 constexpr Duration kOldReadersPollInterval = std::chrono::milliseconds(2);
 
 using replication::next;
+
+constexpr Duration kVacuumMemoryRetryPause = std::chrono::seconds(1);
+
+/// Estimates the extra anonymous memory at the peak of a vacuum. Point ids and payload indexes
+/// exist twice, whereas graphs are moved to files meanwhile. Vectors that are searched in RAM exist
+/// twice as well; a shard that is larger than its vectors is assumed to have those.
+std::uint64_t vacuum_peak_bytes(const segment::Segment& segment) {
+    const auto info = segment.info();
+    const auto live = static_cast<std::uint64_t>((1 - segment.deleted_ratio()) *
+                                                 static_cast<double>(info.memory_bytes));
+    return std::max(live / 3, live >= info.vector_bytes ? info.vector_bytes : 0);
+}
 
 Error cancelled() { return {ErrorCode::kCancelled, "the shard is stopping"}; }
 
@@ -232,7 +245,26 @@ void Vacuum::start_if_needed() {
     if (deleted_ratio < 1 && segment->info().slots < optimizers.vacuum_min_vector_number) return;
     if (is_reserve_released(*data) && !fits_reserve(*data)) return;
     if (running_.exchange(true)) return;
-    if (!tasks_.post([this] { run_and_report(); }).ok()) running_ = false;
+    const auto needed = vacuum_peak_bytes(*segment);
+    auto memory = memory_budget().try_reserve_for_vacuum(needed);
+    if (!memory) {
+        running_ = false;
+        return wait_for_memory(needed);
+    }
+    reported_wait_ = false;
+    if (!tasks_.post([this, memory = std::move(memory)] { run_and_report(); }).ok())
+        running_ = false;
+}
+
+void Vacuum::wait_for_memory(std::uint64_t needed) {
+    if (!reported_wait_.exchange(true))
+        log_warn("shard", "vacuum_waits_for_memory", "{} needed_bytes={}",
+                 shard_.name().log_fields(), needed);
+    if (retry_scheduled_.exchange(true)) return;
+    tasks_.after(kVacuumMemoryRetryPause, [this] {
+        retry_scheduled_ = false;
+        start_if_needed();
+    });
 }
 
 void Vacuum::run_and_report() {

@@ -79,6 +79,8 @@ class Vacuum {
     [[nodiscard]] bool running() const { return running_; }
 
   private:
+    /// Schedules another start_if_needed().
+    void wait_for_memory(std::uint64_t needed);
     void run_and_report();
     Status run(const std::shared_ptr<ShardData>& data);
     /// Completes the graphs of the new segment on several threads, and keeps calling `catch_up`.
@@ -99,6 +101,8 @@ class Vacuum {
     OptimizationLog& log_;
     const std::function<void()> on_done_;
     std::atomic<bool> running_{false};
+    std::atomic<bool> retry_scheduled_{false};
+    std::atomic<bool> reported_wait_{false};
 };
 
 }  // namespace qdrantd::shard
