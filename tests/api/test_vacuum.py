@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A vacuum keeps the HNSW graph, and a large delete spares the points that are written meanwhile."""
+"""A vacuum keeps the HNSW graph, and points that are written during a large delete survive it."""
 
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any

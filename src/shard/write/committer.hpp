@@ -35,11 +35,6 @@ class Committer {
     virtual Status screen(const PendingUpdate& /*update*/, Status admitted) { return admitted; }
     /// Takes an admitted update. REQUIRES: the committer is open.
     virtual Status commit(PendingUpdate update) = 0;
-    /// Whether commit() or resume() has left a large delete unfinished. Until resume() has finished
-    /// it, commit() takes only updates that do not depend on the state.
-    [[nodiscard]] virtual bool is_suspended() const { return false; }
-    /// Applies the next part of that delete. REQUIRES: is_suspended(), and flush() has been called.
-    virtual Status resume() { return {}; }
     /// Writes, applies and acknowledges as much as it can.
     virtual Status flush() = 0;
     virtual void end_step() = 0;

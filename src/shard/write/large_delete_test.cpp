@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tests which updates overtake a delete of several parts, and that the result is that of their
-// order.
+// Tests that a delete of several mutations is atomic and keeps its place among the updates.
 #include <gtest/gtest.h>
 
 #include <qdrantd/base/fault_point.hpp>
@@ -14,7 +13,7 @@ namespace {
 class LargeDeleteTest : public ::testing::TestWithParam<bool> {
   protected:
     using Response = std::future<Result<model::UpdateResult>>;
-    static constexpr std::uint64_t kStored = 21'000;  // four parts
+    static constexpr std::uint64_t kStored = 21'000;  // two mutations
 
     void SetUp() override {
         ASSERT_TRUE(Shard::destroy(directory_).ok());
@@ -70,46 +69,20 @@ class LargeDeleteTest : public ::testing::TestWithParam<bool> {
     std::unique_ptr<Shard> shard_;
 };
 
-TEST_P(LargeDeleteTest, SparesThePointsOfUpsertsThatOvertakeIt) {
+TEST_P(LargeDeleteTest, IsWrittenInOneBatch) {
     auto removal = delete_all();
-    auto same_group = send(*shard_, upsert({test_point(5, 2), test_point(kStored, 2)}));
-    Response queued;
-    before_batch(3, [&] {
-        queued = send(*shard_, upsert({test_point(kStored - 1, 2), test_point(kStored + 1, 2)}));
-        return false;
-    });
-    writers_.run_all();
-    const auto second = seq_of(queued);
-    EXPECT_LT(seq_of(same_group), second);
-    EXPECT_LT(second, seq_of(removal));
-    const std::vector<std::uint64_t> expected{5, kStored - 1, kStored, kStored + 1};
-    EXPECT_EQ(stored_ids(), expected);
-    open();
-    EXPECT_EQ(stored_ids(), expected);
-}
-
-TEST_P(LargeDeleteTest, HoldsBackUpdatesThatDependOnTheStateAndAllAfterThem) {
-    auto removal = delete_all();
-    Response dependent;
-    Response behind;
-    before_batch(1, [&] {
-        dependent = send(*shard_, model::ClearPayload{std::vector{model::PointId(kStored)}});
-        behind = send(*shard_, upsert({test_point(kStored, 2)}));
-        return false;
-    });
-    writers_.run_all();
-    EXPECT_EQ(dependent.get().error().code, ErrorCode::kNotFound);
-    EXPECT_GT(seq_of(behind), seq_of(removal));
-    EXPECT_EQ(stored_ids(), std::vector{kStored});
-}
-
-TEST_P(LargeDeleteTest, FailsIfAnOvertakingUpdateFailsTheShard) {
-    auto removal = delete_all();
-    auto overtaking = send(*shard_, upsert({test_point(1, 2)}));
     before_batch(2, [] { return true; });
     writers_.run_all();
-    EXPECT_FALSE(overtaking.get().ok());
-    EXPECT_FALSE(removal.get().ok());
+    ASSERT_TRUE(removal.get().ok());
+    EXPECT_TRUE(stored_ids().empty());
+}
+
+TEST_P(LargeDeleteTest, CompletesBeforeALaterUpsert) {
+    auto removal = delete_all();
+    auto later = send(*shard_, upsert({test_point(kStored, 2)}));
+    writers_.run_all();
+    EXPECT_LT(seq_of(removal), seq_of(later));
+    EXPECT_EQ(stored_ids(), std::vector{kStored});
 }
 
 INSTANTIATE_TEST_SUITE_P(ByFilter, LargeDeleteTest, ::testing::Bool());

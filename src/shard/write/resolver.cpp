@@ -210,10 +210,8 @@ Resolution::Next Resolution::resolve(const model::DeletePoints& /*remove*/) {
     for (; mutation.ids.size() < limits_.removals; advance()) {
         const auto id = peek();
         if (!id) break;
-        const bool is_gone = next_match_ && !state_->exists(*id);
-        if (!is_gone && seen.insert(*id).second) mutation.ids.push_back(*id);
+        if (seen.insert(*id).second) mutation.ids.push_back(*id);
     }
-    limits_.removals = std::min(limits_.removals, limits_.later_removals);
     return mutation.ids.empty() ? nullptr : encode_shared(std::move(mutation));
 }
 

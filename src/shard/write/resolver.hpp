@@ -8,13 +8,12 @@
 //
 // Usage: if needs_published_state(), first publish everything that is staged. Then call next()
 // until it is exhausted. If depends_on_state(), stage each mutation before requesting the next,
-// with no other update in between. A delete skips the points that no longer exist in its state.
+// with no other update in between.
 // Thread safety: only the shard's writer may use it.
 // Errors: those of reading the state. An invalid request yields client_error(), in addition to the
 // mutations for the points that precede the invalid one.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -51,10 +50,9 @@ class PointsState {
 
 /// The limits of one mutation, and therefore of a log record. A single point may exceed them.
 struct MutationLimits {
-    std::size_t bytes = 4UL << 20;          // bytes written, including payloads
-    std::size_t points = 4096;              // points whose payload or vectors change
-    std::size_t removals = 16384;           // points deleted
-    std::size_t later_removals = SIZE_MAX;  // caps `removals` after the first mutation
+    std::size_t bytes = 4UL << 20;  // bytes written, including payloads
+    std::size_t points = 4096;      // points whose payload or vectors change
+    std::size_t removals = 16384;   // points deleted
 };
 
 using SharedParams = std::shared_ptr<const model::CollectionParams>;

@@ -13,15 +13,11 @@ namespace qdrantd::shard {
 
 class SegmentState final : public PointsState {
   public:
-    /// With `as_of`, exists() is false for points that were written after that operation.
-    explicit SegmentState(std::shared_ptr<segment::Segment> segment,
-                          std::optional<OpSeq> as_of = std::nullopt)
-        : segment_(std::move(segment)), as_of_(as_of) {}
+    explicit SegmentState(std::shared_ptr<segment::Segment> segment)
+        : segment_(std::move(segment)) {}
 
     [[nodiscard]] bool exists(const model::PointId& id) const override {
-        if (!as_of_) return segment_->exists(id);
-        const auto written = segment_->last_write_seq(id);
-        return written && *written <= *as_of_;
+        return segment_->exists(id);
     }
     [[nodiscard]] Result<model::NamedVectors> vectors_of(const model::PointId& id) const override {
         return segment_->vectors_of(id);
@@ -47,7 +43,6 @@ class SegmentState final : public PointsState {
     };
 
     std::shared_ptr<segment::Segment> segment_;
-    std::optional<OpSeq> as_of_;
 };
 
 }  // namespace qdrantd::shard

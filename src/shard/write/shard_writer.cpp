@@ -7,13 +7,6 @@
 
 namespace qdrantd::shard {
 
-namespace {
-
-/// An update that overtakes a large delete waits for one part of this many points.
-constexpr std::size_t kRemovalsPerPart = 2048;
-
-}  // namespace
-
 ShardWriter::ShardWriter(ShardHost& shard, const ShardOptions& options,
                          std::shared_ptr<VisibilityWaiters> visibility_waiters)
     : shard_(shard),
@@ -65,10 +58,8 @@ void ShardWriter::enqueue(model::WriteBatch batch, const WriteOptions& options,
         waiter->start_timer(options.deadline,
                             model::UpdateResult{std::nullopt, model::UpdateStatus::kWaitTimeout});
     }
-    MutationLimits limits{.bytes = options_.mutation_bytes_max,
-                          .points = options_.mutation_points_max};
-    if (replicated_ == nullptr) limits.later_removals = kRemovalsPerPart;
-    Resolution resolution(std::move(batch), limits);
+    Resolution resolution(std::move(batch), {.bytes = options_.mutation_bytes_max,
+                                             .points = options_.mutation_points_max});
     auto submitted = queue_.submit({std::move(resolution), waiter, options.id}, std::move(permit));
     if (!submitted.ok()) waiter->respond(std::move(submitted).error());
 }
@@ -90,46 +81,13 @@ void ShardWriter::step(std::vector<PendingUpdate> group) {
                       return Status();
                   }),
                   "the step continues closed");
-    for (std::span rest(group); !rest.empty();) {
-        const auto waiter = rest.front().waiter;
-        process_or_respond(std::move(rest.front()));
-        rest = rest.subspan(1);
-        if (committer_->is_suspended()) rest = finish_delete(*waiter, rest);
+    for (auto& update : group) {
+        const auto waiter = update.waiter;
+        auto processed = run_or_fail([&] { return process(std::move(update)); });
+        if (!processed.ok()) waiter->respond(std::move(processed).error());
     }
     ignore_result(run_or_fail([&] { return committer_->flush(); }), "the updates have the error");
     committer_->end_step();
-}
-
-std::span<PendingUpdate> ShardWriter::finish_delete(UpdateWaiter& waiter,
-                                                    std::span<PendingUpdate> rest) {
-    const auto may_overtake = [](const PendingUpdate& update) {
-        return !update.resolution.depends_on_state();
-    };
-    const auto flush = [this] {
-        ignore_result(run_or_fail([&] { return committer_->flush(); }),
-                      "the updates have the error");
-    };
-    const UpdateQueue::Work commit_all = [&](std::vector<PendingUpdate> group) {
-        for (auto& update : group)
-            process_or_respond(std::move(update));
-        flush();
-    };
-    for (; !rest.empty() && may_overtake(rest.front()); rest = rest.subspan(1))
-        process_or_respond(std::move(rest.front()));
-    flush();
-    while (committer_->is_suspended()) {
-        if (rest.empty()) queue_.run_ahead(may_overtake, commit_all);
-        if (!committer_->is_suspended()) break;  // the shard has failed
-        auto resumed = run_or_fail([&] { return committer_->resume(); });
-        if (!resumed.ok()) waiter.respond(std::move(resumed).error());
-    }
-    return rest;
-}
-
-void ShardWriter::process_or_respond(PendingUpdate update) {
-    const auto waiter = update.waiter;
-    auto processed = run_or_fail([&] { return process(std::move(update)); });
-    if (!processed.ok()) waiter->respond(std::move(processed).error());
 }
 
 Status ShardWriter::follow_shard_data() {

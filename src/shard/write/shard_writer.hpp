@@ -10,7 +10,6 @@
 #pragma once
 
 #include <memory>
-#include <span>
 #include <vector>
 
 #include "shard/replica/replicated_committer.hpp"
@@ -36,13 +35,7 @@ class ShardWriter {
                  Reply<model::UpdateResult> reply);
     void step(std::vector<PendingUpdate> group);
     Status follow_shard_data();
-    /// Processes the update, and responds to it if that fails.
-    void process_or_respond(PendingUpdate update);
     Status process(PendingUpdate update);
-    /// Finishes the suspended delete, whose client is `waiter`. Between its parts, it processes the
-    /// updates that may overtake it, from `rest` and then from the queue. Returns what is left of
-    /// `rest`.
-    std::span<PendingUpdate> finish_delete(UpdateWaiter& waiter, std::span<PendingUpdate> rest);
     /// Runs part of a step, and fails the shard if that part fails.
     template <typename Work>
     Status run_or_fail(const Work& work);

@@ -12,7 +12,6 @@ void StandaloneCommitter::close(const Error& reason) {
     failure_ = {};
     writer_.batch.reset(nullptr);
     reject_staged(reason);
-    if (const auto left = std::exchange(suspended_, {})) left->update.waiter->respond(reason);
 }
 
 void StandaloneCommitter::reject_staged(const Error& error) {
@@ -23,20 +22,9 @@ void StandaloneCommitter::reject_staged(const Error& error) {
 Status StandaloneCommitter::commit(PendingUpdate update) {
     // Filters see published points only.
     if (update.resolution.needs_published_state()) QD_TRY(flush());
-    return commit(std::move(update), std::nullopt);
-}
-
-Status StandaloneCommitter::resume() {
-    auto [update, first] = std::move(*suspended_);
-    suspended_.reset();
-    writer_.space.poll_if_low();
-    return commit(std::move(update), first);
-}
-
-Status StandaloneCommitter::commit(PendingUpdate update, std::optional<OpSeq> as_of) {
-    Result<Progress> status = Progress::kStaged;
+    Status status;
     try {
-        status = stage_update(update, as_of);
+        status = stage_update(update);
     } catch (const std::bad_alloc&) {
         // The update may be partially staged, so discard the whole batch.
         status = out_of_memory();
@@ -45,28 +33,20 @@ Status StandaloneCommitter::commit(PendingUpdate update, std::optional<OpSeq> as
     }
     if (!failure_.ok()) return failure_;
     if (!status.ok()) {
-        if (status.error().code == ErrorCode::kChecksum) return status.error();
+        if (status.error().code == ErrorCode::kChecksum) return status;
         // Only the first update of a batch can have staged some of its mutations.
         if (staged_.empty()) writer_.batch.discard();
         update.waiter->respond(std::move(status).error());
-        return {};
-    }
-    if (*status == Progress::kSuspended) {
-        const auto first = as_of.value_or(writer_.batch.data()->applied().seq);
-        suspended_.emplace(StagedUpdate{std::move(update), first});
         return {};
     }
     staged_.push_back({std::move(update), writer_.batch.staged()->seq});
     return writer_.batch.bytes() >= BatchWriter::kFullBytes ? flush() : Status();
 }
 
-/// With kStaged, at least the last log record of the update is staged and not yet written.
-Result<StandaloneCommitter::Progress> StandaloneCommitter::stage_update(
-    PendingUpdate& update, std::optional<OpSeq> as_of) {
+/// On success, at least the last log record of the update is staged and not yet written.
+Status StandaloneCommitter::stage_update(PendingUpdate& update) {
     auto& resolution = update.resolution;
-    const SegmentState state(writer_.batch.data()->segment(), as_of);
-    const bool may_suspend =
-        !suspended_ && std::holds_alternative<model::DeletePoints>(resolution.operation());
+    const SegmentState state(writer_.batch.data()->segment());
     const auto params = writer_.shard.state().params();
     bool is_first = true;
     while (true) {
@@ -78,15 +58,9 @@ Result<StandaloneCommitter::Progress> StandaloneCommitter::stage_update(
             QD_TRY(write());
         QD_TRY(stage(*mutation));
         is_first = false;
-        if (!may_suspend || resolution.finished()) continue;
-        QD_TRY(write());
-        return Progress::kSuspended;
     }
-    if (!is_first) return Progress::kStaged;
-    if (!resolution.client_error() || !update.waiter->waits()) {
-        QD_TRY(stage(*no_op_mutation()));
-        return Progress::kStaged;
-    }
+    if (!is_first) return {};
+    if (!resolution.client_error() || !update.waiter->waits()) return stage(*no_op_mutation());
     // The error reflects earlier operations, which must be durable and visible first.
     QD_TRY(write());
     return *resolution.client_error();

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Commits the updates of a standalone shard. A group of updates is logged and applied in one atomic
 // batch, in which each update sees the staged changes of those before it.
-//
-// A delete that exceeds one mutation is suspended after each, so that unconditional upserts and
-// deletes by id can overtake it. It spares the points that those have written, so the result is the
-// same as if they had waited.
 #pragma once
 
 #include <optional>
@@ -26,8 +22,6 @@ class StandaloneCommitter final : public Committer {
     void close(const Error& reason) override;
     void begin_step(bool /*has_updates*/) override { writer_.space.poll(); }
     Status commit(PendingUpdate update) override;
-    [[nodiscard]] bool is_suspended() const override { return suspended_.has_value(); }
-    Status resume() override;
     Status flush() override;
     /// No step may follow for a long time, and a failed shard must be able to close its data.
     void end_step() override { writer_.batch.reset(nullptr); }
@@ -38,11 +32,7 @@ class StandaloneCommitter final : public Committer {
         OpSeq seq;
     };
 
-    enum class Progress : bool { kStaged, kSuspended };
-
-    /// `as_of` is set when a delete is resumed.
-    Status commit(PendingUpdate update, std::optional<OpSeq> as_of);
-    Result<Progress> stage_update(PendingUpdate& update, std::optional<OpSeq> as_of);
+    Status stage_update(PendingUpdate& update);
     Status stage(const std::string& mutation);
     /// Writes the batch and acknowledges its updates. Sets `failure_` unless the error is a full
     /// disk.
@@ -53,8 +43,7 @@ class StandaloneCommitter final : public Committer {
     const std::size_t atomic_bytes_;
     OperationId last_id_{Random::entropy() | 1, 0};
     std::vector<StagedUpdate> staged_;
-    std::optional<StagedUpdate> suspended_;  // `seq` is that of its first mutation
-    Status failure_;                         // an error after which the shard must be reopened
+    Status failure_;  // an error after which the shard must be reopened
 };
 
 }  // namespace qdrantd::shard

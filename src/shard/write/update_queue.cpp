@@ -112,27 +112,19 @@ Status UpdateQueue::start_strand() {
     return {};
 }
 
-void UpdateQueue::run_ahead(bool (*accepts)(const PendingUpdate&), const Work& work) {
-    std::unique_lock lock(mutex_);
-    if (!updates_.empty() && accepts(updates_.front())) commit_group(lock, accepts, work);
-}
-
-void UpdateQueue::commit_group(std::unique_lock<std::mutex>& lock,
-                               bool (*accepts)(const PendingUpdate&), const Work& work) {
+void UpdateQueue::commit_group(std::unique_lock<std::mutex>& lock) {
     std::vector<PendingUpdate> group;
     std::size_t bytes = 0;
     for (; !updates_.empty() && group.size() < kGroupUpdatesMax; updates_.pop_front()) {
         if (!group.empty() && bytes + updates_.front().bytes > kGroupBytesMax) break;
-        if (accepts != nullptr && !accepts(updates_.front())) break;
         bytes += updates_.front().bytes;
         group.push_back(std::move(updates_.front()));
     }
-    const auto count = group.size();
-    in_progress_ += count;
+    in_progress_ = group.size();
     lock.unlock();
-    work(std::move(group));
+    work_(std::move(group));
     lock.lock();
-    in_progress_ -= count;
+    in_progress_ = 0;
     bytes_ -= bytes;
     grant_permits(lock);
     lock.lock();
@@ -152,7 +144,7 @@ void UpdateQueue::run_strand() {
             }
             lock.lock();
         }
-        if (!updates_.empty()) commit_group(lock, nullptr, work_);
+        if (!updates_.empty()) commit_group(lock);
         if (updates_.empty() && tasks_.empty()) break;
         if (rounds < kRoundsBeforeYield) continue;
         // Yield to other shards. If the executor is full or stopped, continue on this thread.

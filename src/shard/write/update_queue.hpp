@@ -89,10 +89,6 @@ class UpdateQueue {
     /// Runs `task` on the strand between two groups, possibly ahead of queued updates. If the queue
     /// has stopped or the executor is full, it returns an error and destroys the task.
     Status run_between_batches(Task task);
-    /// Passes a group of the first queued updates to `work`, as far as `accepts` accepts them and
-    /// if there are any. REQUIRES: the caller is the strand's `work`, with all earlier updates
-    /// begun.
-    void run_ahead(bool (*accepts)(const PendingUpdate&), const Work& work);
     void stop();
     /// Returns the number of updates that are queued or in progress.
     [[nodiscard]] std::size_t length() const;
@@ -113,8 +109,7 @@ class UpdateQueue {
     Status start_strand();
     void run_strand();
     /// Releases `lock` while the group is being processed.
-    void commit_group(std::unique_lock<std::mutex>& lock, bool (*accepts)(const PendingUpdate&),
-                      const Work& work);
+    void commit_group(std::unique_lock<std::mutex>& lock);
 
     const Options options_;
     const Work work_;
