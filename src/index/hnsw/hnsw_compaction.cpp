@@ -167,7 +167,8 @@ std::unique_ptr<HnswCompaction> HnswCompaction::begin(const HnswIndex& source, H
         return nullptr;
     state->calibrate(carried);
     if (source.impl_->norms.norms_vary()) state->target.norms.assume_varying();
-    state->target.duplicates_loaded = false;
+    // An index without edges has no use for the duplicate table.
+    state->target.duplicates_loaded = !state->target.options.linked;
     state->add_stages();
     return std::unique_ptr<HnswCompaction>(new HnswCompaction(std::move(state)));
 }

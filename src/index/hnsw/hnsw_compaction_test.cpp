@@ -158,6 +158,17 @@ TEST(HnswCompaction, CopiesTheQuantizedVectors) {
         ASSERT_EQ(scorer->raw(graph.new_slots[old]), before[old]) << old;
 }
 
+TEST(HnswCompaction, BuildsNoDuplicateTableForAnIndexWithoutEdges) {
+    CompactedIndex graph;
+    graph.options.linked = false;
+    graph.index = std::make_unique<HnswIndex>(graph.options, graph.data->rows());
+    graph.insert_random(3000);
+    ASSERT_TRUE(graph.compact([](Slot slot) { return slot % 4 != 0; }));
+    const auto before = graph.index->memory().edges;
+    graph.insert_random(1);
+    EXPECT_LT(graph.index->memory().edges, before + 1024);
+}
+
 TEST(HnswCompaction, DeclinesIfLittleRemainsOrTheOptionsDiffer) {
     CompactedIndex graph;
     graph.insert_random(3600);
