@@ -174,9 +174,11 @@ Status SegmentRebuild::copy(const std::function<bool()>& stopping) {
     return {};
 }
 
-void SegmentRebuild::finish_graphs() {
+Status SegmentRebuild::finish_graphs() {
     compaction_->finish_graphs();
     compaction_.reset();
+    // The old graphs may be file-backed, and a page that could not be read was copied as zeros.
+    return old_->mapping_status();
 }
 
 Result<bool> SegmentRebuild::catch_up(std::size_t bytes_max) {
@@ -334,7 +336,7 @@ Status Vacuum::index(const ShardData& data, SegmentRebuild& rebuild,
             QD_TRY(catch_up());
         } while (rebuild.carry_graphs());
     }
-    rebuild.finish_graphs();
+    QD_TRY(rebuild.finish_graphs());
     // Each round indexes what arrived during the previous one. The rest is left to the indexer.
     for (int round = 0; round < kIndexRounds; ++round) {
         auto left = rebuild.index_some(0);

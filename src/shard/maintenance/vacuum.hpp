@@ -39,7 +39,7 @@ class SegmentRebuild {
     /// See SegmentCompaction::work(). This method and index_some() are thread-safe.
     bool carry_graphs() { return compaction_->work(); }
     /// REQUIRES: carry_graphs() has returned false.
-    void finish_graphs();
+    Status finish_graphs();
     /// Replays about `bytes_max` of the operations applied since. Returns true once caught up.
     Result<bool> catch_up(std::size_t bytes_max);
     [[nodiscard]] std::size_t index_some(std::size_t limit) { return segment_->index_some(limit); }
