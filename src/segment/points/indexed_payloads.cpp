@@ -79,11 +79,13 @@ Status IndexedPayloads::build_index(const model::JsonPath& path,
     // The writer already knows the field and indexes all slots that are published from now on. An
     // older reader may still use the new index, so slots that only it can see are indexed too.
     const auto view = points_.views().take_latest();
-    const auto oldest = points_.views().oldest();
     for (Slot slot = 0; slot < view.slots();) {
         if (cancelled && cancelled())
             return Error{ErrorCode::kCancelled, "the payload index build was cancelled"};
         const std::lock_guard lock(build_mutex_);
+        // An earlier value could accept a slot that has been purged since, and nothing would remove
+        // that slot from the index again.
+        const auto oldest = points_.views().oldest();
         auto cursor = storage_.cursor(slot);
         for (std::size_t n = 0; n < kPayloadsPerIndexBatch && slot < view.slots(); ++slot) {
             if (!points_.columns().is_reachable(slot, oldest)) continue;

@@ -256,6 +256,24 @@ TEST_F(PayloadIndexLoadTest, ReplacesACorruptOrMissingFile) {
     }
 }
 
+TEST(PayloadIndexBuild, SkipsASlotThatIsPurgedMeanwhile) {
+    SegmentFixture s(config_of(1, model::Distance::kDot));
+    s.put(PointId(1), {1.0F}, R"({"n":1})");
+    std::optional<LivePoints> old_reader(s->live_points());
+    s.apply(RemovePoints{{PointId(1)}});
+    const auto purge_before_batch = [&] {
+        old_reader.reset();
+        s.put(PointId(2), {1.0F}, R"({"n":2})");
+        return false;
+    };
+    ASSERT_TRUE(
+        s->create_field_index(path_of("n"), {.type = FieldType::kInteger}, purge_before_batch)
+            .ok());
+    model::Filter not_negative;
+    not_negative.must_not = below_filter("n", 0).must;
+    EXPECT_EQ(s->count({not_negative, true}, Deadline::never()).value(), 1U);
+}
+
 TEST(IndexValueRecords, KeepTheirFormatAndRejectTruncation) {
     index::SlotsByField fields;
     fields[{path_of("a"), std::nullopt}].addRange(0, 10);
