@@ -113,7 +113,7 @@ std::uint64_t FilterPlanner::range_entries(const model::Condition& condition) co
     return index ? index->values->range_entries(on->clause) : 0;
 }
 
-MatchBounds FilterPlanner::evaluate(const model::Filter& filter) const {
+MatchBounds FilterPlanner::evaluate(const model::Filter& filter, WideRanges ranges) const {
     struct WideRange {
         std::uint64_t entries;
         const model::Condition* condition;
@@ -141,7 +141,8 @@ MatchBounds FilterPlanner::evaluate(const model::Filter& filter) const {
     std::sort(wide.begin(), wide.end(),
               [](const WideRange& a, const WideRange& b) { return a.entries < b.entries; });
     for (const auto& range : wide) {
-        const bool is_skipped = all.has_fewer_than(range.entries / kEntriesPerPayloadRead);
+        const bool is_skipped = ranges == WideRanges::kMaySkip &&
+                                all.has_fewer_than(range.entries / kEntriesPerPayloadRead);
         all.add(is_skipped ? MatchBounds::open() : evaluate(*range.condition), range.is_negated);
     }
     return all.take();
@@ -166,7 +167,8 @@ MatchBounds FilterPlanner::evaluate(const model::Condition& condition) const {
         const auto bounds = nested(array, *in->filter);
         return exact ? MatchBounds::tighten(*exact, bounds) : bounds;
     }
-    if (const auto* sub = std::get_if<model::SubFilter>(&condition)) return evaluate(*sub->filter);
+    if (const auto* sub = std::get_if<model::SubFilter>(&condition))
+        return evaluate(*sub->filter, WideRanges::kEvaluate);
     // Conditions on the point never hold for an element.
     if (elements_) return MatchBounds::exactly({});
     if (const auto* ids = std::get_if<model::HasIdCondition>(&condition)) {

@@ -26,12 +26,17 @@ class FilterPlanner {
                   const Deadline& deadline)
         : indexes_(indexes), universe_(universe), ids_(ids), deadline_(deadline) {}
 
-    [[nodiscard]] MatchBounds evaluate(const model::Filter& filter) const;
+    [[nodiscard]] MatchBounds evaluate(const model::Filter& filter) const {
+        return evaluate(filter, WideRanges::kMaySkip);
+    }
     /// Adds the fields that the filter refers to. `array` is the enclosing nested array, or null.
     void collect_fields(const model::Filter& filter, const model::JsonPath* array,
                         FilterFields& fields) const;
 
   private:
+    /// Only the outermost filter may leave a range to the payload check. Inside `should` or
+    /// `must_not`, inexact bounds would make every other candidate of the filter need that check.
+    enum class WideRanges { kMaySkip, kEvaluate };
     /// Makes the planner select the objects of an array, by row, instead of points.
     struct Elements {
         const ElementRows* rows;
@@ -46,6 +51,7 @@ class FilterPlanner {
 
     void collect_field(const model::Condition& condition, const model::JsonPath* array,
                        FilterFields& fields) const;
+    [[nodiscard]] MatchBounds evaluate(const model::Filter& filter, WideRanges ranges) const;
     [[nodiscard]] MatchBounds evaluate(const model::Condition& condition) const;
     /// See FieldIndex::range_entries(). Returns 0 for a condition that is not on an indexed field.
     [[nodiscard]] std::uint64_t range_entries(const model::Condition& condition) const;

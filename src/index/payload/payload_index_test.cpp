@@ -63,6 +63,11 @@ TEST_F(PayloadIndexTest, SkipsAWideRangeOnlyForFewCandidates) {
     EXPECT_EQ(many->slots.maximum(), 34'999U);
     const auto none = find({.must = {below(35'000), below(0)}});
     EXPECT_TRUE(none->exact && none->slots.isEmpty());
+    const model::SubFilter inner{
+        std::make_shared<const model::Filter>(model::Filter{.must = {below(2), below(35'000)}})};
+    const auto others = find({.must_not = {inner}});
+    EXPECT_TRUE(others->exact);
+    EXPECT_EQ(others->slots.cardinality(), kSlots - 2);
 }
 
 TEST_F(PayloadIndexTest, MatchesValuesOfMixedTypes) {
