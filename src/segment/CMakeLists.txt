@@ -5,6 +5,7 @@ qd_module(segment
     segment_compaction.cpp
     segment_stats.cpp
     columns/dense_column.cpp
+    columns/disk_index.cpp
     columns/graph_manager.cpp
     columns/inner_vectors.cpp
     columns/multi_vector_column.cpp
@@ -69,6 +70,7 @@ qd_module(segment
     segment_model_test.cpp
     segment_test.cpp
     segment_vector_types_test.cpp
+    columns/disk_index_test.cpp
     columns/graph_manager_test.cpp columns/vector_graph_test.cpp
     persist/block_file_test.cpp
     persist/chunk_files_test.cpp

@@ -293,6 +293,13 @@ Status Segment::set_config(const model::CollectionConfig& config) {
     return {};
 }
 
+void Segment::inherit_index_types(const Segment& source) {
+    const auto inherited = source.components_->vectors.snapshot();
+    for (const auto set = components_->vectors.snapshot(); const auto& column : set->all) {
+        if (const auto* old = inherited->stored(column->name())) column->inherit_index_type(*old);
+    }
+}
+
 Status Segment::create_field_index(const model::JsonPath& path, const model::FieldSchema& schema,
                                    const std::function<bool()>& cancelled) {
     auto created = components_->payloads.create_index(path, schema, cancelled);

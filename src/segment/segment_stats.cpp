@@ -7,6 +7,7 @@
 
 #include <qdrantd/storage/file.hpp>
 
+#include "segment/columns/disk_index.hpp"
 #include "segment/columns/sparse_vector_column.hpp"
 
 namespace qdrantd::segment {
@@ -87,6 +88,7 @@ model::MemoryReport collect_memory(const SegmentOptions& options, const PointTab
         files.add("vec-" + number, usage.storage);
         files.add("rec-" + number, usage.storage);
         files.add("graph-" + number, usage.index);
+        files.add(std::string(kDiskIndexFilePrefix) + number, usage.index);
         files.add("codes-" + number, usage.quantized);
         const bool is_sparse = dynamic_cast<const SparseVectorColumn*>(column) != nullptr;
         (is_sparse ? report.sparse_vectors : report.vectors).emplace(name, usage);

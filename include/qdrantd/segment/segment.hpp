@@ -209,6 +209,7 @@ class Segment {
     /// Applies vector names, thresholds and HNSW options. After a change of m or ef_construct,
     /// index_some() rebuilds the graphs. After an error, the segment must be reopened.
     Status set_config(const model::CollectionConfig& config);
+    void inherit_index_types(const Segment& source);  // A vacuum calls this on the empty segment.
     /// Polls `cancelled` and then fails with kCancelled. After any error, `path` has no index.
     Status create_field_index(const model::JsonPath& path, const model::FieldSchema& schema,
                               const std::function<bool()>& cancelled = {});

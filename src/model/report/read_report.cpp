@@ -12,10 +12,10 @@ namespace {
 
 constexpr std::uint8_t kReportVersion = 1;
 
-constexpr std::array<std::string_view, 13> kStrategyNames{
-    "none",           "by_id",          "scan",        "filtered_scan", "graph",
-    "filtered_graph", "inverted_lists", "id_order",    "value_order",   "payload_index",
-    "payloads",       "estimate",       "tenant_graph"};
+constexpr std::array<std::string_view, 14> kStrategyNames{
+    "none",           "by_id",          "scan",         "filtered_scan", "graph",
+    "filtered_graph", "inverted_lists", "id_order",     "value_order",   "payload_index",
+    "payloads",       "estimate",       "tenant_graph", "disk_index"};
 
 Error malformed_report() { return {ErrorCode::kFormat, "malformed read report from a peer"}; }
 

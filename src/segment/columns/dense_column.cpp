@@ -30,7 +30,8 @@ DenseColumn::DenseColumn(const ColumnOptions& options, const model::VectorParams
                                             stays_on_disk(params))),
       files_(static_cast<ChunkFiles&>(storage_.source())),
       vectors_per_chunk_(vec::VectorStorage::vectors_per_chunk(storage_.codec())),
-      graphs_({options.number, options.directory, files_.on_disk()}, storage_, tuning) {}
+      graphs_({options.number, options.directory, files_.on_disk()}, storage_, tuning),
+      disk_index_(options, storage_, tuning.disk_index) {}
 
 bool DenseColumn::fits(const model::VectorValue& value) const {
     const auto* dense = std::get_if<model::DenseVector>(&value);
@@ -119,6 +120,9 @@ Status DenseColumn::load(const SegmentManifest& manifest) {
     // work if no thread could be started.
     auto background_result = std::async(std::launch::async | std::launch::deferred, verify);
     graphs_.load(manifest, *saved, manifest.slots);
+    const auto tuning = graphs_.tuning();
+    disk_index_.load(manifest, !saved->graph_file.empty() && saved->m == tuning.m &&
+                                   saved->ef_construct == tuning.ef_construct);
     auto own_result = verify();
     auto verified = background_result.get();
     if (!own_result.ok()) return own_result;
@@ -126,6 +130,7 @@ Status DenseColumn::load(const SegmentManifest& manifest) {
 }
 
 bool DenseColumn::offloads_to_disk() const {
+    if (disk_index_.is_active()) return !files_.on_disk();
     if (files_.on_disk()) return false;
     return graphs_.tuning().quantization || graphs_.uses_quantization();
 }
@@ -155,6 +160,12 @@ void DenseColumn::count_verified() {
     is_verified_ = unverified_.empty();
 }
 
+Status DenseColumn::save_graph(bool always) {
+    QD_TRY(graphs_.save(always, is_verified()));
+    // The disk index holds codes of the vectors, and those of unverified vectors may be wrong.
+    return is_verified() ? disk_index_.save(always) : Status();
+}
+
 Status DenseColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
     const bool offloads_to_disk = this->offloads_to_disk();
     for (auto chunk = first_chunk(); chunk_has_vectors(chunk, slots); ++chunk) {
@@ -170,31 +181,74 @@ Status DenseColumn::save_vectors(Slot slots, SegmentManifest& manifest) {
         manifest.files.push_back(file);
     }
     graphs_.list(manifest.vectors.emplace_back(manifest_entry()), manifest);
+    disk_index_.list(manifest);
     return {};
 }
 
 void DenseColumn::configure(const model::CollectionConfig& config) {
     const auto tuning = GraphManager::Tuning::of(config, configured_name());
-    const bool requantizes = tuning.quantization != graphs_.tuning().quantization;
+    const auto old = graphs_.tuning();
     graphs_.set_tuning(tuning);
-    if (requantizes) calibration_.expire();
+    if (tuning.quantization != old.quantization) calibration_.expire();
+    disk_index_.configure(tuning.disk_index,
+                          tuning.m != old.m || tuning.ef_construct != old.ef_construct);
+    // An empty graph may hold the memory of a bulk build, which will not be finished.
+    if (disk_index_.is_active() && graph_end() == 0) graphs_.clear();
+}
+
+void DenseColumn::inherit_index_type(const VectorColumn& source) {
+    if (const auto* dense = dynamic_cast<const DenseColumn*>(&source))
+        disk_index_.inherit_choice(dense->disk_index_);
+}
+
+Slot DenseColumn::graph_end() const {
+    const auto graph = graphs_.serving();
+    return graph == nullptr ? 0 : graph->indexed_end();
+}
+
+bool DenseColumn::has_superseded_index() const {
+    if (!disk_index_.exists()) return false;
+    const Slot in_graph = graph_end();
+    if (disk_index_.is_active()) return in_graph > 0 && disk_index_.indexed_end() >= in_graph;
+    return graphs_.tuning().m == 0 || !index_wanted() || in_graph >= disk_index_.indexed_end();
+}
+
+void DenseColumn::drop_superseded_index() {
+    if (!has_superseded_index()) return;
+    if (disk_index_.is_active()) graphs_.clear();
+    disk_index_.drop_if_inactive();
 }
 
 std::uint64_t DenseColumn::indexed() const {
-    return std::max(graphs_.indexed_count(), std::min(tenants_.indexed_count(), live()));
+    return std::max<std::uint64_t>({graphs_.indexed_count(), disk_index_.stats().vectors,
+                                    std::min(tenants_.indexed_count(), live())});
 }
 
 std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
                                        const std::function<bool(Slot)>& reachable) {
-    return graphs_.index_pending(
-        limit, end, [&](Slot slot) { return has(slot) && reachable(slot); }, needs_index());
+    const auto wanted = [&](Slot slot) { return has(slot) && reachable(slot); };
+    std::size_t done = 0;
+    if (!disk_index_.is_active()) {
+        done = graphs_.index_pending(limit, end, wanted, index_wanted());
+    } else if (index_wanted()) {
+        done = disk_index_.index_pending(limit, end, wanted);
+    }
+    drop_superseded_index();
+    return done;
+}
+
+std::size_t DenseColumn::pending(Slot end) const {
+    const std::size_t to_drop = has_superseded_index() ? 1 : 0;
+    if (!disk_index_.is_active()) return to_drop + graphs_.pending(end, index_wanted());
+    return to_drop + (index_wanted() ? disk_index_.pending(end) : 0);
 }
 
 Slot DenseColumn::indexed_until() const {
     const auto graph = graphs_.serving();
     const auto tuning = graphs_.tuning();
     if (graph == nullptr || !tuning.defers(vector_bytes())) return kNoSlot;
-    return tuning.indexed_until(graph->indexed_end(), dimension() * sizeof(float));
+    return tuning.indexed_until(std::max(graph->indexed_end(), disk_index_.indexed_end()),
+                                dimension() * sizeof(float));
 }
 
 std::size_t DenseColumn::bytes() const {
@@ -202,7 +256,7 @@ std::size_t DenseColumn::bytes() const {
     const auto in_files = files_.mapped_bytes();
     const auto rows =
         files_.on_disk() ? 0 : storage_.bytes() - std::min(storage_.bytes(), in_files);
-    return rows + graphs_.bytes() + tenants_.bytes();
+    return rows + graphs_.bytes() + disk_index_.stats().ram_bytes + tenants_.bytes();
 }
 
 model::VectorMemory DenseColumn::memory(Slot end) const {
@@ -220,6 +274,8 @@ model::VectorMemory DenseColumn::memory(Slot end) const {
     }
     graphs_.add_memory(usage);
     tenants_.add_memory(usage);
+    usage.index.ram_bytes += disk_index_.stats().ram_bytes;
+    usage.has_disk_index = disk_index_.exists();
     return usage;
 }
 

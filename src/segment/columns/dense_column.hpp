@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The column of one dense vector name: the vectors by slot, their HNSW graph and their files
-// (docs/formats/vector-chunks.md).
-// load_some() returns kChecksum for corrupt vectors. A corrupt graph is discarded and rebuilt.
+// The column of one dense vector name: the vectors by slot, their files
+// (docs/formats/vector-chunks.md), and their HNSW graph or disk-resident index. After a change from
+// one index type to the other, the old index serves searches until the new one has caught up.
+// load_some() returns kChecksum for corrupt vectors. A corrupt index is discarded and rebuilt.
 #pragma once
 
 #include <atomic>
 #include <deque>
 #include <span>
 
+#include "segment/columns/disk_index.hpp"
 #include "segment/columns/graph_manager.hpp"
 #include "segment/columns/vector_column.hpp"
 #include "segment/persist/chunk_files.hpp"
@@ -36,7 +38,10 @@ class DenseColumn final : public VectorColumn {
     [[nodiscard]] bool is_verified() const override {
         return is_verified_.load(std::memory_order_relaxed);
     }
-    Status save_graph(bool always) override { return graphs_.save(always, is_verified()); }
+    Status save_graph(bool always) override;
+    [[nodiscard]] bool may_use(const std::string& file) const override {
+        return disk_index_.may_use(file);
+    }
     Status save_vectors(Slot slots, SegmentManifest& manifest) override;
 
     // --- graph ---
@@ -45,16 +50,16 @@ class DenseColumn final : public VectorColumn {
     void configure(const model::CollectionConfig& config) override;
     std::size_t index_pending(std::size_t limit, Slot end,
                               const std::function<bool(Slot)>& reachable) override;
-    [[nodiscard]] std::size_t pending(Slot end) const override {
-        return graphs_.pending(end, needs_index());
-    }
+    [[nodiscard]] std::size_t pending(Slot end) const override;
+    [[nodiscard]] const DiskIndex& disk_index() const { return disk_index_; }
+    void inherit_index_type(const VectorColumn& source) override;
     [[nodiscard]] Slot indexed_until() const override;
     [[nodiscard]] std::uint64_t indexed() const override;
     [[nodiscard]] std::size_t bytes() const override;
     [[nodiscard]] model::VectorMemory memory(Slot end) const override;
-    /// Whether the configuration keeps all vectors in RAM: neither on disk nor quantized.
+    /// Whether searches never wait for the disk: no vectors and no index are read from files.
     [[nodiscard]] bool is_resident() const {
-        return !files_.on_disk() && !graphs_.tuning().quantization.has_value();
+        return !files_.on_disk() && !graphs_.tuning().quantization && !disk_index_.exists();
     }
     [[nodiscard]] std::uint64_t vector_bytes() const override {
         return live() * dimension() * sizeof(float);
@@ -75,6 +80,11 @@ class DenseColumn final : public VectorColumn {
     /// Whether searches read quantized vectors and need the originals only for rescoring. Full
     /// chunks are then left to the page cache.
     [[nodiscard]] bool offloads_to_disk() const;
+    /// All slots below the result are in the serving graph.
+    [[nodiscard]] Slot graph_end() const;
+    /// Whether the index of the type that the column no longer builds has become useless.
+    [[nodiscard]] bool has_superseded_index() const;
+    void drop_superseded_index();
     [[nodiscard]] std::size_t first_chunk() const {
         return manifest_entry().first / vectors_per_chunk_;
     }
@@ -97,6 +107,7 @@ class DenseColumn final : public VectorColumn {
     std::deque<SegmentManifest::File> unverified_;
     std::atomic<bool> is_verified_{true};
     GraphManager graphs_;
+    DiskIndex disk_index_;
     EfCalibration calibration_{storage_};
     TenantGraphs tenants_{storage_, files_.directory()};
     // Owned by the checkpointer.

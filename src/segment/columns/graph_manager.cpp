@@ -7,6 +7,7 @@
 #include <qdrantd/base/fault_point.hpp>
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/low_memory.hpp>
+#include <qdrantd/model/config/effective_config.hpp>
 #include <qdrantd/storage/file.hpp>
 
 #include "segment/persist/block_file.hpp"
@@ -36,7 +37,8 @@ GraphManager::Tuning GraphManager::Tuning::of(const model::CollectionConfig& con
             optimizers.is_disabled() ? 0 : optimizers.indexing_threshold,
             quantization,
             optimizers.indexing_threshold,
-            hnsw.payload_m.value_or(0)};
+            hnsw.payload_m.value_or(0),
+            model::selects_disk_index(config, vector)};
 }
 
 Slot GraphManager::Tuning::indexed_until(Slot indexed_end, std::uint64_t point_bytes) const {
@@ -104,6 +106,14 @@ void GraphManager::set_tuning(const Tuning& tuning) {
     if (fits(graphs->serving)) return;
     auto new_graph = std::make_shared<VectorGraph>(options, storage_);
     (graphs->serving == nullptr ? graphs->serving : graphs->building) = std::move(new_graph);
+}
+
+void GraphManager::clear() {
+    Graphs old;  // destroyed after the lock, which searches need
+    const auto graphs = graphs_.lock();
+    if (graphs->serving == nullptr) return;
+    auto empty = std::make_shared<VectorGraph>(hnsw_options(tuning()), storage_);
+    old = std::exchange(*graphs, {std::move(empty), nullptr});
 }
 
 std::uint64_t GraphManager::indexed_count() const {
@@ -243,7 +253,7 @@ void GraphManager::load(const SegmentManifest& manifest, const SegmentManifest::
 
 Status GraphManager::save(bool always, bool with_quantized) {
     const auto graph = serving();
-    if (graph == nullptr || !graph->options().linked) {
+    if (graph == nullptr || !graph->options().linked || graph->indexed_end() == 0) {
         saved_ = {};
         quantized_files_.invalidate();
         return {};

@@ -52,6 +52,7 @@ class GraphManager {
         std::uint64_t deferral_kib = 10000;
         /// The `m` of tenant graphs, or 0. If set, vectors are quantized for scans even with m = 0.
         std::uint64_t payload_m = 0;
+        bool disk_index = false;  // see model::selects_disk_index()
         /// `vector` is the name that clients use.
         static Tuning of(const model::CollectionConfig& config, const std::string& vector);
         /// Whether live vectors of this size, counted as float32, need an index.
@@ -68,6 +69,8 @@ class GraphManager {
 
     [[nodiscard]] Tuning tuning() const { return *tuning_.read(); }
     void set_tuning(const Tuning& tuning);
+    /// Replaces the graph by an empty one.
+    void clear();
     [[nodiscard]] index::HnswOptions hnsw_options(const Tuning& tuning) const;
     /// Null if no index is configured. With m = 0, the graph holds only quantized vectors.
     [[nodiscard]] std::shared_ptr<VectorGraph> serving() const { return graphs_.read()->serving; }

@@ -84,6 +84,8 @@ class VectorColumn {
     virtual Status save_vectors(Slot slots, SegmentManifest& manifest) = 0;
     /// Must precede save_vectors(), so that the saved vectors cover the saved graph.
     virtual Status save_graph(bool /*always*/) { return {}; }
+    /// Whether an index file that no checkpoint lists yet is in use or being written.
+    [[nodiscard]] virtual bool may_use(const std::string& /*file*/) const { return false; }
     /// See Segment::load_some and Segment::is_verified.
     virtual Result<bool> load_some() { return false; }
     [[nodiscard]] virtual bool is_verified() const { return true; }
@@ -91,6 +93,8 @@ class VectorColumn {
     // --- index ---
     /// Applies the settings that can change during the life of a collection.
     virtual void configure(const model::CollectionConfig& /*config*/) {}
+    /// See Segment::inherit_index_types. `source` has the same name.
+    virtual void inherit_index_type(const VectorColumn& /*source*/) {}
     /// See Segment::index_some. `end` is the number of published slots. Returns the number of slots
     /// processed.
     virtual std::size_t index_pending(std::size_t /*limit*/, Slot /*end*/,

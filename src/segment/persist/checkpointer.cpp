@@ -10,6 +10,7 @@
 #include <qdrantd/base/memory/mapping_guard.hpp>
 #include <qdrantd/storage/file.hpp>
 
+#include "segment/columns/disk_index.hpp"
 #include "segment/persist/block_file.hpp"
 
 namespace qdrantd::segment {
@@ -24,7 +25,7 @@ constexpr std::uint64_t kPointsForFileAtStop = 10'000;
 
 bool is_derived_file(std::string_view name) {
     return name.starts_with("graph-") || name.starts_with("codes-") ||
-           name.starts_with(kPointsFilePrefix);
+           name.starts_with(kDiskIndexFilePrefix) || name.starts_with(kPointsFilePrefix);
 }
 
 Result<SegmentManifest> Checkpointer::checkpoint(bool stopping, std::uint64_t logged) {
@@ -88,8 +89,9 @@ Status Checkpointer::save_points(const ReadView& view, const VectorColumnSet& se
 
 /// A vector file beyond the checkpoint may be mapped for as long as its column exists.
 bool Checkpointer::may_use(const std::string& file) const {
-    if (is_derived_file(file)) return false;
     const auto set = vectors_.snapshot();
+    if (is_derived_file(file))
+        return std::ranges::any_of(set->all, [&](const auto& one) { return one->may_use(file); });
     const auto number = file.find('-');
     return number == std::string::npos ||
            std::any_of(set->all.begin(), set->all.end(), [&](const auto& column) {

@@ -14,7 +14,7 @@
 
 namespace qdrantd::segment {
 
-/// Whether a file can be rebuilt: a graph, quantized vectors, index values or the points file.
+/// Whether a file can be rebuilt: a vector index, quantized vectors, index values or points.
 bool is_derived_file(std::string_view name);
 
 class Checkpointer {

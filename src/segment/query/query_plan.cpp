@@ -28,6 +28,11 @@ constexpr double kCachedBytes = 64 << 20;
 /// A scan then prefetches far ahead, whereas a graph search waits this long per scored vector.
 constexpr double kGraphCacheMissNanos = 120;
 
+/// Reading one list of the disk-resident index costs as much as reading this many vectors.
+constexpr double kScannedVectorsPerProbe = 8;
+/// The probed lists grow with this power of the inverse selectivity.
+constexpr double kProbeGrowthExponent = 0.33;
+
 }  // namespace
 
 std::size_t effective_ef(std::uint64_t ef, std::uint64_t points) {
@@ -99,6 +104,19 @@ SearchPlan choose_plan(const PlanInputs& in) {
         }
     }
     return SearchPlan::kScan;
+}
+
+SearchPlan choose_disk_plan(const PlanInputs& in, double probes) {
+    const auto candidates = static_cast<double>(in.candidates);
+    const double growth =
+        std::pow(static_cast<double>(in.live) / std::max(candidates, 1.0), kProbeGrowthExponent);
+    const bool uses_index = !in.exact && kib(in.candidates, in.dimension) >= in.full_scan_kib &&
+                            static_cast<double>(in.limit) < kGraphLimitShareMax * candidates &&
+                            kScannedVectorsPerProbe * probes * growth < candidates;
+    if (in.filter == FilterKind::kNone) return uses_index ? SearchPlan::kGraph : SearchPlan::kScan;
+    if (in.filter == FilterKind::kExactCandidates)
+        return uses_index ? SearchPlan::kGraphCandidates : SearchPlan::kScanCandidates;
+    return uses_index ? SearchPlan::kGraphThenCheck : SearchPlan::kScanThenCheck;
 }
 
 }  // namespace qdrantd::segment

@@ -38,6 +38,9 @@ struct PlanInputs {
 };
 
 SearchPlan choose_plan(const PlanInputs& inputs);
+/// The same for the disk-resident index, which takes the place of the graph in the plan. `probes`
+/// is the number of lists that an unfiltered search reads.
+SearchPlan choose_disk_plan(const PlanInputs& inputs, double probes);
 /// Returns the size of the candidate list for a requested `ef`. Graph steps are cheap here, so the
 /// list is larger than requested: on 64,000 sentence embeddings, a default search reaches a
 /// recall@10 of 98.5 % instead of 95 %. The size also grows with `points`, to keep that recall.

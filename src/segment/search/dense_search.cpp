@@ -5,8 +5,6 @@
 #include <array>
 #include <utility>
 
-#include <qdrantd/vector/disk_prefetcher.hpp>
-
 namespace qdrantd::segment {
 namespace {
 
@@ -32,7 +30,7 @@ DenseSearch::DenseSearch(ReadContext& read, const model::QueryRequest& request,
       filter_(read, request.filter),
       end_(read.view().slots()) {
     const auto& params = request.params;
-    if (graph_ != nullptr) indexed_end_ = std::min(graph_->indexed_end(), end_);
+    choose_index();
     if (settings_.tuning.quantization) {
         scoring_ = {params.ignore_quantization, params.rescore, params.oversampling};
         const bool reads_quantized =
@@ -45,8 +43,21 @@ DenseSearch::DenseSearch(ReadContext& read, const model::QueryRequest& request,
         end_ = indexed_end_;
     if (plan_tenant_search(request)) return;
     const auto live = std::min<std::uint64_t>(column.live(), read.view().live());
-    make_plan(graph_.get(), column.calibration(), indexed_end_, live,
-              filter_.candidate_count(live));
+    if (disk_) {
+        make_disk_plan(live);
+    } else {
+        make_plan(graph_.get(), column.calibration(), indexed_end_, live,
+                  filter_.candidate_count(live));
+    }
+}
+
+void DenseSearch::choose_index() {
+    auto reader = column_.disk_index().reader();
+    const Slot graph_end = graph_ == nullptr ? 0 : graph_->indexed_end();
+    indexed_end_ = std::min(std::max(graph_end, reader.indexed_end()), end_);
+    if (reader.indexed_end() == 0 || reader.indexed_end() < graph_end) return;
+    disk_ = std::move(reader);
+    graph_.reset();
 }
 
 bool DenseSearch::plan_tenant_search(const model::QueryRequest& request) {
@@ -71,18 +82,30 @@ void DenseSearch::make_plan(const VectorGraph* graph, const EfCalibration& calib
     if (index::filtered_ef(settings_.limit, ef_, share) == 0)
         ef_ = std::max(ef_, search_ef(params, settings_.tuning, settings_.limit, indexed));
     ef_ = std::min<std::size_t>(ef_, std::max<Slot>(indexed, 1));
+    auto inputs = plan_inputs(live, candidates);
+    inputs.indexed = graph == nullptr || !graph->options().linked ? 0 : indexed;
+    plan_ = choose_plan(inputs);
+}
+
+void DenseSearch::make_disk_plan(std::uint64_t live) {
+    ef_ = settings_.params.hnsw_ef.value_or(index::IvfReader::kDefaultEf);
+    const double probes = static_cast<double>(column_.disk_index().stats().probes) *
+                          static_cast<double>(ef_) / index::IvfReader::kDefaultEf;
+    plan_ = choose_disk_plan(plan_inputs(live, filter_.candidate_count(live)), probes);
+}
+
+PlanInputs DenseSearch::plan_inputs(std::uint64_t live, std::uint64_t candidates) const {
     PlanInputs inputs;
-    inputs.exact = params.exact;
+    inputs.exact = settings_.params.exact;
     inputs.live = live;
     inputs.candidates = candidates;
-    inputs.indexed = graph == nullptr || !graph->options().linked ? 0 : indexed;
     inputs.dimension = column_.dimension();
     inputs.limit = settings_.limit;
     inputs.ef = ef_;
     inputs.full_scan_kib = settings_.tuning.full_scan_kib;
     if (filter_.is_set())
         inputs.filter = filter_.is_exact() ? FilterKind::kExactCandidates : FilterKind::kMayMatch;
-    plan_ = choose_plan(inputs);
+    return inputs;
 }
 
 void DenseSearch::drop_below_threshold(std::vector<Hit>& hits) const {
@@ -107,12 +130,14 @@ Result<std::vector<Hit>> DenseSearch::run() {
 
 void DenseSearch::report_cost() {
     auto& report = read_.report();
-    report.strategy =
-        tenant_ && !scanned_ ? model::ReadStrategy::kTenantGraph : filter_.strategy(scanned_);
+    report.strategy = filter_.strategy(scanned_);
+    if (!scanned_ && (tenant_ || disk_))
+        report.strategy =
+            tenant_ ? model::ReadStrategy::kTenantGraph : model::ReadStrategy::kDiskIndex;
     report.points_scored += cost_.scored;
     report.vectors_read += cost_.rows;
     const auto encoded_bytes = column_.vectors().codec().encoded_bytes();
-    report.vector_bytes += cost_.rows * encoded_bytes;
+    report.vector_bytes += cost_.rows * encoded_bytes + cost_.list_bytes;
     // A quantized vector has about one byte per dimension.
     const auto quantized_count = cost_.scored - std::min(cost_.rows, cost_.scored);
     report.compared_bytes += cost_.rows * encoded_bytes + quantized_count * column_.dimension();
@@ -136,11 +161,34 @@ Status DenseSearch::scan_slots(const Roaring& slots, Slot from, TopK& best) {
     std::array<Slot, kScanBatchSlots> batch;
     while (const auto count = roaring_read_uint32_iterator(&at.i, batch.data(), kScanBatchSlots)) {
         if (batch[0] >= end_) break;
+        std::optional<vec::DiskPrefetcher> prefetcher;
+        if (disk_) prefetch(prefetcher.emplace(), std::span(batch).first(count));
         for (std::uint32_t i = 0; i < count; ++i) {
             if (usable(batch[i])) consider(batch[i], best);
         }
         QD_TRY(read_.step(count));
     }
+    return {};
+}
+
+void DenseSearch::prefetch(const vec::DiskPrefetcher& prefetcher,
+                           std::span<const Slot> slots) const {
+    const auto& vectors = column_.vectors();
+    for (const Slot slot : slots) {
+        if (usable(slot))
+            prefetcher.read_ahead({vectors.encoded(slot), vectors.codec().encoded_bytes()});
+    }
+}
+
+std::vector<Hit> DenseSearch::disk_search(std::size_t k, const FilterCandidates* among) {
+    if (indexed_end_ == 0) return {};
+    const GraphFilter accepted(read_, indexed_end_, among);
+    auto hits = disk_->search(query_.data(), k, std::max<std::size_t>(ef_, 1),
+                              accepted.for_graph(indexed_end_), scoring_, &cost_);
+    if (hits.ok()) return std::move(hits).value();
+    column_.disk_index().report_read_error(hits.error());
+    indexed_end_ = 0;
+    scanned_ = true;
     return {};
 }
 
@@ -151,6 +199,8 @@ Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCa
     std::vector<Hit> hits;
     if (tenant_) {
         hits = tenant_->search(query_.data(), k, ef, scoring_, cost_);
+    } else if (disk_) {
+        hits = disk_search(k, among);
     } else {
         const GraphFilter accepted(read_, indexed_end_, among);
         const auto filter = accepted.for_graph(indexed_end_);
@@ -164,7 +214,7 @@ Result<std::vector<Hit>> DenseSearch::graph_search(std::size_t k, const FilterCa
 
 Result<std::vector<Hit>> DenseSearch::run_guided(const index::CustomScorer& guide) {
     // Ignore the plan: its scan costs assume quantized vectors, which a guide cannot use.
-    if (indexed_end_ == 0 || !filter_.is_exact()) return std::vector<Hit>();
+    if (indexed_end_ == 0 || disk_ || !filter_.is_exact()) return std::vector<Hit>();
     // The guide starts from slots, which a tenant's graph cannot map to its nodes.
     tenant_.reset();
     QD_ASSIGN(const auto graph_hits, graph_search(settings_.limit, filter_.candidates(), &guide));

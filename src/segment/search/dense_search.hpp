@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plans and runs one nearest-neighbour search over dense vectors. Call run() once. It returns
 // `limit` hits whenever that many points match, because a graph search that finds fewer falls back
-// to a scan. The search borrows all constructor arguments.
+// to a scan. If the column has a disk-resident index, that index takes the place of the graph.
+// The search borrows all constructor arguments.
 #pragma once
+
+#include <qdrantd/vector/disk_prefetcher.hpp>
 
 #include "segment/columns/dense_column.hpp"
 #include "segment/query/query_plan.hpp"
@@ -32,6 +35,11 @@ class DenseSearch {
     /// live and `candidates` may match the filter.
     void make_plan(const VectorGraph* graph, const EfCalibration& calibration, Slot indexed,
                    std::uint64_t live, std::uint64_t candidates);
+    /// The same for the disk-resident index.
+    void make_disk_plan(std::uint64_t live);
+    [[nodiscard]] PlanInputs plan_inputs(std::uint64_t live, std::uint64_t candidates) const;
+    /// Sets `indexed_end_`, and keeps either `graph_` or `disk_`, whichever covers more slots.
+    void choose_index();
     /// Returns false unless the filter requires a tenant whose graph is cheaper than a scan.
     bool plan_tenant_search(const model::QueryRequest& request);
     [[nodiscard]] TopK top(std::size_t k) const {
@@ -76,6 +84,11 @@ class DenseSearch {
                                                         const FilterCandidates* among,
                                                         const index::CustomScorer* guide = nullptr);
 
+    /// After a read error, returns no hits and leaves all slots to scan_unindexed().
+    std::vector<Hit> disk_search(std::size_t k, const FilterCandidates* among);
+    /// Starts to read the vectors of a batch of candidates from disk in parallel.
+    void prefetch(const vec::DiskPrefetcher& prefetcher, std::span<const Slot> slots) const;
+
     /// Scans the quantized vectors, if configured, and rescores the best hits.
     Result<std::vector<Hit>> run_scan();
     /// Has exactly the result of scoring the original vectors.
@@ -90,7 +103,8 @@ class DenseSearch {
     ReadContext& read_;
     const DenseColumn& column_;
     const SearchSettings settings_;
-    const std::shared_ptr<VectorGraph> graph_;
+    std::shared_ptr<VectorGraph> graph_;
+    std::optional<index::IvfReader> disk_;
     const model::DenseVector& query_;
     const DenseSimilarity similarity_;
     PointFilter filter_;
@@ -99,7 +113,7 @@ class DenseSearch {
     std::optional<PrunedScan> pruned_scan_;         // set while run_exact_scan() runs
     std::optional<TenantSearch> tenant_;            // set if the plan searches a tenant's graph
     bool is_quantized_pass_ = false;
-    index::SearchCost cost_;
+    index::IvfSearchCost cost_;
     Slot indexed_end_ = 0;  // lower slots are in the graph, and the rest is scanned
     Slot end_ = 0;          // slots from here on are excluded
     std::size_t ef_ = 0;

@@ -15,6 +15,10 @@ namespace qdrantd::model {
 /// are not validated, and a text that is not a JSON object is returned unchanged.
 [[nodiscard]] std::string strip_unknown_limits(std::string_view strict_mode_json);
 
+/// Returns whether the settings ask for the disk-resident index instead of HNSW: the dense vector
+/// and its effective `hnsw_config` both have `memory: cold`, and the index supports the vector.
+[[nodiscard]] bool selects_disk_index(const CollectionConfig& config, const std::string& vector);
+
 /// Returns the paths, as in `config` of a collection's info, of Qdrant's settings that differ from
 /// their defaults but have no effect here. They stay in `config`, because clients expect them.
 [[nodiscard]] std::vector<std::string> ignored_settings(const CollectionConfig& config);

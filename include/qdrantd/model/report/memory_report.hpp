@@ -30,14 +30,16 @@ struct MemoryUsage {
 };
 
 struct VectorMemory {
-    MemoryUsage storage;    // The original vectors.
-    MemoryUsage index;      // The HNSW graph or the inverted lists.
-    MemoryUsage quantized;  // The explicitly configured quantized vectors.
+    MemoryUsage storage;          // The original vectors.
+    MemoryUsage index;            // The HNSW graph or the inverted lists.
+    MemoryUsage quantized;        // The explicitly configured quantized vectors.
+    bool has_disk_index = false;  // Whether `index` includes a disk-resident index.
 
     VectorMemory& operator+=(const VectorMemory& other) {
         storage += other.storage;
         index += other.index;
         quantized += other.quantized;
+        has_disk_index = has_disk_index || other.has_disk_index;
         return *this;
     }
 };

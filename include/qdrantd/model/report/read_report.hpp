@@ -44,6 +44,7 @@ enum class ReadStrategy : std::uint8_t {
     kPayloadScan,    // Payloads were read one by one.
     kEstimate,       // The result was estimated from payload indexes.
     kTenantGraph,    // A search of the graph of the tenant that the filter requires.
+    kDiskIndex,      // A search of the disk-resident index, with or without a filter.
 };
 /// Returns the name that responses use.
 std::string_view name_of(ReadStrategy strategy);

@@ -29,6 +29,7 @@ void append_vector_usages(JsonWriter& out,
         out.begin_object({{"name", name}});
         append_memory_usage(out.key("storage"), usage.storage);
         append_memory_usage(out.key("index"), usage.index);
+        if (usage.has_disk_index) out.key("index_type").value("disk_index");
         if (usage.quantized != model::MemoryUsage())
             append_memory_usage(out.key("quantized"), usage.quantized);
         out.end_object();

@@ -3,7 +3,7 @@
 import { count, pluralize } from '../ui/format';
 
 export type Strategy =
-  | 'graph' | 'filtered_graph' | 'tenant_graph' | 'scan' | 'filtered_scan' | 'inverted_lists' | 'payload_index' | 'payloads'
+  | 'graph' | 'filtered_graph' | 'tenant_graph' | 'disk_index' | 'scan' | 'filtered_scan' | 'inverted_lists' | 'payload_index' | 'payloads'
   | 'estimate' | 'id_order' | 'value_order' | 'by_id';
 
 export interface ShardReport {
@@ -36,6 +36,7 @@ const strategyDescriptions: Record<Strategy, string> = {
   graph: 'searched the HNSW index',
   filtered_graph: 'searched the HNSW index with a filter',
   tenant_graph: 'searched the HNSW index of one tenant',
+  disk_index: 'searched the disk-resident index',
   scan: 'ran a full scan',
   filtered_scan: 'scanned all vectors that match the filter',
   inverted_lists: 'searched the inverted index',
