@@ -38,8 +38,11 @@ SELECTIVITIES = (None, 0.001, 0.01, 0.1, 0.5)
 STEP = 7919  # a prime, which scatters the points that match a filter over the collection
 SCORE_TOLERANCE = 1e-5  # allows for near-duplicate points
 INDEX_SECONDS = 3 * 3600
-# Original vectors stay on disk, and the search uses int8 quantized vectors in RAM.
-COLD = {"vectors": {"on_disk": True}, "quantization_config": {"scalar": {"type": "int8", "quantile": 0.99, "always_ram": True}}}
+# Original vectors stay on disk. Searches use the disk-resident index, or an HNSW graph and int8 quantized vectors in RAM.
+COLD: dict[str, dict[str, Any]] = {
+    "disk_index": {"vectors": {"memory": "cold"}, "hnsw_config": {"memory": "cold"}},
+    "hnsw": {"vectors": {"on_disk": True}, "quantization_config": {"scalar": {"type": "int8", "quantile": 0.99, "always_ram": True}}},
+}
 Vectors = np.ndarray[Any, np.dtype[np.float32]]
 
 
@@ -207,6 +210,13 @@ def start(server: ServerProcess, points: Points) -> dict[str, float]:
             "restart: anonymous, MiB": anonymous_bytes(server.process.pid) / 2**20}
 
 
+def measure_index(server: ServerProcess, points: Points) -> dict[str, float]:
+    [vector] = server.client.get("/collections/sized/memory").result["vectors"]
+    return {"uses the disk index": float(vector.get("index_type") == "disk_index"),
+            "index: RAM, MiB": vector["index"]["ram_bytes"] / 2**20, "index: disk, MiB": vector["index"]["disk_bytes"] / 2**20,
+            "points per GiB of anonymous memory": points.count * 2**30 / anonymous_bytes(server.process.pid)}
+
+
 def measure(points: Points, config: dict[str, Any], prefix: list[str], directory: Path, cold: bool) -> dict[str, float]:
     server = ServerProcess(directory)
     server.prefix = prefix
@@ -223,6 +233,7 @@ def measure(points: Points, config: dict[str, Any], prefix: list[str], directory
         wait_until(lambda: is_idle(server), "the in-memory data is loaded", INDEX_SECONDS)
         measured["restart until all is in memory, s"] = time.monotonic() - start_time
         measured |= measure_searches(server, points, "quantization_config" in config)
+        measured |= measure_index(server, points)
         measured |= {"resident, MiB": server.resident_bytes() / 2**20, "anonymous, MiB": anonymous_bytes(server.process.pid) / 2**20,
                      "disk, MiB": sum(file.stat().st_blocks for file in server.storage.rglob("*")) * 512 / 2**20}
         server.stop(300)
@@ -236,7 +247,8 @@ def main() -> int:
     parser.add_argument("points", type=int, nargs="+", help="collection sizes, one column each; the last is compared with the first")
     parser.add_argument("--numbers", type=int, help="vector dimensions (default: those of the data set)")
     parser.add_argument("--config", type=json.loads, default={}, metavar="JSON", help="additional collection settings")
-    parser.add_argument("--cold", action="store_true", help="keep vectors on disk and quantized vectors in RAM; restart with a cold page cache")
+    parser.add_argument("--cold", nargs="?", const="disk_index", choices=list(COLD),
+                        help="keep vectors on disk, with this index (default: disk_index); restart with a cold page cache")
     parser.add_argument("--prefix", default="", help="wrapper command for the server, for example one that limits its memory")
     parser.add_argument("--queries", type=int, default=300)
     parser.add_argument("--keep", type=Path, metavar="DIRECTORY", help="keep the loaded data here, so that later runs can reuse it")
@@ -246,7 +258,7 @@ def main() -> int:
         points = Points(count, args.numbers, args.queries)
         directory = args.keep / str(count) if args.keep else Path(tempfile.mkdtemp(prefix="qdrantd-size-"))
         try:
-            columns.append(measure(points, (COLD if args.cold else {}) | args.config, args.prefix.split(), directory, args.cold))
+            columns.append(measure(points, COLD.get(args.cold, {}) | args.config, args.prefix.split(), directory, bool(args.cold)))
         finally:
             if not args.keep:
                 shutil.rmtree(directory, ignore_errors=True)
