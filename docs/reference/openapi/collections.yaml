@@ -289,7 +289,7 @@ schemas:
       full_scan_threshold: uint The size of the matching vectors in KiB below which a search scans; a request must give at least 10.
       max_indexing_threads: uint The number of threads that index one shard; 0 chooses the default.
       on_disk: boolean Has no effect, because HNSW graphs are always in memory.
-      memory: Memory Has no effect, because HNSW graphs are always in memory.
+      memory: Memory The value `cold` selects the disk-resident index for vectors whose `memory` is `cold` too.
       payload_m: uint The edges per node in the graphs of large tenants, which are built only if this is above 0.
       inline_storage: boolean Has no effect.
 
@@ -520,6 +520,7 @@ schemas:
       name!: string
       storage!: MemoryUsage
       index!: MemoryUsage
+      index_type: (disk_index) Present if a shard has a disk-resident index for this vector.
       quantized: MemoryUsage
 
   MemoryUsage:

@@ -150,5 +150,5 @@ schemas:
       time: number The time in seconds that the shard worked.
 
   ReadStrategy: >-
-    (none,by_id,scan,filtered_scan,graph,filtered_graph,inverted_lists,id_order,value_order,payload_index,payloads,estimate,tenant_graph,unknown)
+    (none,by_id,scan,filtered_scan,graph,filtered_graph,inverted_lists,id_order,value_order,payload_index,payloads,estimate,tenant_graph,disk_index,unknown)
     How a shard found its points.
