@@ -93,6 +93,7 @@ void ShardLifecycle::run_between_batches(Task task) {
 void ShardLifecycle::check_files() {
     const auto data = state_.data();
     if (!data) return;
+    maintenance_.resume_indexing();
     const auto file = data->find_missing_file();
     if (!file) {
         has_logged_missing_file_ = false;

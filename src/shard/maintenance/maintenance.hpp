@@ -27,6 +27,8 @@ class Maintenance {
     void opened(const std::shared_ptr<ShardData>& data, const FieldIndexBuilder::Fields& indexed);
     void failed(const Error& failure);
     void on_applied();
+    /// Starts indexing that no write triggers: a retry, or the rebuild of a corrupt disk index.
+    void resume_indexing() { indexer_.wake(); }
     /// Call these two before and after the segment gets a new configuration.
     void configure(const model::CollectionConfig& config);
     void reconfigured();

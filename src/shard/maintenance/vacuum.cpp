@@ -109,6 +109,7 @@ Status SegmentRebuild::create() {
     QD_TRY(storage::remove_tree(options.directory));
     QD_TRY(storage::create_directories_durably(options.directory));
     QD_ASSIGN(auto segment, segment::Segment::create(options));
+    segment->inherit_index_types(*data_->segment());
     segment_ = data_->adopt(std::move(segment));
     compaction_.emplace(*old_, *segment_);
     return {};
