@@ -210,7 +210,7 @@ bool DenseColumn::has_superseded_index() const {
     if (!disk_index_.exists()) return false;
     const Slot in_graph = graph_end();
     if (disk_index_.is_active()) return in_graph > 0 && disk_index_.indexed_end() >= in_graph;
-    return graphs_.tuning().m == 0 || !index_wanted() || in_graph >= disk_index_.indexed_end();
+    return graphs_.tuning().m == 0 || !needs_index() || in_graph >= disk_index_.indexed_end();
 }
 
 void DenseColumn::drop_superseded_index() {
@@ -229,8 +229,8 @@ std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
     const auto wanted = [&](Slot slot) { return has(slot) && reachable(slot); };
     std::size_t done = 0;
     if (!disk_index_.is_active()) {
-        done = graphs_.index_pending(limit, end, wanted, index_wanted());
-    } else if (index_wanted()) {
+        done = graphs_.index_pending(limit, end, wanted, needs_index());
+    } else if (needs_index()) {
         done = disk_index_.index_pending(limit, end, wanted);
     }
     drop_superseded_index();
@@ -239,8 +239,8 @@ std::size_t DenseColumn::index_pending(std::size_t limit, Slot end,
 
 std::size_t DenseColumn::pending(Slot end) const {
     const std::size_t to_drop = has_superseded_index() ? 1 : 0;
-    if (!disk_index_.is_active()) return to_drop + graphs_.pending(end, index_wanted());
-    return to_drop + (index_wanted() ? disk_index_.pending(end) : 0);
+    if (!disk_index_.is_active()) return to_drop + graphs_.pending(end, needs_index());
+    return to_drop + (needs_index() ? disk_index_.pending(end) : 0);
 }
 
 Slot DenseColumn::indexed_until() const {
