@@ -8,6 +8,7 @@
 
 #include <qdrantd/base/assert.hpp>
 #include <qdrantd/base/memory/mapping_guard.hpp>
+#include <qdrantd/segment/live_points.hpp>
 #include <qdrantd/storage/file.hpp>
 
 #include "segment/persist/checkpointer.hpp"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <qdrantd/segment/live_points.hpp>
 #include <qdrantd/segment/segment_compaction.hpp>
 
 #include "segment/testing/segment_fixture.hpp"

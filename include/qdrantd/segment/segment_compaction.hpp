@@ -18,6 +18,7 @@
 #include <span>
 #include <string>
 
+#include <qdrantd/segment/live_points.hpp>
 #include <qdrantd/segment/segment.hpp>
 
 namespace qdrantd::segment {

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include <qdrantd/index/value_records.hpp>
+#include <qdrantd/segment/live_points.hpp>
 
 #include "segment/persist/block_file.hpp"
 #include "segment/persist/index_values_file.hpp"

@@ -9,6 +9,7 @@
 #include <qdrantd/base/checksum.hpp>
 #include <qdrantd/base/clock.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/segment/live_points.hpp>
 
 #include "shard/maintenance/file_check.hpp"
 #include "shard/reply_guard.hpp"

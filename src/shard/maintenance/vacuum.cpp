@@ -8,6 +8,7 @@
 #include <qdrantd/base/log.hpp>
 #include <qdrantd/base/memory/memory_budget.hpp>
 #include <qdrantd/base/memory/out_of_memory.hpp>
+#include <qdrantd/segment/live_points.hpp>
 #include <qdrantd/segment/payload_index_load.hpp>
 #include <qdrantd/shard/update_size.hpp>
 #include <qdrantd/storage/file.hpp>

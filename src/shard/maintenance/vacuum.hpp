@@ -17,6 +17,7 @@
 #include <optional>
 #include <vector>
 
+#include <qdrantd/segment/live_points.hpp>
 #include <qdrantd/segment/segment_compaction.hpp>
 
 #include "shard/maintenance/optimization_log.hpp"
