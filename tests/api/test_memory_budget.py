@@ -41,7 +41,7 @@ def test_twice_the_budget_is_rejected_and_deletes_recover(new_server: Any) -> No
         if response.status == 200:
             acknowledged.extend(ids)
             return True
-        response.expect_error(507, f"of the memory limit of {LIMIT_MIB} MiB); delete points")
+        response.expect_error(507, f"of the memory limit of {LIMIT_MIB} MiB); retry in a few seconds")
         return False
 
     while offered * DIMENSIONS * 4 < 2 * report["budget_bytes"]:

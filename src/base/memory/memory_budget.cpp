@@ -121,8 +121,10 @@ Error MemoryBudget::write_error() const {
     memory_rejections_counter().add();
     return {ErrorCode::kInsufficientStorage,
             describe_exhaustion(usage()) +
-                "; delete points or collections, move shards to other peers, or raise the memory "
-                "limit (the container's, or `storage.memory_limit_mb`)"};
+                "; retry in a few seconds. If the error persists, delete points or collections, "
+                "move shards to other peers, or raise the memory limit (the container's, or "
+                "`storage.memory_limit_mb`)",
+            2};
 }
 
 Error MemoryBudget::response_error() const {

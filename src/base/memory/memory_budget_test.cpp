@@ -32,7 +32,8 @@ TEST(MemoryBudget, RejectionNamesTheLimitAndTheRemedy) {
     budget.reconcile(kTestLimit, 85 * kOnePercent);
     const auto error = budget.admit_write().error();
     EXPECT_EQ(error.code, ErrorCode::kInsufficientStorage);
-    for (const auto* part : {"85 MiB are in use", "limit of 100 MiB", "delete points"})
+    EXPECT_EQ(error.retry_after_sec, 2U);
+    for (const auto* part : {"85 MiB are in use", "limit of 100 MiB", "retry", "delete points"})
         EXPECT_NE(error.message.find(part), std::string::npos) << error.message;
 }
 

@@ -58,7 +58,8 @@ Result<std::vector<CollectionToRestore>> choose_collections(const BackupManifest
         if (item.replaces && !options.overwrite) {
             return Error{ErrorCode::kAlreadyExists,
                          fmt::format("Collection `{}` already exists; restore under another name "
-                                     "(`rename`), or replace it (`overwrite`)",
+                                     "(`rename`; in the CLI, --rename OLD=NEW), or replace it "
+                                     "(`overwrite`; in the CLI, --overwrite)",
                                      item.name)};
         }
         chosen.push_back(std::move(item));

@@ -224,6 +224,11 @@ void ResyncManager::run(const ResyncTask& task, TransferProgress& progress) {
                  "collection={:?} uid={} shard={} from={} bytes={} ms={}",
                  collection_name(*deps_.registry, shard), shard.uid, shard.shard.value,
                  task.from.value, progress.all.load(), ms);
+    } else if (status.error().code == ErrorCode::kCancelled) {
+        log_info("cluster", "snapshot_transfer_cancelled",
+                 "collection={:?} uid={} shard={} from={} ms={} reason={:?}",
+                 collection_name(*deps_.registry, shard), shard.uid, shard.shard.value,
+                 task.from.value, ms, status.error().message);
     } else {
         log_warn("cluster", "snapshot_transfer_failed",
                  "collection={:?} uid={} shard={} from={} ms={} error={:?}",
