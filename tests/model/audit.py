@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads all data and metadata of a healthy cluster through every peer."""
 
+import random
 from collections.abc import Callable
 
-from model import reads
-from model.context import COLLECTIONS, KEYED_COLLECTION, Context
+from model import filters, reads
+from model.context import COLLECTIONS, IDS_PER_KEY, KEYED_COLLECTION, PLAIN_COLLECTIONS, Context
 from model.history import MetadataRead, MetadataWrite, Read, alias_entry
-from model.points import Json
+from model.points import LARGE_TENANT, STAMPED_KEYS, Json
 from model.testbed import Peer, Response, call, peer_id
-from model.workload import observe
+from model.workload import HOT_POINTS, observe
 from support.waiting import wait_until
 
 READ_SECONDS = 30
@@ -23,6 +24,22 @@ def audit_points(context: Context, peers: list[Peer], origin: str) -> None:
             if peer is peers[0]:
                 ids = sorted({point for point, _ in listed.points})
                 _until_success(lambda: observe(context, peer, reads.retrieve, collection, ids, origin))
+
+
+def audit_indexes(context: Context, peers: list[Peer], rng: random.Random, origin: str) -> None:
+    """Reads through the payload and vector indexes. Searches aim at the points that clients change most often."""
+    def read(peer: Peer, reader: reads.Reader, collection: str) -> None:
+        first = context.shard_keys[0] * IDS_PER_KEY if collection == KEYED_COLLECTION else 0
+        _until_success(lambda: observe(context, peer, reader, collection, [first + rng.randrange(HOT_POINTS)], origin))
+
+    stamps_end = context.unique_number()
+    for peer in peers:
+        for collection in (rng.choice(PLAIN_COLLECTIONS), KEYED_COLLECTION):
+            read(peer, reads.Filtered(filters.draw(rng, stamps_end)).scroll, collection)
+            for key in STAMPED_KEYS:
+                read(peer, reads.Filtered([(key, rng.randint(1, stamps_end), None, True)]).count, collection)
+        for conditions in ([], [filters.tenant(LARGE_TENANT)], filters.draw(rng, stamps_end)):
+            read(peer, reads.Filtered(conditions).approximate_search, KEYED_COLLECTION)
 
 
 def audit_metadata(context: Context) -> None:

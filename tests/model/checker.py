@@ -5,7 +5,9 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from model import filters
 from model.history import ABSENT, EXISTS, Event, HealthProbe, MetadataRead, Read, Write
+from model.points import BULK_STAMPS, bulk_fields
 from model.reference import Reference
 
 WRITES_SHOWN_MAX = 8
@@ -80,10 +82,21 @@ def _compare(reference: Reference, read: Read, collection: str) -> Iterator[Find
         writes = [write for write in reference.writes(collection, point) if write.begin <= read.end][-WRITES_SHOWN_MAX:]
         return Finding(kind, f"{_describe(read)}: point {point} of `{collection}` {text}", read.origin, [_describe_write(one) for one in writes])
 
-    scope = set(reference.ids(collection) if read.ids is None else read.ids)
+    def outcomes(point: int) -> set[bool]:
+        """Whether the read may select the point, and whether it may skip it. The fields are independent, which only widens the set."""
+        tests = [{value != ABSENT for value in allowed(point, read.selector)},
+                 *({filters.holds(one, value) for value in allowed(point, one[0])} for one in read.conditions)]
+        return ({True} if all(True in one for one in tests) else set()) | ({False} if any(False in one for one in tests) else set())
+
+    # The fields of bulk points repeat, so the first point with each stamp decides for the others.
+    bulk = reference.bulk_ids(collection)
+    selected = {point for first in bulk[:BULK_STAMPS] if True in outcomes(first) for point in bulk[first::BULK_STAMPS]}
+    if read.ids is not None:
+        selected &= set(read.ids)
+    scope = {point for point in (reference.ids(collection) if read.ids is None else read.ids) if point not in bulk}
     if read.count is not None:
-        states = [allowed(point, read.selector) for point in scope]
-        least, most = sum(ABSENT not in one for one in states), sum(one != {ABSENT} for one in states)
+        states = [outcomes(point) for point in scope]
+        least, most = len(selected) + sum(False not in one for one in states), len(selected) + sum(True in one for one in states)
         if not least <= read.count <= most:
             yield Finding("wrong_count", f"{_describe(read)}: counted {read.count}, expected {least} to {most}", read.origin)
         return
@@ -92,23 +105,31 @@ def _compare(reference: Reference, read: Read, collection: str) -> Iterator[Find
         if times > 1:
             yield finding("duplicate_point", point, f"was returned {times} times")
     for point, fields in read.points:
-        if point not in scope:
+        if point in selected:
+            if not fields.items() <= bulk_fields(point).items():
+                yield finding("lost_update", point, f"has {fields}, expected {bulk_fields(point)}")
+        elif point in bulk:
+            yield finding("unexpected_point", point, f"was not requested or should not match, since it has {bulk_fields(point)}")
+        elif point not in scope:
             yield finding("unexpected_point", point, "was never written or not requested")
         elif allowed(point, EXISTS) == {ABSENT}:
             yield finding("deleted_point_returned", point, "should not exist")
         elif allowed(point, read.selector) == {ABSENT}:
             yield finding("unexpected_point", point, f"should not match, since it has no `{read.selector}`")
+        elif read.conditions and True not in outcomes(point):
+            yield finding("unexpected_point", point, "does not satisfy the filter")
         elif wrong := [f"{name}={value}, expected one of {sorted(allowed(point, name))}"
                        for name, value in fields.items() if value not in allowed(point, name)]:
             yield finding("lost_update", point, "has " + "; ".join(wrong))
     if read.complete:
-        for point in sorted(scope - returned.keys()):
-            if ABSENT not in allowed(point, read.selector):
+        for point in sorted((scope | selected) - returned.keys()):
+            if False not in outcomes(point):
                 yield finding("lost_point", point, "is missing")
 
 
 def _describe(read: Read) -> str:
-    return f"{read.kind} of `{read.target}` on peer {read.peer}, {read.begin:.2f} to {read.end:.2f} s"
+    condition = f" with the filter {filters.encode(read.conditions)}" if read.conditions else ""
+    return f"{read.kind} of `{read.target}`{condition} on peer {read.peer}, {read.begin:.2f} to {read.end:.2f} s"
 
 
 def _describe_write(write: Write) -> str:

@@ -15,6 +15,8 @@ ABSENT = 0
 PRESENT = 1
 MALFORMED = -1
 EXISTS = "exists"
+# A field, the inclusive bounds of its value (None is unbounded), and whether the condition is negated.
+Condition = tuple[str, int | None, int | None, bool]
 
 
 @dataclass
@@ -42,10 +44,10 @@ class Write:
 
 @dataclass
 class Read:
-    """A successful read of those points among `ids` (default: all) that have the field `selector`.
+    """A successful read of those points among `ids` (default: all) that have the field `selector` and satisfy all `conditions`.
 
     The result is `points` or `count`. If the read is not `complete`, it may omit points. `origin` identifies the reader and the purpose of the read.
-    A read of several `pages` resolves an alias again for each page.
+    A read of several `pages` resolves an alias again for each page. `paths` names the indexes that served the read, for the statistics.
     """
 
     kind: str
@@ -54,12 +56,23 @@ class Read:
     count: int | None = None
     ids: list[int] | None = None
     selector: str = EXISTS
+    conditions: list[Condition] = field(default_factory=list)
+    paths: list[str] = field(default_factory=list)
     complete: bool = True
     pages: int = 1
     origin: str = "client"
     peer: int = 0
     begin: float = 0.0
     end: float = 0.0
+
+
+@dataclass
+class Bulk:
+    """The points with the ids below `size` were written to `collection` before any read, and never change. Their ids determine their fields."""
+
+    collection: str
+    size: int
+    begin: float
 
 
 @dataclass
@@ -112,7 +125,7 @@ class Note:
     begin: float
 
 
-Event = Write | Read | MetadataWrite | MetadataRead | QuorumLoss | HealthProbe | Note
+Event = Write | Read | Bulk | MetadataWrite | MetadataRead | QuorumLoss | HealthProbe | Note
 _EVENT_CLASSES: dict[str, Any] = {kind.__name__: kind for kind in Event.__args__}
 
 

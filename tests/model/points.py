@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The schema of the test's points, and the translation between their JSON and the fields of the reference model."""
 
+import functools
 from typing import Any
 
 from model.history import ABSENT, EXISTS, MALFORMED, PRESENT, Fields
@@ -11,12 +12,18 @@ Json = dict[str, Any]
 GROUP = "group"
 GROUP_SIZE = 4
 STAMPED_KEYS = ("a", "b")
-PAYLOAD_KEYS = (GROUP, *STAMPED_KEYS)
-# Every point has the vector `dense`. The other two come and go.
+TENANT = "tenant"
+LARGE_TENANT, SMALL_TENANT = 1, 2
+TENANT_NAMES = {LARGE_TENANT: "large", SMALL_TENANT: "small"}
+PAYLOAD_KEYS = (GROUP, TENANT, *STAMPED_KEYS)
+# Every point that clients write has the vector `dense`. The other two come and go.
 DENSE, EXTRA, SPARSE = "dense", "extra", "sparse"
 VECTORS = (DENSE, EXTRA, SPARSE)
 DELETED: Fields = dict.fromkeys((EXISTS, *PAYLOAD_KEYS, *VECTORS), ABSENT)
-SCHEMA: Json = {"vectors": {DENSE: {"size": 2, "distance": "Dot"}, EXTRA: {"size": 2, "distance": "Euclid"}}, "sparse_vectors": {SPARSE: {}}}
+# Approximate searches use `extra`. At this size, even a shard with a few dozen points exceeds the lowest `indexing_threshold`.
+EXTRA_SIZE = 8
+BULK_STAMPS = 200
+SCHEMA: Json = {"vectors": {DENSE: {"size": 2, "distance": "Dot"}, EXTRA: {"size": EXTRA_SIZE, "distance": "Euclid"}}, "sparse_vectors": {SPARSE: {}}}
 
 
 def group_members(point: int) -> list[int]:
@@ -28,8 +35,17 @@ def group_filter(point: int) -> Json:
     return {"must": [{"key": GROUP, "match": {"value": point // GROUP_SIZE}}]}
 
 
+def bulk_fields(point: int) -> Fields:
+    """Bulk points have no `group`, so no write by filter selects them."""
+    return _bulk_fields(1 + point % BULK_STAMPS)
+
+
+def record(point: int, fields: Fields) -> Json:
+    return {"id": point, "vector": vectors(point, fields), "payload": payload(point, fields)}
+
+
 def payload(point: int, fields: Fields) -> Json:
-    return {key: point // GROUP_SIZE if key == GROUP else fields[key] for key in PAYLOAD_KEYS if fields.get(key)}
+    return {key: _payload_value(key, point, fields[key]) for key in PAYLOAD_KEYS if fields.get(key)}
 
 
 def vectors(point: int, fields: Fields) -> Json:
@@ -43,6 +59,8 @@ def decode(record: Json) -> Fields:
     for key, value in (record.get("payload") or {}).items():
         if key == GROUP:
             fields[key] = PRESENT if value == point // GROUP_SIZE else MALFORMED
+        elif key == TENANT:
+            fields[key] = next((number for number, name in TENANT_NAMES.items() if name == value), MALFORMED)
         else:
             fields[key] = value if isinstance(value, int) and value > 0 else MALFORMED
     for name, vector in (record.get("vector") or {}).items():
@@ -52,5 +70,18 @@ def decode(record: Json) -> Fields:
     return fields
 
 
+@functools.cache
+def _bulk_fields(stamp: int) -> Fields:
+    return {**DELETED, EXISTS: PRESENT, TENANT: LARGE_TENANT if stamp % 10 else SMALL_TENANT, STAMPED_KEYS[0]: stamp, EXTRA: stamp}
+
+
+def _payload_value(key: str, point: int, value: int) -> int | str:
+    if key == TENANT:
+        return TENANT_NAMES[value]
+    return point // GROUP_SIZE if key == GROUP else value
+
+
 def _vector(name: str, point: int, stamp: int) -> Any:
-    return {"indices": [point], "values": [float(stamp)]} if name == SPARSE else [float(stamp), float(point)]
+    if name == SPARSE:
+        return {"indices": [point], "values": [float(stamp)]}
+    return [float(stamp), float(point)] * (EXTRA_SIZE // 2 if name == EXTRA else 1)

@@ -13,7 +13,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from model.history import ABSENT, Event, MetadataWrite, QuorumLoss, Write, alias_entry
+from model.history import ABSENT, Bulk, Event, MetadataWrite, QuorumLoss, Write, alias_entry
+from model.points import bulk_fields
 
 # Last write wins compares the clocks of peers. Writes that are closer together than this may resolve either way.
 CLOCK_SKEW_SECONDS = 2.0
@@ -52,6 +53,7 @@ class Reference:
     def __init__(self, events: Iterable[Event]) -> None:
         ordered = sorted(events, key=lambda event: event.begin)
         self._losses = [event for event in ordered if isinstance(event, QuorumLoss)]
+        self._bulk_sizes = {event.collection: event.size for event in ordered if isinstance(event, Bulk)}
         self._metadata: dict[str, list[Version[str | None]]] = {}
         for event in ordered:
             if isinstance(event, MetadataWrite):
@@ -75,6 +77,10 @@ class Reference:
         """Every point that a write may have touched."""
         return self._writes[collection].keys()
 
+    def bulk_ids(self, collection: str) -> range:
+        """The points that never change. They need no registers, and `ids` omits them."""
+        return range(self._bulk_sizes.get(collection, 0))
+
     def writes(self, collection: str, point: int) -> list[Write]:
         """The writes to a point, and those to its id through an alias, which the server may have misrouted."""
         related = {id(write): write for name, points in self._writes.items() for write, _ in points.get(point, [])
@@ -82,6 +88,8 @@ class Reference:
         return sorted(related.values(), key=lambda write: write.begin)
 
     def values(self, collection: str, point: int, field: str, begin: float, end: float) -> set[int]:
+        if point < self._bulk_sizes.get(collection, 0):
+            return {bulk_fields(point).get(field, ABSENT)}
         if (collection, point) not in self._registers:
             self._registers[collection, point] = self._build_registers(self._writes[collection].get(point, []))
         versions = self._registers[collection, point].get(field)

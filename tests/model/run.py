@@ -17,7 +17,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from model import checker, history, plan  # noqa: E402
+from model import checker, history, indexes, plan  # noqa: E402
 from model.faults import FAULTS  # noqa: E402
 from model.operations import OPERATIONS  # noqa: E402
 from model.seed_run import run_seed  # noqa: E402
@@ -68,6 +68,8 @@ def run_isolated(options: argparse.Namespace) -> int:
     print(f"seed {options.seed}: {'FINDINGS' if outcome.findings else 'ok'}; {counts['acknowledged writes']} writes acknowledged, "
           f"{counts['unknown writes']} unknown, {counts['reads']} reads, {outcome.precision:.0%} of points exactly known; "
           f"{time.monotonic() - began:.0f} s, {cpu_seconds:.1f} s CPU")
+    config = indexes.draw_config(options.seed)
+    print(f"  vector index: {config.vector_index}; {indexes.describe_paths(config.expected_paths(), counts)}")
     for line in checker.summarize(outcome.findings):
         print(f"  {line}")
     return 1 if outcome.findings else 0
@@ -106,7 +108,7 @@ def main() -> int:
         return 1 if findings else 0
     if options.plan:
         for seed in seeds:
-            print(f"seed {seed}: {plan.draw_config(seed)}")
+            print(f"seed {seed}: {plan.draw_config(seed)}, {indexes.draw_config(seed)}")
             for number in range(options.steps):
                 print(f"  step {number}: {plan.draw_step(seed, number, frozenset(options.without))}")
         return 0

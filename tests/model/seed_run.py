@@ -11,13 +11,12 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
-from model import audit, checker, history, operations, plan
+from model import audit, checker, history, indexes, operations, plan
 from model.checker import Finding
 from model.context import COLLECTIONS, KEYED_COLLECTION, Context
 from model.convergence import wait_converged, wait_healthy
 from model.faults import FAULTS
 from model.history import HealthProbe, History, Note, QuorumLoss, alias_entry
-from model.points import SCHEMA
 from model.testbed import Peer, Testbed, call, peer_id
 from model.workload import Workload
 from support.server_process import SANITIZER_REPORT
@@ -55,10 +54,12 @@ class _SeedRun:
         self._seed, self._context = seed, context
         self._bed, self._history = context.bed, context.history
         self._workload = Workload(context)
+        self._indexes = indexes.draw_config(seed)
+        self._vacuums: set[str] = set()
         self._requests_without_quorum: dict[int, float] = {}
 
     def run(self, steps: list[plan.Step]) -> list[Finding]:
-        self._history.note(f"seed {self._seed} began at {datetime.now(UTC):%H:%M:%S.%f} UTC with {self._bed.config}")
+        self._history.note(f"seed {self._seed} began at {datetime.now(UTC):%H:%M:%S.%f} UTC with {self._bed.config} and {self._indexes}")
         try:
             self._set_up()
             for number, step in enumerate(steps):
@@ -78,13 +79,15 @@ class _SeedRun:
         self._bed.form()
         config = self._bed.config
         for name in COLLECTIONS:
-            body = {**SCHEMA, "shard_number": config.shards, "replication_factor": config.replication_factor,
-                    "sharding_method": "custom" if name == KEYED_COLLECTION else "auto", "optimizers_config": {"flush_interval_sec": 1}}
+            body = {**self._indexes.collection_body(), "shard_number": config.shards, "replication_factor": config.replication_factor,
+                    "sharding_method": "custom" if name == KEYED_COLLECTION else "auto"}
             response = self._context.administer(self._bed.members[0], "PUT", f"/collections/{name}", body, timeout=30)
             assert response.ok, f"collection `{name}` cannot be created: {response}"
+        indexes.create_payload_indexes(self._context, self._indexes)
         audit.record_initial_metadata(self._context)
         rng = self._rng("setup")
         wait_until(lambda: operations.create_shard_key(self._context, rng) and len(self._context.shard_keys) == 2, "two shard keys exist")
+        indexes.load_bulk(self._context, self._indexes)
         self._workload.load(rng)
         wait_healthy(self._context)
         wait_converged(self._context)
@@ -114,12 +117,30 @@ class _SeedRun:
             wait_until(lambda: self._workload.write_everywhere(peer, rng), f"healthy peer {peer_id(peer)} accepts writes", poll=0.5)
         wait_converged(context)
         audit.audit_points(context, self._bed.members, "audit after convergence")
+        audit.audit_indexes(context, self._bed.members, rng, "audit after convergence")
         audit.audit_metadata(context)
+        self._count_vacuums()
         if context.deferred:
             while context.deferred:
                 context.deferred.pop(0)()
             wait_healthy(context)
             wait_converged(context)
+        if self._indexes.restart:
+            self._restart_and_audit(rng)
+
+    def _count_vacuums(self) -> None:
+        if self._indexes.vacuum:
+            self._vacuums.update(*map(indexes.completed_vacuums, self._bed.members))
+            self._context.statistics[indexes.VACUUMS] = len(self._vacuums)
+
+    def _restart_and_audit(self, rng: random.Random) -> None:
+        peer = rng.choice([one for one in self._bed.members if indexes.has_saved_values(one)] or self._bed.members)
+        graceful = rng.random() < 0.5
+        self._history.note(f"peer {peer_id(peer)} is {'stopped' if graceful else 'killed'} and restarted")
+        indexes.restart_peer(self._context, peer, graceful)
+        wait_healthy(self._context)
+        audit.audit_indexes(self._context, [peer], rng, "audit after a restart")
+        wait_converged(self._context)
 
     def _disturb(self, number: int, step: plan.Step) -> None:
         with ThreadPoolExecutor(len(step.faults) + len(step.operations)) as pool, self._workload.running(self._rng("clients", number)):

@@ -3,11 +3,12 @@
 
 import itertools
 import random
+from collections import Counter
 
 import pytest
 
-from model import checker, history, plan, points, writes
-from model.history import ABSENT, EXISTS, MALFORMED, PRESENT, HealthProbe, MetadataRead, MetadataWrite, QuorumLoss, Read, Write, alias_entry
+from model import checker, filters, history, indexes, plan, points, writes
+from model.history import ABSENT, EXISTS, MALFORMED, PRESENT, Bulk, HealthProbe, MetadataRead, MetadataWrite, QuorumLoss, Read, Write, alias_entry
 from model.points import DELETED, GROUP
 
 SPLIT_BRAIN = QuorumLoss(10, 50, split_brain=True)
@@ -184,6 +185,41 @@ def test_a_seed_determines_its_schedule():
     assert plan.draw_step(1, 0) == plan.draw_step(1, 0) != plan.draw_step(2, 0)
 
 
+def test_a_filter_selects_exactly_the_points_that_satisfy_it():
+    inside, outside = [("a", 7, 9, False)], [("a", 7, 9, True)]
+    assert kinds(upsert(1, 7), nothing(2, conditions=inside)) == ["lost_point"]
+    assert kinds(upsert(1, 7), nothing(2, conditions=outside)) == []
+    assert kinds(upsert(1, 7), nothing(2, conditions=inside + [("b", None, 6, False)])) == []
+    assert kinds(upsert(1, 7), nothing(2, conditions=outside, count=1)) == ["wrong_count"]
+    assert kinds(upsert(1, 7), nothing(2, conditions=[filters.tenant(points.LARGE_TENANT, negated=True)], count=1)) == []
+    assert kinds(upsert(1, 7), delete(2), nothing(3, conditions=outside, count=1)) == ["wrong_count"]
+    for count in (0, 1):
+        assert kinds(upsert(1, 7), upsert(2, 10, acknowledged=False), nothing(3, conditions=outside, count=count)) == []
+
+
+def test_an_approximate_search_may_only_miss_points():
+    def hits(*ids, low=7):
+        return nothing(3, points=[(one, {}) for one in ids], conditions=[("a", low, None, False)], complete=False)
+    assert kinds(upsert(1, 7), hits()) == kinds(upsert(1, 7), hits(1)) == []
+    assert kinds(upsert(1, 7), hits(1, 1)) == ["duplicate_point"]
+    assert kinds(upsert(1, 7), hits(1, low=8)) == ["unexpected_point"]
+    assert kinds(upsert(1, 7), delete(2), hits(1)) == ["deleted_point_returned"]
+
+
+def test_bulk_points_are_checked_like_written_ones():
+    bulk, first = Bulk("c", points.BULK_STAMPS + 1, 0), [("a", 1, 1, False)]
+    both = [(one, points.decode(points.record(one, points.bulk_fields(one)))) for one in (0, points.BULK_STAMPS)]
+    assert kinds(bulk, nothing(1, count=bulk.size), nothing(1, conditions=first, points=both), nothing(1, ids=[0], points=both[:1])) == []
+    assert kinds(bulk, nothing(1, conditions=first, count=1)) == ["wrong_count"]
+    assert kinds(bulk, nothing(1, conditions=first, points=both[:1])) == ["lost_point"]
+    assert kinds(bulk, nothing(1, conditions=first, points=[*both, (1, {})])) == ["unexpected_point"]
+    assert kinds(bulk, nothing(1, ids=[0], points=[(0, {"a": 2})])) == ["lost_update"]
+
+
+def test_a_path_that_was_not_reached_is_reported():
+    assert indexes.describe_paths(["vacuums", "searches by graph"], Counter(vacuums=2)) == "reached: vacuums 2; NOT REACHED: searches by graph"
+
+
 def apply(state, write):
     """An independent, sequential implementation of a write. Returns the points that it changed."""
     changed = [point for point in write.ids
@@ -212,4 +248,8 @@ def test_a_correct_store_yields_no_finding(seed):
                 last_writer |= dict.fromkeys(apply(sides[side], write), side)
             events.append(write)
         events.append(Read("scroll", "c", [one for one in rng.choice(sides).items() if one[1][EXISTS]], begin=now + 0.3, end=now + 0.4))
+        conditions = filters.draw(rng, now + 2)
+        matches = [(point, {}) for point, fields in rng.choice(sides).items()
+                   if fields[EXISTS] and all(filters.holds(one, fields[one[0]]) for one in conditions)]
+        events.append(Read("scroll", "c", matches, conditions=conditions, begin=now + 0.5, end=now + 0.6))
     assert checker.check(events) == []

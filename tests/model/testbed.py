@@ -43,6 +43,7 @@ class Response:
     result: Any = None
     error: str = ""
     sent: bool = True
+    explain: Any = None
 
     @property
     def ok(self) -> bool:
@@ -66,7 +67,7 @@ def call(peer: Peer, method: str, path: str, body: Any = None, seconds: float = 
     if not raw.body.startswith(b"{"):
         return Response(200, raw.text)
     document = raw.json
-    return Response(200, document.get("result", document))
+    return Response(200, document.get("result", document), explain=document.get("explain"))
 
 
 class Testbed:

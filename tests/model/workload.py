@@ -78,6 +78,8 @@ class Workload:
         pool = HOT_POINTS if rng.random() < 0.25 else INITIAL_POINTS
         if rng.random() < 0.35:
             reader = rng.choices(list(reads.READS), list(reads.READS.values()))[0]
+            if rng.random() < 0.4:
+                reader = reads.draw_filtered(rng, self._context.unique_number())
             ids = [key * IDS_PER_KEY + one for one in rng.sample(range(pool), HOT_POINTS)]
             return isinstance(observe(self._context, peer, reader, target, ids), Read)
         if rng.random() < 0.25:
@@ -116,5 +118,6 @@ def observe(context: Context, peer: Peer, reader: reads.Reader, target: str, ids
     if isinstance(read, Read):
         read.peer, read.begin, read.end, read.origin = peer_id(peer), begin, context.history.now(), origin
         context.history.add(read)
+        context.statistics.update(read.paths)
     context.statistics["reads" if isinstance(read, Read) else "failed reads"] += 1
     return read

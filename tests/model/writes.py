@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from model import points
 from model.history import ABSENT, EXISTS, PRESENT, Fields, Write
-from model.points import DELETED, DENSE, EXTRA, GROUP, PAYLOAD_KEYS, SPARSE, STAMPED_KEYS, Json
+from model.points import DELETED, DENSE, EXTRA, GROUP, LARGE_TENANT, PAYLOAD_KEYS, SMALL_TENANT, SPARSE, STAMPED_KEYS, TENANT, Json
 
 
 @dataclass
@@ -32,7 +32,7 @@ class WriteRequest:
 
 def upsert(draft: Draft) -> WriteRequest:
     fields = _whole_point(draft)
-    records = [{"id": one, "vector": points.vectors(one, fields), "payload": points.payload(one, fields)} for one in draft.ids]
+    records = [points.record(one, fields) for one in draft.ids]
     return WriteRequest("PUT", "/points", {"points": records, **draft.shard_key}, [Write("upsert", draft.target, draft.ids, fields)])
 
 
@@ -65,6 +65,11 @@ def delete_by_filter(draft: Draft) -> WriteRequest:
 def set_payload(draft: Draft) -> WriteRequest:
     fields = {draft.rng.choice(STAMPED_KEYS): draft.stamp}
     return _update(draft, "set_payload", "POST", "/points/payload", {"payload": fields}, fields)
+
+
+def change_tenant(draft: Draft) -> WriteRequest:
+    fields = {TENANT: draft.rng.choice([LARGE_TENANT, SMALL_TENANT])}
+    return _update(draft, "change of tenant", "POST", "/points/payload", {"payload": points.payload(draft.ids[0], fields)}, fields)
 
 
 def overwrite_payload(draft: Draft) -> WriteRequest:
@@ -103,13 +108,14 @@ def batch(draft: Draft) -> WriteRequest:
 
 WRITES: dict[Callable[[Draft], WriteRequest], float] = {
     upsert: 5, upsert_without_waiting: 1, conditional_upsert: 1, delete: 3, delete_by_filter: 0.5, set_payload: 1.5, overwrite_payload: 0.4,
-    delete_payload: 0.4, clear_payload: 0.2, update_vectors: 0.7, delete_vectors: 0.4, batch: 1,
+    delete_payload: 0.4, clear_payload: 0.2, update_vectors: 0.7, delete_vectors: 0.4, batch: 1, change_tenant: 0.7,
 }
 
 
 def _whole_point(draft: Draft) -> Fields:
     optional = {name: draft.stamp for name in (*STAMPED_KEYS, EXTRA, SPARSE) if draft.rng.random() < 0.7}
-    return {**DELETED, EXISTS: PRESENT, GROUP: PRESENT, DENSE: draft.stamp, **optional}
+    tenant = LARGE_TENANT if draft.rng.random() < 0.75 else SMALL_TENANT
+    return {**DELETED, EXISTS: PRESENT, GROUP: PRESENT, TENANT: tenant, DENSE: draft.stamp, **optional}
 
 
 def _update(draft: Draft, kind: str, method: str, path: str, body: Json, fields: Fields) -> WriteRequest:
