@@ -123,8 +123,7 @@ Error MemoryBudget::write_error() const {
             describe_exhaustion(usage()) +
                 "; retry in a few seconds. If the error persists, delete points or collections, "
                 "move shards to other peers, or raise the memory limit (the container's, or "
-                "`storage.memory_limit_mb`)",
-            2};
+                "`storage.memory_limit_mb`)"};
 }
 
 Error MemoryBudget::response_error() const {

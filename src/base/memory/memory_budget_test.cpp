@@ -32,7 +32,8 @@ TEST(MemoryBudget, RejectionNamesTheLimitAndTheRemedy) {
     budget.reconcile(kTestLimit, 85 * kOnePercent);
     const auto error = budget.admit_write().error();
     EXPECT_EQ(error.code, ErrorCode::kInsufficientStorage);
-    EXPECT_EQ(error.retry_after_sec, 2U);
+    // With a delay, the official uploader would retry forever against a peer that stays full.
+    EXPECT_FALSE(error.retry_after_sec);
     for (const auto* part : {"85 MiB are in use", "limit of 100 MiB", "retry", "delete points"})
         EXPECT_NE(error.message.find(part), std::string::npos) << error.message;
 }
