@@ -161,7 +161,7 @@ class HnswIndex {
 
     /// Adds `slot`, whose vector must be fully written. May run concurrently for different slots.
     void insert(Slot slot);
-    /// Returns how many of `pending` slots one bulk build may take within its memory bound.
+    /// Returns how many of `pending` slots one bulk build may take within the memory budget.
     [[nodiscard]] std::size_t bulk_build_slots_max(std::size_t pending) const;
     /// Starts a bulk build for slots whose vectors are fully written. Returns null if the graph or
     /// its quantization is unsuitable, or if memory is low (about 850 bytes per slot at m = 16).

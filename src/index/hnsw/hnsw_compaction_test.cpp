@@ -200,13 +200,17 @@ TEST(HnswMemory, SearchesDoNotNoticeSpillingAndRestoring) {
     EXPECT_FALSE(graph.index->spill_some("/no/such/directory").ok());
 }
 
-TEST(HnswMemory, BulkBuildsTakeOnlyAPartOfALargeBacklog) {
+TEST(HnswMemory, BulkBuildsTakeOnlyWhatTheBudgetAllows) {
     CompactedIndex graph;
     graph.insert_random(2048);
-    EXPECT_EQ(graph.index->bulk_build_slots_max(100'000), 100'000U);
+    memory_budget().reconcile(1000UL << 20U, 300UL << 20U);
+    EXPECT_EQ(graph.index->bulk_build_slots_max(50'000), 50'000U);
     const auto taken = graph.index->bulk_build_slots_max(4'000'000);
-    EXPECT_GT(taken, 800'000U);
-    EXPECT_LT(taken, 1'400'000U);
+    memory_budget().reconcile(1000UL << 20U, 800UL << 20U);
+    EXPECT_EQ(graph.index->bulk_build_slots_max(50'000), 0U);
+    memory_budget().reconcile(0, 0);
+    EXPECT_GT(taken, 90'000U);
+    EXPECT_LT(taken, 140'000U);
 }
 
 }  // namespace

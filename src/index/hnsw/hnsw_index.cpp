@@ -48,9 +48,6 @@ constexpr Slot kQuantizeBatch = 128;
 constexpr std::uint32_t kBulkBuildEdgesMax = 32;
 // A bulk build takes at most the available memory divided by this number.
 constexpr std::uint64_t kBatchShare = 4;
-// A bulk build may always take this much memory. Beyond that, it may take what its pending slots
-// will need later, and exceed the final size of the index by a quarter.
-constexpr std::size_t kBulkBuildBytesMin = std::size_t{128} << 20;
 // An out-of-distribution Dot query is repeated with a beam this many times as wide, or as a scan. A
 // scan scores kScannedPerBeamEntry vectors in the time that a graph search takes per beam entry.
 constexpr std::size_t kOutOfDistributionBeams = 4;
@@ -513,12 +510,10 @@ BulkBuild::~BulkBuild() = default;
 std::optional<double> BulkBuild::work() { return state_->builder.work(); }
 
 std::size_t HnswIndex::bulk_build_slots_max(std::size_t pending) const {
-    const std::size_t indexed = size();
-    const std::size_t scratch = BulkBuilder::bytes(impl_->options.m, 1);
-    const std::size_t node = bytes() / std::max<std::size_t>(indexed, 1);
-    const std::size_t budget = (indexed + pending) * (node + node / 4);
-    const std::size_t nodes = std::max(kBulkBuildBytesMin / scratch, budget / (node + scratch));
-    return std::min(pending, nodes - std::min(nodes, indexed));
+    // One share more than begin_bulk_build() requires, because the headroom may shrink until then.
+    const std::size_t nodes =
+        memory_headroom() / (kBatchShare + 1) / BulkBuilder::bytes(impl_->options.m, 1);
+    return std::min(pending, nodes - std::min<std::size_t>(nodes, size()));
 }
 
 std::shared_ptr<BulkBuild> HnswIndex::begin_bulk_build(std::vector<Slot> slots) {
