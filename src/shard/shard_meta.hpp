@@ -67,6 +67,7 @@ Error corrupt_row(std::string_view name);
 
 /// These two encode and decode a sealed row from one description of its fields.
 template <typename T>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): `fields` needs a mutable value.
 std::string encode_row(T value, void (*fields)(WireCodec&, T&)) {
     std::string body;
     WireCodec codec(body);

@@ -45,7 +45,8 @@ TEST(ThreadPool, RunsEveryAcceptedTaskWhileThreadsStartAndEnd) {
         std::atomic<int> accepted{0};
         std::atomic<int> ran{0};
         const auto post_until_stopped = [&] {
-            for (int i = 0; i < 500 && pool.post([&ran] { ++ran; }).ok(); ++i)
+            const auto count_run = [&ran] { ++ran; };
+            for (int i = 0; i < 500 && pool.post(count_run).ok(); ++i)
                 ++accepted;
         };
         {

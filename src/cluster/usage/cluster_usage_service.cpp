@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint8_t kUsageReportVersion = 1;
 constexpr Duration kUsageReportTimeout = std::chrono::seconds(2);
 
-enum class UsageRequest : std::uint8_t { kGetReport = 1, kClearFields = 2 };
+enum class UsageRequest : std::uint8_t { kUnknown = 0, kGetReport = 1, kClearFields = 2 };
 void serialize(WireCodec& codec, UsageRequest& request) { codec.u8(request); }
 
 constexpr PeerMethod<UsageRequest, UsageReport> kUsageMethod{CallKind::kUsageStats};

@@ -9,6 +9,8 @@
 
 #include <gtest/gtest.h>
 
+#include <qdrantd/base/memory/memory_budget.hpp>
+
 #include "index/testing/hnsw_test_data.hpp"
 
 namespace qdrantd::index {

@@ -63,8 +63,8 @@ bool BulkBuildPolicy::is_due(std::size_t indexed, Slot next, Slot end) {
                indexed;
 }
 
-std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(Slot end,
-                                                       const std::function<bool(Slot)>& is_indexable) {
+std::shared_ptr<VectorGraph::Batch> VectorGraph::batch(
+    Slot end, const std::function<bool(Slot)>& is_indexable) {
     // This may wait for an insert, so it precedes the lock, which searches need.
     if (const Slot begin = indexed_end(); end > begin && end - begin >= kBulkBuildSlotsMin)
         end = begin + static_cast<Slot>(index_->bulk_build_slots_max(end - begin));

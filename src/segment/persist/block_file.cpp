@@ -94,7 +94,7 @@ std::string unused_file_name(const std::string& directory, const std::string& pr
                              std::uint64_t& last_number) {
     for (;;) {
         auto name = prefix + std::to_string(++last_number);
-        if (!storage::file_exists(directory + "/" + name)) return name;
+        if (!storage::file_exists(fmt::format("{}/{}", directory, name))) return name;
     }
 }
 

@@ -39,6 +39,7 @@ Status check_dense(const model::VectorParams& params, const model::VectorValue& 
 const model::VectorValue& sorted_by_index(const model::VectorValue& value,
                                           model::VectorValue& scratch) {
     const auto& sparse = std::get<model::SparseVector>(value);
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the write batch owns `value`.
     if (std::is_sorted(sparse.indices.begin(), sparse.indices.end())) return value;
     std::vector<std::size_t> order(sparse.indices.size());
     std::iota(order.begin(), order.end(), std::size_t{0});

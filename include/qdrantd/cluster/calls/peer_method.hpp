@@ -76,7 +76,7 @@ struct PeerMethod {
     /// For a handler that responds at once: (PeerId from, Request) -> Result<Response>.
     template <typename Handler>
     void serve_inline(CallTable& table, Handler handler) const {
-        serve(table, [handler = std::move(handler)](PeerId from, Request request, const Deadline&,
+        serve(table, [handler = std::move(handler)](PeerId from, Request&& request, const Deadline&,
                                                     Reply<Response> reply) {
             reply(handler(from, std::move(request)));
         });
