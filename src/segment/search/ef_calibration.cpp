@@ -11,9 +11,6 @@ namespace {
 
 /// One step of a measurement takes about as long as this many inserts.
 constexpr std::size_t kInsertsPerMeasurementStep = 8;
-/// Data without structure needs an `ef` that is close to its size. The result is therefore limited
-/// to this multiple of the `ef` that an uncalibrated search uses.
-constexpr std::size_t kCalibratedEfFactorMax = 2;
 
 std::size_t uncalibrated_ef(const VectorGraph& graph, Slot indexed) {
     return effective_ef(std::max(graph.options().ef_construct, 1U), indexed);
@@ -52,8 +49,8 @@ void EfCalibration::advance(const std::shared_ptr<const VectorGraph>& graph, std
     if (!is_due(graph.get())) return;
     if (running_ == nullptr || running_graph_.lock() != graph) {
         const auto indexed = graph->indexed_end();
-        running_ = std::make_unique<RecallMeasurement>(
-            rows_, indexed, kCalibratedEfFactorMax * uncalibrated_ef(*graph, indexed));
+        running_ =
+            std::make_unique<RecallMeasurement>(rows_, indexed, uncalibrated_ef(*graph, indexed));
         running_graph_ = graph;
     }
     for (std::size_t done = 0; done < limit; done += kInsertsPerMeasurementStep) {
