@@ -49,6 +49,8 @@ void EfCalibration::advance(const std::shared_ptr<const VectorGraph>& graph, std
     if (!is_due(graph.get())) return;
     if (running_ == nullptr || running_graph_.lock() != graph) {
         const auto indexed = graph->indexed_end();
+        // Calibration only lowers `ef`. Among well separated clusters the probes are much harder
+        // than real queries, so a higher result would cost CPU without improving their recall.
         running_ =
             std::make_unique<RecallMeasurement>(rows_, indexed, uncalibrated_ef(*graph, indexed));
         running_graph_ = graph;

@@ -82,7 +82,7 @@ TEST_F(EfCalibrationTest, ReachesTheRecallOnHardDataAndIsRepeatable) {
     const auto calibrated = calibrate().value_or(0);
     EXPECT_LT(recall(RecallMeasurement::kEfMin, kComponents), 0.98);
     EXPECT_GE(recall(calibrated, kComponents), 0.98);
-    EXPECT_LE(calibrated, 2 * effective_ef(options_.ef_construct, kNodes));
+    EXPECT_LE(calibrated, effective_ef(options_.ef_construct, kNodes));
     calibration_.expire();
     EXPECT_TRUE(calibration_.is_due(graph_.get()));
     EXPECT_EQ(calibrate(), calibrated);

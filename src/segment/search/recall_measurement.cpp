@@ -20,10 +20,8 @@ constexpr std::size_t kRelatedDrawSize = 256;
 
 std::optional<std::size_t> RecallMeasurement::ef() const {
     if (probes_.empty()) return std::nullopt;
-    // With this many probes, the measured value varies by about a fifth, so add a margin. The
-    // margin alone never makes a search cost more than an uncalibrated one.
-    const auto with_margin = std::min(ef_ + ef_ / 4, uncalibrated_ef_);
-    return std::max({ef_, with_margin, kEfMin});
+    // With this many probes, the measured value varies by about a fifth, so add a margin.
+    return std::max(std::min(ef_ + ef_ / 4, ef_max_), kEfMin);
 }
 
 bool RecallMeasurement::step(const index::HnswIndex& graph,
@@ -124,10 +122,8 @@ bool RecallMeasurement::search_next(const index::HnswIndex& graph) {
         std::size_t missed = 0;
         for (const auto& probe : probes_)
             missed += probe.missed;
-        // Data without structure needs an `ef` that is close to its size, so there is a limit.
-        const auto ef_max = 2 * uncalibrated_ef_;
-        if (missed <= kMissedNeighboursMax || ef_ >= ef_max) return false;
-        ef_ = std::min(ef_ + ef_ / 8, ef_max);
+        if (missed <= kMissedNeighboursMax || ef_ >= ef_max_) return false;
+        ef_ = std::min(ef_ + ef_ / 8, ef_max_);
         next_probe_ = 0;
         return true;
     }

@@ -25,9 +25,9 @@ class RecallMeasurement {
     /// No result is lower, which leaves a margin for queries that are unlike the probes.
     static constexpr std::size_t kEfMin = 64;
 
-    /// Measures the nodes below `end`, and gives up at twice `uncalibrated_ef`.
-    RecallMeasurement(const vec::VectorStorage& rows, Slot end, std::size_t uncalibrated_ef)
-        : rows_(rows), end_(end), uncalibrated_ef_(uncalibrated_ef) {}
+    /// Measures the nodes below `end`, and gives up at `ef_max`.
+    RecallMeasurement(const vec::VectorStorage& rows, Slot end, std::size_t ef_max)
+        : rows_(rows), end_(end), ef_max_(ef_max) {}
 
     /// Returns false once the measurement has ended. Always pass the same `graph`.
     bool step(const index::HnswIndex& graph, const std::function<bool(Slot)>& is_live);
@@ -59,7 +59,7 @@ class RecallMeasurement {
 
     const vec::VectorStorage& rows_;
     const Slot end_;
-    const std::size_t uncalibrated_ef_;
+    const std::size_t ef_max_;
     Random random_{1};
     std::vector<Slot> sample_;
     std::vector<Probe> probes_;
