@@ -112,10 +112,9 @@ void ThreadPool::run(Threads::iterator self) {
     }
     --idle_;
     if (stopped_) return;
-    auto previous = std::exchange(retired_, std::move(*self));
+    retired_ = std::move(*self);
     threads_.erase(self);
-    lock.unlock();
-    if (previous.joinable()) previous.join();
+    ready_.notify_one();
 }
 
 bool ThreadPool::wait_for_task(std::unique_lock<std::mutex>& lock) {
@@ -123,6 +122,12 @@ bool ThreadPool::wait_for_task(std::unique_lock<std::mutex>& lock) {
     constexpr std::size_t kIdleThreadsKept = 2;
     while (tasks_.empty()) {
         if (stopped_) return false;
+        if (auto retired = std::move(retired_); retired.joinable()) {
+            lock.unlock();
+            retired.join();
+            lock.lock();
+            continue;
+        }
         if (idle_ <= kIdleThreadsKept) {
             ready_.wait(lock);
             continue;

@@ -67,7 +67,7 @@ class ThreadPool final : public Executor {
     std::deque<Task> tasks_;
     bool stopped_ = false;
     Threads threads_;
-    std::thread retired_;  // the thread that ended last, which the next one to end joins
+    std::thread retired_;  // a surplus thread that has ended, until an idle one joins it
     std::size_t idle_ = 0;
     bool start_failed_ = false;  // limits the warning to one per series of failures
     TimePoint all_needed_at_;
